@@ -1,4 +1,6 @@
-// While a reload is failing, denies the paths whose new protection needs it, and reports the objects that wait.
+// Fails closed while reloads are failing. If a path has gained an access check that needs a reload, nginx would keep
+// serving it unprotected, so this makes it answer 503 until a reload succeeds. It also reports the objects whose
+// changes are waiting. synchronizer.ts calls it.
 
 import { printRef } from '@kubewire/kube-model'
 import { hasLua } from '../../read/flags/form.ts'
@@ -8,16 +10,22 @@ import type { Pipeline } from '../pipeline/pipeline.ts'
 import { findPendingAccess } from './pending-access.ts'
 import type { SyncPort } from './sync-port.ts'
 
-/** A retry or a quarantine usually lets the reload succeed within this time. */
+/**
+ * How long reloads must have been failing before paths are denied. A retry or a quarantine usually succeeds within this
+ * time.
+ */
 const graceMs = 3000
 
-/** Keeps the denied paths in the routing table of the running configuration. A reload starts with a table without them. */
+/**
+ * Maintains the list of denied paths in the routing table (shared memory) of the running configuration. A reload starts
+ * with a new table, which has no such list.
+ */
 export class AccessGuard {
   readonly #pipeline: Pipeline
   readonly #port: SyncPort
   #failingSinceMs: number | undefined
   #isActive = false
-  /** The text that nginx has: `null` for none, `undefined` if that is not known. */
+  /** The list that nginx has, as JSON: `null` if it has none, `undefined` if that is unknown. */
   #pushed: string | null | undefined = null
   #reported: ReadonlySet<string> = new Set()
 
@@ -26,19 +34,22 @@ export class AccessGuard {
     this.#port = port
   }
 
-  /** A sync has failed, or nginx has rejected its configuration. */
+  /** Records that a sync has failed or that nginx has rejected a configuration. */
   noteFailure(): void {
     this.#failingSinceMs ??= this.#port.nowMs()
-    // A reload that seems to have failed may have replaced the table.
+    // A reload that was reported as failed may still have replaced the routing table.
     if (this.#pushed !== null) this.#pushed = undefined
   }
 
-  /** Whether the grace period is over, and `update` has yet to act on that. */
+  /** Reports whether the grace period is over and `update` has not yet pushed the list. */
   isDue(): boolean {
     return this.#isOverdue() && (!this.#isActive || this.#pushed === undefined)
   }
 
-  /** To be called after each push that leaves something for a reload. */
+  /**
+   * Pushes the current list and reports newly waiting objects, once the grace period is over. Call it after each push
+   * that leaves changes for a reload.
+   */
   async update(running: WantedFrame): Promise<void> {
     if (!this.#isOverdue()) return
     const { objects, denied } = findPendingAccess(this.#pipeline, running)
@@ -52,7 +63,7 @@ export class AccessGuard {
     this.#reported = new Set(keyed.keys())
   }
 
-  /** To be called once nginx has everything that was rendered. */
+  /** Removes the list. Call it once nginx has everything that was rendered. */
   async release(): Promise<void> {
     await this.#push(null)
     this.#failingSinceMs = undefined

@@ -1,5 +1,9 @@
-// Finds what nginx rejects, by testing configurations of parts of the cluster: first the contents of Gateways, then the
-// ConfigMap, then Ingresses that are invalid by themselves, then Ingresses that conflict with others.
+// Finds out what to quarantine after `nginx -t` has rejected a configuration. The synchronizer calls it.
+//
+// It tests configurations rendered from parts of the cluster, and looks for the cause in this order: the *contents* of
+// Gateways (their Secrets, ConfigMaps and regexes), keys of the main ConfigMap, Ingresses that are invalid by
+// themselves, and Ingresses that conflict with others. Each finding is confirmed by control tests
+// (../quarantine/proof.ts).
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -19,21 +23,28 @@ import { retestOf, retestOfIngress, type Verdict } from './retries.ts'
 import type { ConfigTest } from './sync-port.ts'
 import { Trial, type TrialPart } from './trial.ts'
 
-/** The configuration that nginx serves. */
+/** The configuration that nginx is serving. */
 export interface RunningConfig {
   readonly test: Check
   readonly contents: readonly string[]
-  /** Whether its failing test has held back a change for so long that the Ingresses or keys which cause that must go. */
+  /**
+   * Reports whether this configuration has itself failed `nginx -t`, and blocked a change, for so long that the served
+   * Ingresses or keys which cause the failure must be quarantined.
+   */
   isOverdue(): boolean
 }
 
-/** Where one message names the same fault in more new Ingresses, such as an unknown directive, one proof is for all. */
+/**
+ * If more new Ingresses than this have the same error, such as an unknown directive, only one of them is confirmed by a
+ * test.
+ */
 const maxProofsOfOneFault = 16
 
 /**
- * What to quarantine; nothing if there is no proof against any Ingress, Gateway or setting of the pipeline.
+ * Returns the entries to quarantine, or an empty list if no Ingress, Gateway content or setting is confirmed as the
+ * cause.
  *
- * @throws Error if nginx must keep what it serves
+ * @throws Error if nginx must keep its current configuration, for example because that fails `nginx -t` too
  */
 export function findRejected(
   pipeline: Pipeline,
@@ -44,12 +55,15 @@ export function findRejected(
   return new Search(pipeline, test, parallelTests, running).run()
 }
 
-/** The test that proves the extension in use to be at fault, if it is. */
+/**
+ * Checks whether the current extension causes the failure, by comparing it with the last good one. If so, returns the
+ * test that fails because of it.
+ */
 export async function findExtensionFault(pipeline: Pipeline, test: ConfigTest): Promise<Check | undefined> {
   const trial = new Trial(pipeline)
   const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
   const sample = all.slice(0, 1).map(plainIngress)
-  // An Ingress or a setting may be invalid too.
+  // An Ingress or a setting may be invalid too, so also try with a minimal Ingress, and then with default settings.
   for (const part of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
     const without = retestOf(test, trial.render({ ...part, hasGoodExtension: true }))
     const [proven] = await prove([{ without, including: retestOf(test, trial.render(part)), isServed: false }])
@@ -58,7 +72,9 @@ export async function findExtensionFault(pipeline: Pipeline, test: ConfigTest): 
   return undefined
 }
 
-/** One search. It takes what it needs from the pipeline at the start, since that goes on changing. */
+/**
+ * One run of the search. It copies what it needs from the pipeline at the start, because the pipeline keeps changing.
+ */
 class Search {
   readonly #pipeline: Pipeline
   readonly #testConfig: ConfigTest
@@ -68,8 +84,12 @@ class Search {
   readonly #entryOf: ReturnType<Pipeline['quarantiner']>
   readonly #all: readonly Ingress[]
   readonly #served: ReadonlySet<Ingress>
-  /** Some settings, such as global authentication, only appear in the location of an Ingress. */
+  /**
+   * A minimal valid Ingress to include in tests, because some settings, such as global authentication, appear only in
+   * an Ingress's location.
+   */
   readonly #sample: readonly Ingress[]
+  /** The main ConfigMap's data: as it is applied, as it is written in the cluster, and as nginx last accepted it. */
   readonly #settings: { readonly [K in 'used' | 'written' | 'good']: SettingTexts }
 
   constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: RunningConfig | undefined) {
@@ -95,7 +115,7 @@ class Search {
     if (rejection !== undefined) {
       const suspects = this.#trial.contents()
       const contents = await this.#findContents(suspects)
-      // One of the suspects may be invalid too, and would fail every test of the settings.
+      // Test the settings without any Gateway contents, because an invalid one would fail every test.
       return contents.length > 0 ? contents : this.#findSetting(suspects, rejection)
     }
     const fresh = this.#all.filter((one) => !this.#served.has(one))
@@ -107,7 +127,8 @@ class Search {
       if (this.#running?.isOverdue()) {
         const holdingUp = await this.#findInvalid([...this.#served])
         if (holdingUp.length > 0) return holdingUp
-        // What fails in the running configuration may have been deleted since.
+        // The object that breaks the running configuration may have been deleted since, so test the current Ingresses
+        // together.
         const conflicts = fresh.length > 0 ? await this.#findConflicts([...this.#served, ...fresh]) : []
         if (conflicts.length > 0) return conflicts
       }
@@ -122,7 +143,10 @@ class Search {
     return test(part.ingresses)
   }
 
-  /** The items that nginx rejects beside the others before them, with proof. */
+  /**
+   * Bisects for the items that nginx rejects in combination with the items before them, and returns those that are
+   * confirmed.
+   */
   async #findAmong<T>(items: readonly T[], partOf: (kept: readonly T[]) => TrialPart, isServed: (item: T) => boolean) {
     const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(partOf(kept))
     const rejection = items.length === 0 ? undefined : await test(items)
@@ -156,7 +180,8 @@ class Search {
     const partOf = (settings: SettingTexts): TrialPart => ({ ingresses: this.#sample, without: contents, settings })
     const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(partOf(settings))
     const all = keysByDependency(used)
-    // If the first search ends at a key that must stay, the second looks for the change that has broken it.
+    // First search all keys, starting from the defaults. If that finds a key that must be kept, search the changed
+    // keys, starting from the last good settings.
     for (const [base, keys] of [
       [{}, all],
       [good, all.filter((key) => used[key] !== good[key])],
@@ -172,12 +197,13 @@ class Search {
       if (isRepeated ? !good[key] : written[key] === good[key] && isVitalSetting(key)) continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))
       const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
-      // A new value is no worse than a served one that fails too.
+      // If the last good value fails too, the new value is not the cause, so apply the stricter confirmation for served
+      // settings.
       const isServed = used[key] === good[key] || (key in good && (await test(withValue(good[key]))) !== undefined)
       const suspect = { without: () => test(before), including: () => test(withValue(used[key])), isServed }
       const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
       if ((await prove([suspect], control)).length === 0) continue
-      // What nginx has rejected then is the last good value.
+      // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
       if (isRepeated) quarantine.lastGood.settings = { ...good, [key]: '' }
       const retest = retestOf(this.#testConfig, this.#trial.render(partOf(withValue(used[key]))))
       return [{ kind: 'setting', key, value: written[key] ?? '', reason: found.refusal.message, retest }]
@@ -185,7 +211,9 @@ class Search {
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
   }
 
-  /** One new Ingress needs no search, and the test of the sample that has just passed begins its proof. */
+  /**
+   * Tests the only new Ingress without a search. The test of the sample that has just passed is the first control test.
+   */
   async #judgeAlone(ingress: Ingress): Promise<readonly Verdict[]> {
     const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })
     if (rejection === undefined || (await this.#test({ ingresses: this.#sample })) !== undefined) return []
@@ -193,7 +221,8 @@ class Search {
   }
 
   async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly Verdict[]> {
-    // A new Ingress that the search has seen rejected alone, and for its own text, need not fail again.
+    // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
+    // failing test.
     const evident = new Map<Ingress, Rejection>()
     const test = async (part: readonly Ingress[]): Promise<Rejection | undefined> => {
       const rejection = await this.#test({ ingresses: [...this.#sample, ...part] })
@@ -225,6 +254,8 @@ class Search {
     return found.flatMap(({ item, message, before }) => this.#verdictsOn([item], message, item, before))
   }
 
+  // Builds the quarantine entries for `blamed`. They are released when a test of `ingress` together with `rivals`
+  // passes.
   #verdictsOn(
     blamed: readonly Ingress[],
     message: string,

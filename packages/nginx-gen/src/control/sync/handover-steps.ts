@@ -1,6 +1,9 @@
-// The steps that get a configuration into nginx without losing a request or its data.
+// Plans the steps that start or reload nginx without losing requests or the data in its shared memory. ingress-ts
+// carries them out.
 
-/** `seed` leaves the data in a file, for shared dictionaries that the reload creates anew. */
+/**
+ * One step. `seed` writes the data to a file, from which nginx fills the shared dictionaries that the reload recreates.
+ */
 export type HandoverStep =
   | 'remove-sockets'
   | 'check-owner'
@@ -13,9 +16,11 @@ export type HandoverStep =
   | 'take-over'
 
 /**
- * The steps in order. `start` and `reload` end when a worker of the new configuration answers.
+ * Returns the steps that load the nginx.conf `text`, in order. `start` and `reload` finish when a worker of the new
+ * configuration answers.
  *
- * @param running - the file of the running nginx, and whether another controller has left it
+ * @param running - the nginx.conf of the running nginx, and whether another controller process started it; `undefined`
+ * if nginx is not running
  */
 export function handoverSteps(
   text: string,
@@ -28,7 +33,8 @@ export function handoverSteps(
     'write-files',
     ...(isResized ? (['seed'] as const) : []),
     'reload',
-    // An old worker would put a push into its old dictionaries, or handle it with the code of another release.
+    // Wait for the old workers, which would store a push in their old dictionaries, or handle it with another release's
+    // code.
     ...(isResized || running.isForeign ? (['await-old-workers', 'take-over'] as const) : []),
   ]
 }

@@ -1,5 +1,6 @@
-// The configuration that is being tested and loaded. The pipeline goes on changing meanwhile, so this keeps the data that
-// belongs to the text, and adds what is pushed to the running workers.
+// Holds the nginx.conf that the synchronizer is testing and loading, with its files and shared-memory data. The
+// pipeline keeps changing during a reload, so this keeps a copy of the data that matches the text, and adds whatever is
+// pushed to the running workers in the meantime.
 
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -11,37 +12,44 @@ import type { Settings } from '../pipeline/stage-parts.ts'
 import { wholeData } from './pending.ts'
 import { type AccessUpdate, pendingAccess } from './pending-access.ts'
 
-/** What a text was rendered from. */
+/**
+ * What an nginx.conf was rendered from: its base configuration, and its settings classes (the named locations that
+ * routes share).
+ */
 export interface RenderedConfig {
   readonly frame: WantedFrame
   readonly classes: readonly SettingsClass[]
   readonly settings: Settings
-  /** The Secrets, ConfigMaps and regexes of Gateways. */
+  /** The keys of the Secrets, ConfigMaps and regexes that Gateways and routes use. */
   readonly contents: readonly string[]
 }
 
-/** An unused class costs nginx some kilobytes; one that comes back costs a reload. */
+/**
+ * The number of unused settings classes to keep in nginx.conf. Each costs nginx a few kilobytes, but saves a reload if
+ * it is needed again.
+ */
 const maxUnusedClasses = 64
 
-/** A configuration with its data. */
+/** A configuration that is about to be loaded, with its data. */
 export class NextConfig implements RenderedConfig {
   readonly frame: WantedFrame
   readonly settings: Settings
   readonly classes: readonly SettingsClass[]
-  /** Those of `classes` that routes enter. */
+  /** The members of `classes` that some route uses. */
   readonly used: readonly SettingsClass[]
   readonly contents: readonly string[]
   readonly text: string
   readonly files: NamedFile[]
   readonly data: { readonly [K in keyof DynamicData]: Record<string, string> }
-  /** The routes that were pushed since. The new workers may have missed them. */
+  /** The routes that were pushed after rendering. The new workers may have missed them. */
   readonly laterRoutes: Record<string, string | null> = {}
-  /** The access checks that take effect with it, oldest first. */
+  /** The changes of access checks that take effect with this configuration, oldest first. */
   readonly access: AccessUpdate[]
 
   constructor(pipeline: Pipeline, running: RenderedConfig | undefined) {
     const { frame, outputs, settings, options } = pipeline
-    // Under other settings, or once its file is removed, an unused class would be invalid.
+    // Keep unused classes only if they are still valid: the settings are unchanged, and the class names no file, which
+    // may be removed.
     const unused = (running?.settings === settings ? running.classes : [])
       .filter((one) => outputs.classes.get(one.name) === undefined && !JSON.stringify(one).includes(options.filesDir))
       .slice(0, maxUnusedClasses)
@@ -56,7 +64,7 @@ export class NextConfig implements RenderedConfig {
     this.access = [pendingAccess(outputs)]
   }
 
-  /** Adds a change that needs only classes of this configuration. */
+  /** Adds a pushed change to the data. The change must use only settings classes that this configuration has. */
   amend(change: DataChange, files: readonly NamedFile[]): void {
     for (const kind of ['backends', 'servers', 'certificates', 'routes'] as const)
       for (const [key, text] of Object.entries(change[kind]))

@@ -1,5 +1,9 @@
-// The changes of access checks that nginx has not applied. The journals of `servers` and `attachments` hold what it applies
-// instead, so they are committed whenever a host or route takes effect.
+// Finds the changes to access checks that nginx has not applied yet, so that access-guard.ts can deny the affected
+// paths.
+//
+// The pipeline's tables `servers` and `attachments` remember the last committed value of each key (see
+// ../graph/graph.ts). A host or route is committed whenever it takes effect, so the committed values are what nginx
+// applies, and the current ones are what it should apply.
 
 import { deepEqual, groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import { parseRulesEntry } from '../../generate/routing/gateway-entry.ts'
@@ -17,25 +21,28 @@ import type { Outputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { asRouteTable } from '../pipeline/session-rules.ts'
 
-/** Values of the two tables; `undefined` for a removal. */
+/** Changed entries of the tables `servers` and `attachments`. `undefined` means that the entry was removed. */
 export interface AccessUpdate {
   readonly servers: readonly (readonly [string, Server | undefined])[]
   readonly attachments: readonly (readonly [string, RouteAttachment | undefined])[]
 }
 
-/** An Ingress or route with a change that is not applied. */
+/** An Ingress or route with a change to its access checks that nginx has not applied. */
 export interface PendingObject {
   readonly object: ObjectRef
-  /** Whether one of its paths has gained a protection. Otherwise its checks were only edited. */
+  /** Whether one of its paths has gained a protection, rather than only had one edited. */
   readonly hasGained: boolean
 }
 
-/** Everything that nginx may not have applied. */
+/** Returns all uncommitted changes of the two tables. */
 export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
   return { servers: servers.changes(), attachments: attachments.changes() }
 }
 
-/** The part of it that is in effect without a reload, because its entry of the routing table has been pushed. */
+/**
+ * Returns the uncommitted changes that are already in effect without a reload, because their routing table entries have
+ * been pushed.
+ */
 export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedFrame): AccessUpdate {
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
   const isRouted = (host: string, now: Server | undefined): boolean =>
@@ -54,18 +61,22 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
   }
 }
 
+/** Returns the lower-case hosts that have their own server block, and so change only with a reload. */
 const blocksOf = oncePerObject(
   ({ model, routed }: WantedFrame): ReadonlySet<string> =>
     new Set(model.servers.flatMap(({ host }) => (routed.has(host) ? [] : host.toLowerCase()))),
 )
 
-/** Records that nginx applies these values. */
+/** Records that nginx now applies these values. */
 export function commitAccess(outputs: Outputs, { servers, attachments }: AccessUpdate): void {
   outputs.servers.commitValues(servers)
   outputs.attachments.commitValues(attachments)
 }
 
-/** The objects whose access checks wait for a reload, and the paths to deny meanwhile; `undefined` if there is none. */
+/**
+ * Returns the objects whose access checks are waiting for a reload, and the paths to deny until then. `denied` is
+ * `undefined` if there are no such paths.
+ */
 export function findPendingAccess(
   pipeline: Pipeline,
   running: WantedFrame,

@@ -1,4 +1,5 @@
-// What nginx, and the reports, have not got yet: the journals of the pipeline's tables.
+// Tells the synchronizer what has not yet been pushed to nginx or reported. It reads the journals of the pipeline's
+// tables, which list the keys that changed since their last commit (see ../graph/graph.ts).
 
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../../generate/shared-memory/changes.ts'
@@ -25,26 +26,28 @@ function byKind<T>(
   return { backends, servers, certificates, routes }
 }
 
-/** All data. */
+/** Returns all data for nginx's shared memory, whether or not it has changed. */
 export function wholeData(outputs: Outputs): { [K in keyof DynamicData]: Record<string, string> } {
   return byKind(outputs, (table) => table.entries())
 }
 
-/** The data that has changed. */
+/** Returns the data that has changed since the last push, with `null` for a removed key. */
 export function pendingChange(outputs: Outputs): DataChange {
   return byKind(outputs, (table) => table.changes().map(([key, text]) => [key, text ?? null]))
 }
 
 /**
- * The part of it that need not wait for a reload: no route names a class outside `classes` or a file that is not
- * written, and nothing is removed that the running configuration may still use.
+ * Returns the part of the pending change that can be pushed before a reload. It omits routes that need a settings class
+ * (a named location) outside `classes` or a file that is not written yet, and removals of anything that the running
+ * configuration may still use.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
   const passing = passingBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
   const awaited = [...passing, ...added(outputs.files).map(([name]) => name)]
   const isReady = (text: string): boolean =>
     classesIn(text).every((name) => classes.has(name)) && !awaited.some((name) => text.includes(name))
-  // An entry may also be removed because its host gets a server block, or has parts that are replaced.
+  // Remove an entry early only if its host is really gone. Entries are also removed when a host moves to a server
+  // block, or when the parts of a large entry are replaced.
   const isGone = (key: string): boolean =>
     key.startsWith('R')
       ? gateway.hostnames.get(key.slice(key.lastIndexOf(' ') + 1)) === undefined
@@ -57,9 +60,12 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
   )
 }
 
-/** A backend name that passes to another namespace must not change under the routes that still use it. */
+/**
+ * Returns the backend names that now refer to a Service in another namespace. Such a backend must not be pushed while
+ * old routes still use the name.
+ */
 function passingBackends({ backends }: Outputs): readonly string[] {
-  // From now on nginx may have the new ones.
+  // Treat new backends as committed, because nginx may have them from this push on.
   backends.commitValues(added(backends))
   return backends.changes().flatMap(([name, now]) => {
     const before = backends.committed(name)?.service
@@ -67,14 +73,14 @@ function passingBackends({ backends }: Outputs): readonly string[] {
   })
 }
 
-/** The keys that have a value now and had none at their last commit, with that value. */
+/** Returns the entries whose key had no value at its last commit. */
 export function added<V>(table: Table<V>): readonly (readonly [string, V])[] {
   return table
     .changes()
     .flatMap(([key, value]) => (value === undefined || table.committed(key) !== undefined ? [] : [[key, value]]))
 }
 
-/** Why nginx reloads, for the log. */
+/** Returns the reasons for a reload, for the log. */
 export function reasonsToReload(
   { outputs, frame }: Pipeline,
   loaded: Loaded,
@@ -93,7 +99,7 @@ export function reasonsToReload(
   return [...hosts, ...reloadCauses(blocksOf(before), blocksOf(frame))].slice(0, 11)
 }
 
-/** The certificates that hosts get with the pending data. */
+/** Returns the hosts whose certificate changes with the pending data, each with its new certificate. */
 export function newCertificates({ outputs, settings }: Pipeline): Accepted['certificates'] {
   return outputs.data.servers.changes().flatMap(([key, id = '']) => {
     const certificate =
@@ -103,8 +109,9 @@ export function newCertificates({ outputs, settings }: Pipeline): Accepted['cert
 }
 
 /**
- * Notes what the pipeline has now. The result is to be called once nginx serves that, when the pipeline may have moved on:
- * it makes those the last good versions, and returns what is new.
+ * Captures the pipeline's current state, and returns a function to call once nginx serves that state, even if the
+ * pipeline has changed since. That function records the captured objects as the last good versions, and returns what is
+ * new.
  */
 export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificates'> {
   const { outputs, quarantine, gateway, settings } = pipeline

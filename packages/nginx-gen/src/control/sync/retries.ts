@@ -1,5 +1,6 @@
-// Ends a quarantine. The configuration that proved the fault is tested again with back-off, beside the sync. While nginx
-// rejects it nothing else happens, so an invalid object causes no reload and no report.
+// Releases objects from the quarantine (the list of what nginx has rejected). The `nginx -t` test that confirmed each
+// failure is repeated with backoff, in the background of the sync. While that test keeps failing nothing else happens,
+// so an invalid object causes no reloads and no repeated reports.
 
 import { type Ingress, keyOf } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -10,10 +11,12 @@ import { isSameIngress } from '../quarantine/same-ingress.ts'
 import type { Candidate, ConfigTest } from './sync-port.ts'
 import { Trial } from './trial.ts'
 
-/** An entry, and the test that ends it by passing. */
+/** A quarantine entry, with the test that releases it once it passes. */
 export type Verdict = Quarantined & { readonly retest: Check }
 
-/** Something that is left out. */
+/**
+ * A quarantine entry or a rejected extension. `isInForce` reports whether it is still excluded, and `end` restores it.
+ */
 interface Exclusion {
   isInForce(): boolean
   end(): void
@@ -22,17 +25,17 @@ interface Exclusion {
 interface Retry {
   exclusions: readonly Exclusion[]
   delayMs: number
-  /** Infinite while its test runs. */
+  /** The time of the next test; infinite while the test is running. */
   dueMs: number
 }
 
 const firstDelayMs = 5000
 const longestDelayMs = 30_000
 
-/** The tests that are waiting. */
+/** Schedules the repeated tests. */
 export class Retries {
   readonly #retries = new Map<Check, Retry>()
-  /** The entry that each one has replaced, when a fallback was rejected too. */
+  /** For each entry, the earlier entry that it replaced when the object's fallback version was rejected too. */
   readonly #replaced = new WeakMap<Quarantined, Quarantined | undefined>()
   readonly #nowMs: () => number
   #freeTests: number
@@ -47,7 +50,9 @@ export class Retries {
     this.#retries.set(retest, { exclusions, delayMs: firstDelayMs, dueMs: this.#nowMs() + firstDelayMs })
   }
 
-  /** Quarantines an entry until its test passes. */
+  /**
+   * Adds an entry to the quarantine until `retest` passes. If it replaced an earlier entry, that one is then restored.
+   */
   enforce(quarantine: Quarantine, entry: Quarantined, retest: Check): void {
     const replaced = quarantine.current(entry)
     const good = entry.kind === 'ingress' ? quarantine.lastGood.ingresses.get(entry.key) : undefined
@@ -65,7 +70,7 @@ export class Retries {
     })
   }
 
-  /** Starts the tests that are due, the longest waiting first. */
+  /** Starts the tests that are due, most overdue first. `onEnded` is called after each test that passes. */
   runDue(onEnded: () => void): void {
     for (const [retest, retry] of [...this.#retries].sort(([, a], [, b]) => a.dueMs - b.dueMs)) {
       retry.exclusions = retry.exclusions.filter((one) => one.isInForce())
@@ -97,12 +102,18 @@ export class Retries {
   }
 }
 
-/** The test of a text. It holds on to nothing else of the search. */
+/**
+ * Returns a repeatable test of one configuration. It is a separate function so that the closure does not keep the
+ * search's state in memory.
+ */
 export function retestOf(test: ConfigTest, candidate: Candidate): Check {
   return () => test(candidate)
 }
 
-/** The test of an Ingress beside its rivals. It is rendered anew if they change, or another may define its variable. */
+/**
+ * Returns a repeatable test of an Ingress together with the Ingresses that it conflicted with. The configuration is
+ * rendered again if those change, or if another Ingress may define a variable that it lacks.
+ */
 export function retestOfIngress(
   pipeline: Pipeline,
   test: ConfigTest,

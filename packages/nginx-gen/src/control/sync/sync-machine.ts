@@ -1,15 +1,27 @@
-// The decisions of a sync as a pure function: (state, event, now) → state and commands. `synchronizer.ts` carries the
-// commands out, and each ends with an event.
+// The state machine that decides how a change reaches nginx: by a push to shared memory, or by `nginx -t` and a reload.
+// It is a pure function from a state, an event and the time to a new state and commands. synchronizer.ts executes the
+// commands, and reports their results as events.
 //
-//   idle ─changed─▶ rendering ─▶ adopting ─▶ auditing ─▶ pushing ─▶ idle             (each only where it is needed)
-//                       ▲            a reload is needed: pushing-early ─▶ testing ─▶ reloading ─▶ auditing …
-//                       └── quarantined ◀── auditing, or isolating ◀── nginx rejects ┘
-//   a failure, a rate limit ─▶ waiting ─elapsed─▶ rendering
+// A push is enough if nginx already has the wanted *base configuration* (nginx.conf without its settings classes) and
+// every wanted *settings class* (a named location that paths with equal settings share).
 //
-// Testing, isolating and reloading take as long as the largest tenant makes them, so what needs no reload is pushed
-// meanwhile. The same holds for the wait after a failure.
+// - Without a reload: idle → rendering → adopting → auditing → pushing → idle. Phases that are not needed are skipped.
+// - With a reload: rendering → auditing → pushing-early → testing → reloading → pushing → idle.
+// - If nginx rejects the configuration (testing → isolating) or a regex (auditing), the cause is quarantined, and
+//   rendering starts again.
+// - After a failure, or at a rate limit: waiting → rendering.
+//
+// Testing, isolating and reloading can be slow in a large cluster, so changes that need no reload are pushed alongside
+// them in a *side push*. The same happens during the wait after a failure.
 
-/** What the machine is doing. */
+/**
+ * What the machine is doing. The less obvious phases are:
+ *
+ * - `adopting`: taking over an nginx that another controller process started, without a reload;
+ * - `auditing`: having the running nginx compile new regexes;
+ * - `pushing-early`: pushing what the running configuration can already serve, before a reload;
+ * - `isolating`: searching for the object that makes `nginx -t` fail.
+ */
 export type SyncPhase =
   | 'idle'
   | 'waiting'
@@ -22,59 +34,73 @@ export type SyncPhase =
   | 'isolating'
   | 'reloading'
 
-/** The configuration that nginx's workers have read. */
+/**
+ * The configuration that nginx's workers have loaded: the ID of its base configuration, and the names of its settings
+ * classes.
+ */
 export interface Loaded {
   readonly frame: string
   readonly classes: ReadonlySet<string>
 }
 
-/** What a rendering wants. */
+/** A summary of the configuration that was last rendered. */
 export interface Wanted {
   readonly frame: string
   readonly classes: readonly string[]
-  /** Whether nginx has yet to say if some regexes compile. */
+  /** Whether there are regexes that nginx has not yet checked. */
   readonly hasNewPatterns: boolean
+  /** The number of Secrets that are still being fetched. The first sync waits for them. */
   readonly unreadSecrets: number
-  /** With `enable-serial-reloads`, while workers of an earlier configuration still run. */
+  /** True with `enable-serial-reloads` while workers of an earlier configuration are still running. */
   readonly mustDelayReload: boolean
 }
 
-/** Which data a push sends whole. After a reload the routes are already there. */
+/**
+ * What a push sends: only the changes, or all data. A reload loads the routes itself, so `all-but-routes` follows it.
+ */
 export type PushScope = 'changes' | 'all-but-routes' | 'all'
 
-/** The state. */
+/** The state of the machine. */
 export interface SyncState {
   readonly phase: SyncPhase
-  /** Something has changed since the last rendering. */
+  /** Whether anything has changed since the last rendering. */
   readonly isDirty: boolean
-  /** Absent after nginx has exited, so that the sync starts again. */
+  /** `undefined` before the first rendering, and after nginx has exited, so that the sync starts over. */
   readonly wanted: Wanted | undefined
-  /** Absent while nginx does not run, or runs a configuration that is not known. */
+  /** `undefined` while nginx is not running, or is running an unknown configuration. */
   readonly loaded: Loaded | undefined
-  /** Another controller started nginx, and its data is not known. */
+  /** Whether another controller process started nginx, so that its shared-memory data is unknown. */
   readonly isForeign: boolean
   readonly hasStarted: boolean
   readonly nextPush: PushScope
   readonly nextRenderMs: number
   readonly nextReloadMs: number
   readonly failures: number
-  /** Something has changed since the last rendering or side push. */
+  /** Whether anything has changed since the last rendering or side push. */
   readonly hasUnpushed: boolean
-  /** Present during a push beside a slow phase. The end of the phase's own command waits in it. */
+  /**
+   * Set during a side push. If the slow phase finishes first, its event is held in `waiting` until the push is done.
+   */
   readonly sidePush: { readonly waiting?: SyncEvent } | undefined
 }
 
-/** What happens. The first five may come at any time; the others end a command. `overdue`: paths may have to be denied. */
+/**
+ * An input of the machine. The first five kinds may arrive at any time, and the others report the result of a command.
+ * `overdue` means that reloads have failed for so long that unprotected paths may have to be denied.
+ */
 export type SyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' | 'overdue' }
   | { readonly kind: 'rendered'; readonly wanted: Wanted }
   | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' | 'pushed-meanwhile' }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'reloaded'; readonly loaded: Loaded }
-  /** With `hasUnpushed`, nginx can still take a part of the change. */
+  /** `hasUnpushed` means that part of the change can still be pushed despite the failure. */
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
-/** What to do. `accept` records the last good versions, reports, and has statuses written. */
+/**
+ * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses
+ * to be written.
+ */
 export type SyncCommand =
   | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' }
   | { readonly kind: 'push'; readonly scope: PushScope }
@@ -83,28 +109,31 @@ export type SyncCommand =
   | { readonly kind: 'report-failure'; readonly error: unknown; readonly failures: number }
   | { readonly kind: 'wake'; readonly atMs: number }
 
-/** The next state, and its commands. */
+/** The result of a transition: the next state, and the commands to execute. */
 export interface SyncStep {
   readonly state: SyncState
   readonly commands: readonly SyncCommand[]
 }
 
-/** The time and the limits. */
+/** The current time and the rate limit for reloads. */
 export interface SyncContext {
   readonly nowMs: number
   readonly reloadsPerSecond: number
 }
 
-/** A burst of changes is one push. */
+/** The minimum time between renderings, so that a burst of changes becomes one push. */
 const renderIntervalMs = 50
 const serialReloadPollMs = 1000
 const longestBackoffMs = 30_000
-/** Less, because the attempt that meets the end of an outage may itself take half a minute to fail. */
+/**
+ * The maximum backoff after a failed test or reload. It is shorter, because an attempt just before an outage ends may
+ * itself take 30 s to fail.
+ */
 const reloadBackoffMs = 10_000
 const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
 const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
-/** The state before the first change. `found` describes an nginx that already runs. */
+/** Returns the state before the first change. Pass `found` if an nginx is already running. */
 export function initialSyncState(found?: { readonly loaded: Loaded | undefined }): SyncState {
   return {
     ...{ phase: 'idle', isDirty: false, wanted: undefined, loaded: found?.loaded, isForeign: found !== undefined },
@@ -113,7 +142,7 @@ export function initialSyncState(found?: { readonly loaded: Loaded | undefined }
   }
 }
 
-/** One step. */
+/** Applies one event, and starts a side push if changes are waiting behind a slow phase. */
 export function syncStep(state: SyncState, event: SyncEvent, context: SyncContext): SyncStep {
   if (state.sidePush !== undefined && endsOfSlowPhases.has(event.kind))
     return { state: { ...state, sidePush: { waiting: event } }, commands: [] }
@@ -141,7 +170,7 @@ function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncSt
     case 'elapsed':
       return state.phase === 'waiting' ? resume({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
     case 'exited': {
-      // An nginx that has served does not wait for the back-off of a reload.
+      // If nginx was serving, restart it within a second instead of waiting for the backoff of a failed reload.
       const nextRenderMs =
         state.loaded && state.hasStarted ? Math.min(state.nextRenderMs, nowMs + 1000) : state.nextRenderMs
       return resume(
@@ -165,7 +194,7 @@ function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncSt
     case 'rejected':
       return enter(state, 'isolating', { kind: 'isolate', message: event.message })
     case 'quarantined':
-      // The reload that nginx rejected does not count against the rate limit.
+      // A reload that `nginx -t` rejected does not count against the rate limit.
       return render({ ...state, nextReloadMs: state.phase === 'isolating' ? 0 : state.nextReloadMs }, nowMs)
     case 'reloaded':
       if (state.wanted === undefined) return rest(state, nowMs)
@@ -182,7 +211,10 @@ function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncSt
   }
 }
 
-/** A reload that failed may still have happened. No frame fits then, and only the classes of both are safe to use. */
+/**
+ * Describes nginx after a failed reload, which may still have taken effect. Its base configuration is then unknown, and
+ * only the settings classes in both configurations are safe to use.
+ */
 function eitherConfig({ loaded, wanted }: SyncState): Loaded | undefined {
   return loaded && { frame: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
@@ -196,7 +228,7 @@ function render(state: SyncState, nowMs: number): SyncStep {
   return enter(next, 'rendering', { kind: 'render' })
 }
 
-/** Renders if something has changed, unless a command is running. */
+/** Starts or schedules a rendering if something has changed and no command is running. */
 function resume(state: SyncState, nowMs: number): SyncStep {
   if (!state.isDirty || state.sidePush || (state.phase !== 'idle' && state.phase !== 'waiting'))
     return { state, commands: [] }
@@ -205,12 +237,13 @@ function resume(state: SyncState, nowMs: number): SyncStep {
     : enter(state, 'waiting', { kind: 'wake', atMs: state.nextRenderMs })
 }
 
+/** Ends the current sync after the commands `first`, and starts the next one if something has changed. */
 function rest(state: SyncState, nowMs: number, ...first: readonly SyncCommand[]): SyncStep {
   const next = resume({ ...state, phase: 'idle' }, nowMs)
   return { state: next.state, commands: [...first, ...next.commands] }
 }
 
-/** The next thing that stands between nginx and what is wanted. */
+/** Chooses the next phase that brings nginx closer to the wanted configuration. */
 function proceed(state: SyncState, context: SyncContext): SyncStep {
   const { loaded, isForeign, wanted } = state
   if (wanted === undefined) return rest(state, context.nowMs)

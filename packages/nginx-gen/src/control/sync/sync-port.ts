@@ -1,4 +1,5 @@
-// What a synchronizer needs from nginx and from the daemon around it.
+// The interface through which the synchronizer (synchronizer.ts) reaches nginx, the clock and the log. ingress-ts
+// implements it, and tests simulate it.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -8,35 +9,35 @@ import type { Rejection } from '../quarantine/isolate.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
 import type { PatternCompiler } from '../quarantine/state-options.ts'
 
-/** An nginx.conf and the files that it names. */
+/** An nginx.conf and the files that it refers to. */
 export interface Candidate {
   readonly text: string
   readonly files: readonly NamedFile[]
 }
 
-/** Runs `nginx -t`; `undefined` if nginx accepts the configuration. */
+/** Runs `nginx -t`. Resolves to `undefined` if nginx accepts the configuration. */
 export type ConfigTest = (candidate: Candidate) => Promise<Rejection | undefined>
 
-/** Everything that a start or reload needs. */
+/** Everything that is needed to start or reload nginx. */
 export interface ReloadRequest extends Candidate {
-  /** The new workers must have its routes from their first request on. */
+  /** The data for shared memory. The new workers must have its routes before their first request. */
   readonly data: DynamicData
-  /** Whether nginx runs without this controller's backends and certificates. */
+  /** Whether another controller process started nginx, so that it lacks this controller's backends and certificates. */
   readonly isForeign: boolean
 }
 
-/** What has changed for the outside, now that nginx has accepted it. */
+/** What nginx has newly accepted, for writing statuses, Events and metrics. */
 export interface Accepted {
-  /** New or changed. */
+  /** The Ingresses that are new or changed. */
   readonly ingresses: readonly Ingress[]
   readonly problems: readonly Problem[]
   readonly certificates: readonly (readonly [host: string, certificate: Certificate])[]
-  /** `KIND namespace/name` of each route that changed or is gone. */
+  /** The `KIND namespace/name` of each route that was changed or deleted. */
   readonly routes: readonly string[]
   readonly haveGatewaysChanged: boolean
 }
 
-/** What a synchronizer reports. */
+/** An event that the synchronizer reports to the daemon. */
 export type SyncReport =
   | ({ readonly kind: 'accepted' } & Accepted)
   | {
@@ -48,31 +49,37 @@ export type SyncReport =
   | { readonly kind: 'adopted'; readonly text: string }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'quarantined'; readonly entry: Quarantined }
-  /** A change to the access checks of an Ingress or route waits for a failing reload. With `isDenied`, its paths answer 503. */
+  /**
+   * A change to the access checks of an Ingress or route is waiting for a reload that keeps failing. If `isDenied` is
+   * set, its paths answer 503.
+   */
   | { readonly kind: 'access-pending'; readonly object: ObjectRef; readonly isDenied: boolean }
   | { readonly kind: 'extension-rejected'; readonly file: string; readonly message: string }
   | { readonly kind: 'unread-secrets'; readonly count: number }
-  /** From the port, which tries the push again by itself. */
+  /** Reported by the `SyncPort` implementation, which retries the push itself. */
   | { readonly kind: 'push-failed'; readonly error: unknown }
   | { readonly kind: 'failed'; readonly error: unknown; readonly failures: number }
 
-/** The port. A call that rejects fails the sync, which is retried. */
+/** The synchronizer's side effects. A rejected promise fails the sync, which is then retried. */
 export interface SyncPort extends PatternCompiler {
   nowMs(): number
-  /** Has the event `elapsed` dispatched at this time, in place of an earlier request. */
+  /** Schedules the event `elapsed` for this time, replacing any earlier request. */
   wakeAt(atMs: number): void
-  /** Called right before the pipeline reads the state of the cluster that the next `accepted` is about. */
+  /** Called just before the pipeline reads the cluster state that the next `accepted` report will describe. */
   beforeUpdate(): void
-  /** Waits a while for Secrets that were looked up for the first time, and follows these names if given; true to render again. */
+  /**
+   * Waits briefly for Secrets that were looked up for the first time, and starts resolving `externalNames` if given.
+   * Resolves to true if the pipeline should be updated again.
+   */
   settle(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>
   pushChange(change: DataChange): Promise<void>
   pushAll(data: Omit<DynamicData, 'routes'> & Partial<DynamicData>): Promise<void>
-  /** It may run several times at once. */
+  /** Runs `nginx -t`. Several calls may run concurrently. */
   readonly test: ConfigTest
-  /** Starts or reloads nginx, and resolves only when workers of this very configuration answer. */
+  /** Starts or reloads nginx, and resolves only when workers with exactly this configuration answer. */
   reload(request: ReloadRequest): Promise<void>
-  /** Adds routes and their files to a reload that is under way. */
+  /** Adds routes and their files to a reload that is in progress. */
   amendReload(routes: DataChange['routes'], files: readonly NamedFile[]): void
   takeOver(): Promise<void>
   hasOldWorkers(): boolean

@@ -1,4 +1,8 @@
-// Carries out the commands of the sync machine, on the pipeline and through the port.
+// Keeps nginx in sync with the cluster. ingress-ts creates one `Synchronizer` and dispatches an event for each change.
+//
+// The state machine in sync-machine.ts decides what to do next, and its header explains the phases and terms. This file
+// executes its commands: it updates the pipeline, pushes data to shared memory, tests and reloads nginx through a
+// `SyncPort`, and quarantines the objects that nginx rejects.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -32,28 +36,31 @@ import {
 } from './sync-machine.ts'
 import type { Accepted, SyncPort } from './sync-port.ts'
 
-/** The limits, and an nginx that already runs. */
+/** The limits on reloads and on concurrent runs of `nginx -t`. */
 export interface SynchronizerOptions {
   readonly reloadsPerSecond: number
   readonly parallelTests: number
-  /** `config` is the text that its workers have read, if that is known. */
+  /** Set if an nginx is already running. `config` is the nginx.conf that its workers have loaded, if that is known. */
   readonly found?: { readonly config: string | undefined } | undefined
 }
 
-/** How long a change waits for its reload while the running configuration fails `nginx -t` too. */
+/**
+ * How long a change waits for its reload while the running configuration also fails `nginx -t`. After that, served
+ * objects may be quarantined.
+ */
 const outageLimitMs = 120_000
 
-/** Keeps nginx at what the pipeline wants. */
+/** Executes the commands of the sync machine, so that nginx runs what the pipeline has computed. */
 export class Synchronizer {
-  /** The configuration that nginx runs. */
+  /** The nginx.conf that nginx is running. */
   text: string
   #state: SyncState
   readonly #pipeline: Pipeline
   readonly #port: SyncPort
   readonly #options: SynchronizerOptions
-  /** The frame and the classes of `text`, as far as they were rendered here. */
+  /** What `text` was rendered from; `undefined` until this controller has loaded or adopted a configuration. */
   #running: RenderedConfig | undefined
-  /** From its test until the next rendering. */
+  /** The configuration that is being loaded. It is set from its test until the next rendering. */
   #next: NextConfig | undefined
   #reasons: readonly ReloadCause[] = []
   #accept: ReturnType<typeof checkpoint> | undefined
@@ -63,7 +70,7 @@ export class Synchronizer {
   readonly #guard: AccessGuard
   #rejectedExtension: Pipeline['extension']
   #testedAtMs = 0
-  /** Since when a failing test of the running configuration holds back a reload. */
+  /** The time since which the running configuration has failed `nginx -t` and blocked a reload. */
   #outageSinceMs: number | undefined
   #isClosed = false
 
@@ -101,14 +108,17 @@ export class Synchronizer {
     }
   }
 
-  /** Starts what is due: tests of what is in quarantine, and the denial of unprotected paths. To be called every second. */
+  /**
+   * Starts the retests of quarantined objects that are due, and the denial of unprotected paths if reloads keep
+   * failing. Call it every second.
+   */
   tick(): void {
     if (this.#isClosed) return
     this.#retries.runDue(() => this.dispatch({ kind: 'changed' }))
     if (this.#running !== undefined && this.#guard.isDue()) this.dispatch({ kind: 'overdue' })
   }
 
-  /** Lets the running commands finish. */
+  /** Stops handling events, and waits for the running commands to finish. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#retries.close()
@@ -168,12 +178,12 @@ export class Synchronizer {
     return { kind: 'rendered', wanted }
   }
 
-  /** Updates the pipeline; true if it has regexes that nginx has not compiled. */
+  /** Updates the pipeline. Resolves to true if there are regexes that nginx has not compiled yet. */
   async #refresh(beforeUpdate?: () => void): Promise<boolean> {
     const { externalNames, patterns } = this.#pipeline.outputs
-    // The changes of one turn of the event loop are one update.
+    // Yield first, so that changes which are dispatched together become one update.
     await undefined
-    // Looking up a Secret has it read, and its content may name another.
+    // Looking up a Secret fetches it, and its content may refer to another Secret, so repeat up to three times.
     for (let rounds = 0, isDue = true; isDue; rounds++) {
       beforeUpdate?.()
       this.#update()
@@ -200,6 +210,7 @@ export class Synchronizer {
     return extension === quarantine.lastGood.extension ? undefined : extension
   }
 
+  // Reverts to the last good extension until `retest` passes. Returns false if that extension is already in use.
   #giveUpExtension(message: string, retest?: Check): boolean {
     const [pipeline, extension] = [this.#pipeline, this.#newExtension()]
     if (extension === undefined) return false
@@ -220,7 +231,10 @@ export class Synchronizer {
     return { kind: 'adopted' }
   }
 
-  /** A regex in the routing table does not pass `nginx -t`, so the running nginx compiles each new one first. */
+  /**
+   * Has the running nginx compile each new regex, and quarantines the objects whose regex fails. `nginx -t` cannot do
+   * this, because it never sees the routing table.
+   */
   async #audit(): Promise<SyncEvent> {
     const pipeline = this.#pipeline
     const { patterns } = pipeline.outputs
@@ -260,7 +274,7 @@ export class Synchronizer {
     const { outputs } = this.#pipeline
     const files = await this.#writeNewFiles()
     await (scope === 'changes' ? this.#pushChange(pendingChange(outputs), files) : this.#pushAll(scope))
-    // After a reload the pipeline may be ahead of nginx.
+    // After a reload the pipeline may be ahead of nginx, so its pending access changes are not all applied.
     if (this.#next === undefined) commitAccess(outputs, pendingAccess(outputs))
     await this.#guard.release()
     return { kind: 'pushed' }
@@ -280,7 +294,7 @@ export class Synchronizer {
     this.#certificates = [...this.#certificates, ...certificates]
   }
 
-  /** Pushes what needs only these classes. */
+  /** Pushes the changes that need only these settings classes. */
   async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<SyncEvent> {
     const { outputs } = this.#pipeline
     await this.#pushChange(earlyChange(this.#pipeline, classes), files)
@@ -307,7 +321,7 @@ export class Synchronizer {
     return added(this.#pipeline.outputs.files).length > 0
   }
 
-  /** A route may name a password file. */
+  /** Writes the files that are new, such as a password file that a pushed route refers to. */
   async #writeNewFiles(): Promise<readonly NamedFile[]> {
     const { files } = this.#pipeline.outputs
     const fresh = added(files).map(([, file]) => file)
@@ -316,16 +330,16 @@ export class Synchronizer {
     return fresh
   }
 
-  /** Pushes what both the running and the next configuration can serve. */
+  /** Pushes, during a slow phase, the changes that both the running and the next configuration can serve. */
   async #pushMeanwhile(loaded: Loaded): Promise<SyncEvent> {
     try {
       while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
       const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
-      // Only the routes that name a file wait for it. The next sync reports why it cannot be written.
+      // If a file cannot be written, only the routes that refer to it are held back. The next sync reports the error.
       const files = await this.#writeNewFiles().catch(() => [])
       await this.#pushEarly(new Set(classes ?? loaded.classes), files)
     } catch {
-      // What nginx has is unknown, so the next sync sends everything and reports what fails.
+      // nginx's data is now unknown, so the next sync sends everything and reports any error.
       this.dispatch({ kind: 'data-lost' })
     }
     return { kind: 'pushed-meanwhile' }
@@ -351,7 +365,7 @@ export class Synchronizer {
       if (this.#pipeline.extension === extension) this.#giveUpExtension(message, proof)
       return { kind: 'quarantined' }
     }
-    // An unused class may read a variable that a snippet no longer defines.
+    // Try without the unused settings classes, which may read a variable that no snippet defines any more.
     if (classes.length > used.length && (await this.#port.test({ text: frame.textWith(used), files })) === undefined) {
       this.#running &&= { ...this.#running, classes: [] }
       return { kind: 'quarantined' }
@@ -360,12 +374,15 @@ export class Synchronizer {
     const found = this.#quarantine(
       await findRejected(this.#pipeline, this.#port.test, this.#options.parallelTests, this.#runningConfig()),
     )
-    // The search reads the cluster as it is now.
+    // The search uses the current cluster, so finding nothing is an error only if nothing has changed since the test.
     if (found === undefined && !this.#state.isDirty) throw new Error(`nginx rejects the configuration: ${message}`)
     return { kind: 'quarantined' }
   }
 
-  /** There is none to keep while nginx is down, or runs what another controller has rendered. */
+  /**
+   * Describes the running configuration for the search. Returns `undefined` while nginx is down or runs another
+   * controller's configuration, since there is then none to preserve.
+   */
   #runningConfig(): RunningConfig | undefined {
     if (this.#state.loaded === undefined || this.#running === undefined) return undefined
     return {

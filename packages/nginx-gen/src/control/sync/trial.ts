@@ -1,4 +1,5 @@
-// A scratch pipeline that renders parts of the cluster, for the search for what nginx rejects.
+// Renders nginx configurations for subsets of the cluster, so that find-rejected.ts can test them with `nginx -t`. It
+// uses a scratch copy of the pipeline, and leaves the real one untouched.
 
 import { type ConfigMap, type Ingress, keyOf, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 import { Pipeline } from '../pipeline/pipeline.ts'
@@ -7,18 +8,18 @@ import { frozenSnapshot } from '../quarantine/frozen-snapshot.ts'
 import type { SettingTexts } from '../quarantine/left-out-settings.ts'
 import type { Candidate } from './sync-port.ts'
 
-/** A part of the cluster. */
+/** The subset of the cluster to render. */
 export interface TrialPart {
   readonly ingresses: readonly Ingress[]
-  /** Default: those in use. */
+  /** The data of the main ConfigMap. Default: the settings in use. */
   readonly settings?: SettingTexts
-  /** Gateway API contents that count as rejected. */
+  /** The keys of the Gateway API Secrets, ConfigMaps and regexes to treat as rejected. */
   readonly without?: readonly string[]
-  /** Whether the last good extension takes the place of the one in use. */
+  /** Whether to use the last good extension instead of the current one. */
   readonly hasGoodExtension?: boolean
 }
 
-/** Renders parts of the cluster as it was when the trial began. */
+/** Renders subsets of the cluster as it was when this object was created. */
 export class Trial {
   readonly #pipeline: Pipeline
   readonly #inUse: SettingTexts
@@ -47,17 +48,17 @@ export class Trial {
     this.#settings = this.#inUse
     this.#pipeline = new Pipeline(
       { snapshot: () => snapshot, slicesOf: source.view.slicesOf, unreadSecrets: () => new Set(), resolve: () => [] },
-      // The Ingresses of a part have lost their rejected names already.
+      // Skip host ownership: the Ingresses passed to `render` have already lost the host names that they may not use.
       { ...source.options, options: { ...options, hostOwnership: false } },
     )
     const { quarantine } = this.#pipeline
     this.#extensions = { inUse: source.extension, good: source.quarantine.lastGood.extension }
-    // They stay rejected whichever settings a part has.
+    // Copy the entries without their settings, so that they stay quarantined whichever settings are tested.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
   }
 
-  /** The Secrets, ConfigMaps and regexes that the Gateways and routes of the last part use. */
+  /** Returns the keys of the Secrets, ConfigMaps and regexes that Gateways and routes used in the last `render`. */
   contents(): readonly string[] {
     return this.#pipeline.quarantine.usedContents()
   }
@@ -71,7 +72,7 @@ export class Trial {
       const [name = '', namespace] = [one.metadata?.name, one.metadata?.namespace]
       if (before.get(name, namespace) !== this.#ingresses.get(name, namespace))
         pipeline.note({ kind: 'ingresses', key: keyOf(one) })
-      // A last good version may have what the ConfigMap now forbids.
+      // Register the Ingress as its own last good version, which may use annotations that the ConfigMap now forbids.
       quarantine.lastGood.ingresses.set(keyOf(one), one)
     }
     const extension = hasGoodExtension ? this.#extensions.good : this.#extensions.inUse
