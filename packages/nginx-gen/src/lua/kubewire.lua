@@ -1,5 +1,6 @@
--- Entry points of the data plane, one per phase of nginx that calls us. Called from the generated configuration by
--- constant one-line blocks; everything variable comes from nginx variables or from the shared dictionaries.
+-- The entry points that the generated nginx.conf calls, each from a constant one-line Lua block. A comment that starts
+-- with a phase, such as "rewrite:", says in which nginx phase the function runs. All variable input comes from nginx
+-- variables, or from the shared dictionaries to which the controller pushes routes, backends and certificates.
 
 local backends = require("kubewire.backends")
 local balancer = require("kubewire.balancer")
@@ -31,7 +32,7 @@ local _M = {}
 
 local swept_backends, swept_routes
 
--- Frees what the worker has decoded for backends, certificates and hosts that no longer exist.
+-- Frees this worker's cached backends, certificates and hosts that no longer exist.
 local function forget_deleted()
   local of_backends, of_routes = backends.version(), routes.version()
   if of_backends ~= swept_backends then
@@ -44,14 +45,15 @@ local function forget_deleted()
   swept_backends, swept_routes = of_backends, of_routes
 end
 
--- init_worker: seeds the worker's random numbers, tells that a new configuration runs, starts the metrics.
+-- init_worker: seeds the random numbers, activates this configuration's routing table, and starts the timers and
+-- metrics.
 function _M.init_worker(max_batch_size)
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
   route_tables.activate()
   if ngx.worker.id() == 0 then
     route_tables.drop_old_later()
     control.note_start()
-    -- This worker may replace one that has crashed.
+    -- This worker may be replacing one that crashed and left its counts behind.
     connection_limit.forget_ended()
     ngx.timer.every(1, connection_limit.forget_ended)
   end
@@ -61,7 +63,8 @@ function _M.init_worker(max_batch_size)
   end
 end
 
--- rewrite: 508 for a loop, 503 for a denied path, TLS redirect, the choice between main and canary, then 503 if that has no endpoints.
+-- rewrite: answers 508 for a loop and 503 for a denied path, redirects to HTTPS, and chooses the main or canary
+-- backend. Answers 503 if that has no endpoints.
 function _M.rewrite()
   if ngx.worker.exiting() then
     late_http2.send_away()
@@ -77,30 +80,31 @@ function _M.rewrite()
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
   drain.announce()
-  -- Made with all its fields: a table that grows is made anew.
+  -- Create the table with all its fields, because adding one later reallocates it.
   local ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_tries = 0 }
   ngx.ctx = ctx
   route_data.apply(ctx)
   requests.begin(ctx.kubewire_backend)
 end
 
--- rewrite, after that, of a location whose limit-connections Lua counts.
+-- rewrite, after `rewrite`: enforces `limit-connections`.
 _M.limit_connections = connection_limit.apply
 
--- rewrite of an error page; it also picks the page's backend.
+-- rewrite of an error page: counts the hop and picks the page's backend.
 function _M.count_hop()
   hops.count()
   substitute.choose_error_backend()
 end
 
--- rewrite of a mirror.
+-- rewrite of a mirror subrequest: drops it if mirrors form a loop.
 function _M.mirror()
   if not hops.may_mirror() then
     return ngx.exit(ngx.HTTP_NO_CONTENT)
   end
 end
 
--- The arguments are named because LuaJIT compiles no trace through `...`.
+-- Wraps a router so that it hands clients over to the new workers around a reload. The arguments are named because
+-- LuaJIT cannot compile a trace through `...`.
 local function draining(router)
   return function(drops_underscores, limits_size)
     backends.version()
@@ -115,21 +119,21 @@ local function draining(router)
   end
 end
 
--- rewrite of the server of all routed hosts: finds the route and enters its class.
+-- rewrite of the server that handles all hosts in the routing table: finds the route and jumps to its named location.
 _M.route = draining(route.route)
 
--- The same with Gateway API: on the address of the Ingresses, and on the ports of Gateways that have a Service.
+-- The routers with Gateway API: on the address of the Ingresses, on a Gateway's own ports, and for ACME challenges.
 _M.route_shared = draining(route.route_shared)
 _M.route_gateway = draining(route.route_gateway)
 _M.route_challenge = route.route_challenge
 
--- server_rewrite of an Ingress host with a server block, on an address that Gateways share.
+-- server_rewrite of an Ingress's own server block, on an address shared with Gateways: restores nginx's header limits.
 _M.restore_defaults = request_headers.restore_defaults
 
--- The phases of a Gateway API rule that has filters or timeouts.
+-- The handlers of a Gateway API rule that has filters or timeouts.
 _M.gateway = gateway_action
 
--- ssl_certificate on the ports of Gateways that have a Service.
+-- ssl_certificate on a Gateway's own ports: chooses the listener's certificate.
 function _M.gateway_certificate(rejects_unknown)
   if rejects_unknown and not certificates.of_listener(ssl.server_port(), ssl.server_name()) then
     return ngx.exit(ngx.ERROR)
@@ -137,23 +141,23 @@ function _M.gateway_certificate(rejects_unknown)
   return certificates.choose(ssl.server_name(), false, ssl.server_port())
 end
 
--- balancer: picks the endpoint for one try.
+-- balancer: picks the endpoint for one attempt.
 function _M.balance()
   requests.note_admission()
   return balancer.balance()
 end
 
--- access: asks an authentication service over connections that stay.
+-- access: sends an auth subrequest over keepalive connections.
 function _M.ask()
   return external_auth.ask()
 end
 
--- balancer of such a question.
+-- balancer of an auth subrequest: picks an endpoint of the authentication service.
 function _M.balance_question()
   return balancer.balance_question()
 end
 
--- log: forgets the request, lets the picker learn from the response, notes the request for the metrics.
+-- log: releases the request's state, passes the result to the load balancer, and records metrics and the span.
 function _M.log()
   local id = requests.id()
   requests.finish(id)
@@ -167,42 +171,42 @@ function _M.log()
   tracing.finish()
 end
 
--- set_by_lua of a traced location.
+-- set_by_lua of a traced location: starts the span.
 _M.trace = tracing.start
 
--- ssl_client_hello: chooses the certificate of the handshake by SNI, for all servers without a context of their own.
+-- ssl_client_hello: chooses the certificate by SNI, for all servers without their own SSL context.
 function _M.client_hello()
   return certificates.choose(clienthello.get_client_hello_server_name())
 end
 
--- ssl_certificate: the same for a server with a context of its own, which replaced what was chosen before.
+-- ssl_certificate: chooses again for a server with its own SSL context, which discards the earlier choice.
 function _M.certificate()
   return certificates.choose(ssl.server_name())
 end
 
--- ssl_certificate where answers of OCSP responders are stapled.
+-- ssl_certificate with OCSP stapling.
 function _M.stapled_certificate()
   return certificates.choose(ssl.server_name(), true)
 end
 
--- content of /configuration/backends on the status port.
+-- content of /configuration/backends on the status port: lists the backends.
 function _M.list_backends()
   return backends.list()
 end
 
--- init: fills shared dictionaries that are new, before a worker reads them.
+-- init: loads the control token and the routing table, and fills new shared dictionaries before any worker reads them.
 function _M.init()
-  -- Each read of ngx.var is a tail call, and LuaJIT leaves a phase with more than 15 of those to the interpreter.
+  -- Each read of ngx.var is a tail call, and by default LuaJIT does not compile a phase that has more than 15 of them.
   require("jit.opt").start("loopunroll=60")
   control_auth.load()
   routes.use(route_tables.load())
   return control.load_seed()
 end
 
--- rewrite of the control socket.
+-- rewrite of the control socket: checks the token.
 _M.authenticate = control_auth.check
 
--- content of the control socket.
+-- content of the control socket: handles the controller's requests.
 function _M.control()
   return control.handle()
 end

@@ -1,7 +1,7 @@
-// The Lua files beside this file, by the names under which they must lie in `luaDir`. This package reads no files:
-// whoever runs nginx copies or points to them (`exports` of package.json: `@kubewire/nginx-gen/lua/*`).
+// Lists the Lua files that the generated nginx.conf expects in `luaDir`. This package reads no files, so the program
+// that runs nginx must copy them or point to them. package.json exports them as `@kubewire/nginx-gen/lua/*`.
 
-/** Paths below the folder of `lua_package_path`, sorted. */
+/** The paths of the Lua files, sorted, relative to the directory in `lua_package_path`. */
 export const luaFiles: readonly string[] = [
   'kubewire.lua',
   'kubewire/address_ranges.lua',

@@ -1,4 +1,5 @@
--- Allow and deny lists, as ngx_http_access_module reads them. An address is a string of 4 or 16 bytes.
+-- Matches client addresses against allow and deny lists, like ngx_http_access_module, but without a reload.
+-- route_data.lua uses it. A parsed address is a string of 4 or 16 bytes.
 
 local ffi = require("ffi")
 
@@ -31,7 +32,7 @@ local function range_of(cidr)
   return { first = string.char(unpack(first)), last = string.char(unpack(last)) }
 end
 
--- Disjoint ranges in order, by the length of their addresses.
+-- Returns sorted, disjoint ranges for binary search, keyed by address length (4 or 16).
 local function index(cidrs)
   local ranges, by_length = {}, { [4] = {}, [16] = {} }
   for i, cidr in ipairs(cidrs) do
@@ -63,12 +64,12 @@ local function covers(by_length, address)
   return high > 0 and list[low].first <= address and address <= list[low].last
 end
 
--- Prepares the lists `denied` and `allowed`.
+-- Compiles the CIDR lists `ranges.denied` and `ranges.allowed`.
 function _M.compile(ranges)
   return { denied = index(ranges.denied), allowed = #ranges.allowed > 0 and index(ranges.allowed) }
 end
 
--- Whether they admit the client with this address.
+-- Reports whether the compiled lists admit a client address, given as text.
 function _M.admits(rules, text)
   local address = parse(text)
   if not address then

@@ -1,8 +1,9 @@
--- The affinity cookie: `<endpoint key>|<backend key>`. Reading it, and writing it where the rules ask for it.
+-- Reads and writes the session affinity cookie, whose value is `<endpoint key>|<backend key>`. The balancer uses the
+-- first part, and the choice between canary or weighted backends uses the second.
 
 local _M = {}
 
--- Key of the endpoint and of the backend that the request's cookie names.
+-- Returns the endpoint key and the backend key in the request's cookie.
 function _M.read(backend)
   local settings = backend.affinity
   if not settings then
@@ -16,7 +17,7 @@ function _M.read(backend)
   return endpoint_key or value, backend_key
 end
 
--- Whether the request's cookie names this backend.
+-- Reports whether the request's cookie names this backend.
 function _M.names(backend)
   local _, backend_key = _M.read(backend)
   if not backend_key then
@@ -30,9 +31,10 @@ function _M.names(backend)
   return false
 end
 
--- The cookie is set only on hosts and paths of Ingresses that asked for affinity.
+-- Reports whether to set the cookie. Ingresses can share a backend, so only hosts and paths that enable affinity get
+-- it.
 local function is_wanted(settings)
-  -- Only the rules that ask for affinity have this backend of a route.
+  -- `ingressBackends` marks the backend of a Gateway API route, which only rules with affinity use.
   if settings.ingressBackends then
     return true
   end
@@ -55,7 +57,7 @@ local function is_wanted(settings)
   return false
 end
 
--- Browsers that take `SameSite=None` for `Strict` or refuse the cookie (webkit bug 198181, Chrome 51 to 66).
+-- Detects browsers that treat `SameSite=None` as `Strict` or reject the cookie (WebKit bug 198181, Chrome 51 to 66).
 local function refuses_same_site_none(agent)
   return agent ~= nil
     and (
@@ -65,8 +67,8 @@ local function refuses_same_site_none(agent)
     )
 end
 
--- The path of a route's rule is a regex, or is decoded. It is used only if a browser would send the cookie back to this
--- request's path (RFC 6265, 5.1.4).
+-- Returns the cookie's path. A route rule's path may be a regex or percent-decoded, so it is used only if a browser
+-- would send the cookie back to this request's path (RFC 6265, 5.1.4).
 local function cookie_path(settings)
   if settings.path and settings.path ~= "" then
     return settings.path
@@ -81,7 +83,7 @@ local function cookie_path(settings)
   return is_usable and path or "/"
 end
 
--- Sends the cookie that names this endpoint, if the location wants one.
+-- Sets the cookie for this endpoint, if the location enables affinity.
 function _M.write(backend, endpoint_key)
   local settings = backend.affinity
   if not is_wanted(settings) then
@@ -116,7 +118,7 @@ function _M.write(backend, endpoint_key)
       add("SameSite=" .. same_site)
     end
   end
-  -- Before the backend's own headers arrive: theirs are added to it, and a further try replaces it.
+  -- The backend's own cookies are added to this header later, and a retry replaces it.
   ngx.header["Set-Cookie"] = table.concat(parts, "; ")
 end
 

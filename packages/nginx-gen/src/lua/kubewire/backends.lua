@@ -1,5 +1,5 @@
--- Backends as this worker knows them: one key per backend in the shared dictionary, decoded when it is first asked
--- for and again when it changed. A version number tells in one lookup whether anything changed at all.
+-- This worker's cache of backends (Service ports with their endpoints). The controller pushes one JSON value for each
+-- backend to a shared dictionary. A value is decoded on first use, and again when it changes.
 
 local cjson = require("cjson.safe")
 local drain = require("kubewire.drain")
@@ -20,8 +20,8 @@ local seen_version, seen_at
 
 local _M = { version_key = "version", prefix = "backend:" }
 
--- The version of the pushed data: one lookup tells whether anything has changed at all. Under load there are many requests
--- in a millisecond, which nginx's time counts, and one lookup for all of them.
+-- Returns the version of the pushed data, which changes with every push. It is read at most once a millisecond, so
+-- under load many requests share one lookup.
 function _M.version()
   local time = now()
   if time == seen_at then
@@ -36,7 +36,7 @@ function _M.version()
   return version
 end
 
--- The backend of that name, or nil when it is unknown or has no endpoints.
+-- Returns the backend with this name, or nil if it is unknown or has no endpoints.
 function _M.get(name, version)
   if not name or name == "" then
     return nil
@@ -57,7 +57,7 @@ function _M.get(name, version)
   return backend
 end
 
--- Drops the decoded backends that are no longer in the dictionary.
+-- Drops the cached backends that are no longer in the dictionary.
 function _M.forget_deleted()
   for name in pairs(known) do
     if dict:ttl("backend:" .. name) ~= 0 then
@@ -66,8 +66,8 @@ function _M.forget_deleted()
   end
 end
 
--- The backend of the current request, and the name of its canary, which a backend without endpoints has too.
--- Where several Services share a name, the route's own Service decides.
+-- Returns the current request's backend (nil without endpoints) and the name of its canary. If several Services have
+-- the same backend name, the route's namespace and Service select one.
 function _M.of_request(version)
   local var = ngx.var
   local name = var.proxy_upstream_name
@@ -80,7 +80,7 @@ function _M.of_request(version)
   return backend, entry and entry.alternative
 end
 
--- Answers with all backends as a JSON array.
+-- Responds with all backends as a JSON array.
 function _M.list()
   if ngx.req.get_method() ~= "GET" then
     return ngx.exit(ngx.HTTP_NOT_ALLOWED)
@@ -96,7 +96,8 @@ function _M.list()
   ngx.print("[", table.concat(texts, ","), "]")
 end
 
--- A backend with its picker out of its data; `old` is what it replaces, for pickers that keep state.
+-- Builds a backend and its picker (the load-balancing algorithm). `old` is the previous version, whose state a picker
+-- may keep.
 function _M.build(data, old)
   if data.ambiguous then
     return data
@@ -109,11 +110,11 @@ function _M.build(data, old)
     local port = tonumber(endpoint.port)
     local host = endpoint.address
     local key = (host:find(":", 1, true) and "[" .. host .. "]" or host) .. ":" .. endpoint.port
-    -- lua-resty-core parses the host like a URL: a bare IPv6 address would lose its last group to the port.
+    -- lua-resty-core parses the host like a URL, so it would read the last group of a bare IPv6 address as a port.
     local dialled = host:find(":", 1, true) and "[" .. host .. "]" or host
     peers[i] = { host = host, dialled = dialled, port = port, key = key }
   end
-  -- The names by which affinity cookies know this backend.
+  -- The backend names that affinity cookies may refer to.
   data.cookie_names = data.affinity and data.affinity.ingressBackends or { data.name }
   local keys = {}
   for i, name in ipairs(data.cookie_names) do

@@ -1,4 +1,5 @@
--- One try of one request: asks the backend's picker, tells nginx the address.
+-- nginx's balancer phase, which runs once for each attempt to proxy a request. It gets an endpoint from the backend's
+-- picker (its load-balancing algorithm), and applies retry limits and timeouts.
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")
@@ -8,11 +9,11 @@ local _M = {}
 
 local no_timeouts = {}
 
--- Also where the configuration allows more, or sets no limit. When connections fail at once, the worker serves nothing
--- else until the last try.
+-- Applies even if the configuration allows more attempts. When connections fail immediately, the worker serves nothing
+-- else until the last one.
 local most_tries = 32
 
--- Endpoints that failed in this request already, by key.
+-- Returns the set of endpoint keys that have already failed for this request.
 local function failed_peers(ctx)
   local last = ctx.kubewire_last_peer
   if not last then
@@ -27,7 +28,8 @@ local function failed_peers(ctx)
   return failed
 end
 
--- Whether the try before this one had a connection. nginx lists a time or a dash for each try, and a colon for this one.
+-- Reports whether the previous attempt connected. nginx lists a time or a dash for each attempt, and a colon for this
+-- one.
 local function had_connected()
   return (ngx.var.upstream_connect_time or ""):find("%d : $") ~= nil
 end
@@ -48,7 +50,7 @@ local function pick(backend, failed)
   return new_peer
 end
 
--- Limits a try by the timeouts of a Gateway API rule; false when the request has no time left.
+-- Applies the timeouts of a Gateway API rule to an attempt. Returns false if the request has no time left.
 local function limit_time(ctx, has_another_try)
   local action, now = ctx.kubewire_action or no_timeouts, ngx.now()
   local seconds = action.backendTimeout
@@ -58,18 +60,18 @@ local function limit_time(ctx, has_another_try)
   if not seconds then
     return true
   end
-  -- nginx's timers and its clock may differ by a tick.
+  -- nginx's timers and its clock may differ by a tick, so treat a few milliseconds as none.
   if seconds < 0.005 then
     return false
   end
   ctx.kubewire_deadline = now + seconds
-  -- A silent endpoint must leave time for the next one.
+  -- Shorten the connect timeout, so that an unresponsive endpoint leaves time for the next one.
   local connect = has_another_try and action.requestTimeout and math.max(seconds / 3, 0.005) or seconds
   ngx_balancer.set_timeouts(math.min(connect, 5), seconds, seconds)
   return true
 end
 
--- Tells nginx the address of an endpoint.
+-- Picks an endpoint and passes its address to nginx.
 local function dial(backend, ctx)
   local last = ctx.kubewire_last_peer
   if last and not had_connected() then
@@ -96,7 +98,7 @@ local function dial(backend, ctx)
       return ngx.exit(ngx.ERROR)
     end
   end
-  -- Unless a rule limits them, nginx counts tries against proxy_next_upstream_tries itself.
+  -- Unless a rule limits retries, nginx enforces proxy_next_upstream_tries itself.
   ctx.kubewire_tries = (ctx.kubewire_tries or 0) + 1
   if ctx.kubewire_tries < most_tries and (not retries or retries > 0) then
     ngx_balancer.set_more_tries(1)
@@ -111,7 +113,7 @@ function _M.balance()
   local ctx = ngx.ctx
   local backend = ctx.kubewire_backend
   if not backend then
-    -- A location without our rewrite step: an error page or a default backend.
+    -- The location has no Lua rewrite phase: it serves an error page or a default backend.
     backend = backends.of_request()
     if not backend then
       return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
@@ -121,7 +123,7 @@ function _M.balance()
   return dial(backend, ctx)
 end
 
--- A question to an authentication service: its backend stands in a variable of the question.
+-- Balances an auth subrequest, whose backend is named by $auth_upstream.
 function _M.balance_question()
   local ctx = ngx.ctx
   local backend = ctx.kubewire_backend or backends.get(ngx.var.auth_upstream)
@@ -129,7 +131,7 @@ function _M.balance_question()
     return ngx.exit(ngx.HTTP_BAD_GATEWAY)
   end
   ctx.kubewire_backend = backend
-  -- The location of an auth subrequest has no proxy_next_upstream_tries.
+  -- The location of an auth subrequest has no proxy_next_upstream_tries, so limit the retries here.
   ctx.kubewire_retries = ctx.kubewire_retries or 2
   return dial(backend, ctx)
 end

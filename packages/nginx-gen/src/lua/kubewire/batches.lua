@@ -1,4 +1,5 @@
--- Sends rows to a Unix socket of the controller, as one line of JSON ten times a second. No request waits for it.
+-- Sends rows of metrics or spans to a Unix socket of the controller, as one line of JSON up to ten times a second. A
+-- timer does the sending, so no request waits for it.
 
 local cjson = require("cjson.safe")
 
@@ -7,13 +8,13 @@ _M.__index = _M
 
 local interval = 0.1
 
--- Rows beyond `limit` in one second are dropped.
+-- Creates a sender that accepts at most `limit` rows a second (see `has_room`).
 function _M.new(socket_name, limit)
   local address = "unix:" .. ngx.config.prefix() .. socket_name
   return setmetatable({ address = address, limit = limit, rows = {}, second = 0, count = 0, dropped = 0 }, _M)
 end
 
--- A second line tells how many rows were dropped since the last batch that arrived.
+-- Sends the rows, and a second line with the number of rows dropped since the last successful batch.
 local function flush(_, self)
   local rows, dropped = self.rows, self.dropped
   self.rows, self.dropped, self.is_scheduled = {}, 0, false
@@ -33,7 +34,7 @@ local function flush(_, self)
   self.is_failing = not ok
 end
 
--- Whether another row may be added in this second.
+-- Counts a row against this second's limit, and reports whether it may be added.
 function _M:has_room()
   local second = ngx.time()
   if second ~= self.second then
@@ -51,7 +52,7 @@ function _M:add(row)
   self:schedule()
 end
 
--- Has the rows sent soon.
+-- Schedules a flush, unless one is pending.
 function _M:schedule()
   -- An exiting worker accepts only timers without a delay.
   self.is_scheduled = self.is_scheduled or ngx.timer.at(ngx.worker.exiting() and 0 or interval, flush, self)

@@ -1,4 +1,5 @@
--- Main or canary for one request: affinity cookie, header, cookie, weight; the first that decides.
+-- Chooses between an Ingress's main backend and its canary. The first of these that applies decides: the affinity
+-- cookie, the canary header, the canary cookie, the weight.
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")
@@ -74,7 +75,7 @@ local function goes_to_canary(main, alternative)
   return math.random(policy.weightTotal or 100) <= (policy.weight or 0)
 end
 
--- The backend that serves this request; nil if it belongs to the main one, and that has no endpoints.
+-- Returns the backend for this request, or nil if the main backend is chosen and has no endpoints.
 function _M.choose(version)
   local main, alternative_name = backends.of_request(version)
   if not alternative_name then

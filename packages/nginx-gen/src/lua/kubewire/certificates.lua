@@ -1,5 +1,6 @@
--- Certificates by SNI: host → id in one dictionary, id → PEM in another. Ids are content hashes, so what a worker
--- parsed once stays right. Without an entry the certificate on disk is served.
+-- Chooses the TLS certificate by SNI, so that certificates change without a reload. One shared dictionary maps hosts to
+-- IDs, and another maps IDs to PEM. An ID is a content hash, so a parsed certificate never goes stale. A host without
+-- an entry gets the default certificate on disk.
 
 local hostnames = require("kubewire.hostnames")
 local lrucache = require("resty.lrucache")
@@ -21,13 +22,13 @@ local function id_of(host)
   end
   local mask = host:gsub("^[^.]+", "*", 1)
   id = hosts:get(mask)
-  -- The mask of an alias does not cover a name that another object claims.
+  -- A wildcard alias does not cover a name that another object claims, which a "C " key marks.
   if id and not hosts:get("C " .. host) and not hosts:get("C " .. mask) then
     return id
   end
 end
 
--- The id of the certificate that a Gateway's listener has for a host, and the key of that entry.
+-- Returns the ID of the certificate that a Gateway listener has for a host, and the key of that entry.
 function _M.of_listener(socket, host)
   for _, name in ipairs(hostnames.covering(hostnames.normalize(host or ""))) do
     local key = "L" .. socket .. " " .. name
@@ -38,12 +39,13 @@ function _M.of_listener(socket, host)
   end
 end
 
--- What is known of hosts that were asked for, while the pushed data is of this version.
+-- Caches `is_registered` for one version of the pushed data.
 local registered, registered_version, registered_count = {}, nil, 0
--- Clients choose the names.
+-- Bounds the cache, because clients choose the host names.
 local most_hosts = 10000
 
--- Whether a certificate is registered for the host, the default one included; `version` is that of the pushed data.
+-- Reports whether the host has a certificate entry, even one for the default certificate. `version` is that of the
+-- pushed data.
 function _M.is_registered(host, version)
   if not host then
     return false
@@ -100,7 +102,7 @@ local function set_pair(id, pair)
   return ok
 end
 
--- Adds a listener's certificates with other types of keys, of which OpenSSL picks one. Returns their number.
+-- Adds a listener's further certificates, which have other key types; OpenSSL picks one. Returns how many were added.
 local function set_more(key)
   local count = 0
   while true do
@@ -113,9 +115,9 @@ local function set_more(key)
   end
 end
 
--- Sets the certificate of this handshake for the name that the client asks for; leaves the one on disk where none is
--- registered. With `staples` the answer of its OCSP responder goes along, which the hello is too early for.
--- `gateway_port` is given on a port that serves no Ingress.
+-- Sets the handshake's certificate for the SNI `name`, or keeps the default if there is none. `staples` adds the OCSP
+-- response, which is not possible in the ssl_client_hello phase. `gateway_port` is set on a port that serves no
+-- Ingress.
 function _M.choose(name, staples, gateway_port)
   local id = not gateway_port and name and id_of(name)
   local listener_key
@@ -134,7 +136,7 @@ function _M.choose(name, staples, gateway_port)
     return ngx.exit(ngx.ERROR)
   end
   local has_more = listener_key and set_more(listener_key) > 0
-  -- The answer is for one certificate, and OpenSSL has not picked one yet.
+  -- An OCSP response covers one certificate, and with several, OpenSSL has not picked one yet.
   if staples and not has_more then
     ocsp.staple(id, pems:get(id))
   end

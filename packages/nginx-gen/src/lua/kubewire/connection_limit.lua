@@ -1,10 +1,10 @@
--- `limit-connections`. nginx's limit_conn has one count for all workers, in which a worker that crashes leaves its
--- share for good. Here each worker has counts of its own, and a client's connections are the sum over the workers that
--- run.
+-- Implements the `limit-connections` annotation. nginx's limit_conn shares one count among all workers, so the
+-- connections of a crashed worker are never released. Here each worker has its own counts, and a client's total is
+-- their sum over the running workers. The shared dictionary has these keys:
 --
---   slots          the highest slot that was ever taken
---   slot N         the process ID of a worker that has counted
---   PID KEY        the open requests of one client to one Ingress in that worker
+-- - `slots`: the highest slot number ever used
+-- - `slot N`: the process ID of a worker that has counts
+-- - `PID KEY`: the open requests of one client to one Ingress in that worker
 
 local ffi = require("ffi")
 local requests = require("kubewire.requests")
@@ -15,7 +15,7 @@ local ESRCH = 3
 
 local counts = ngx.shared.connection_counts
 
--- The key that each request is counted under, by its id.
+-- The dictionary key under which each request is counted, by request ID.
 local counted = {}
 local own_slot
 
@@ -29,7 +29,7 @@ local function take_slot(pid)
     local ok, err = counts:safe_add("slot " .. number, pid)
     if ok then
       own_slot = "slot " .. number
-      -- Another worker may raise it at the same time, which leaves it too high and does no harm.
+      -- Two workers may raise `slots` at once. That leaves it too high, which is harmless.
       local missing = number - (counts:get("slots") or 0)
       return missing <= 0 or counts:incr("slots", missing, 0)
     elseif err ~= "exists" then
@@ -47,7 +47,8 @@ local function sum_of(key)
   return sum
 end
 
--- Only its own worker writes a count, so it can be read first. `incr` would evict other counts from a full dictionary.
+-- Only one worker writes each count, so reading and then writing is safe. `incr` would evict other counts from a full
+-- dictionary.
 local function add(own_key, change)
   local count = (counts:get(own_key) or 0) + change
   if count <= 0 then
@@ -56,7 +57,7 @@ local function add(own_key, change)
   return counts:safe_set(own_key, count)
 end
 
--- Counts a request, unless that exceeds the limit or the dictionary is full.
+-- Counts a request. Returns false instead if that would exceed the limit or the dictionary is full.
 function _M.count(id, pid, key, limit)
   local own_key = pid .. " " .. key
   if not (take_slot(pid) and add(own_key, 1)) then
@@ -69,7 +70,8 @@ function _M.count(id, pid, key, limit)
   return true
 end
 
--- rewrite, last. Like nginx, it counts a request once, however often it is redirected.
+-- End of the rewrite phase: rejects the request if it is over the limit. As in nginx, internal redirects do not count
+-- again.
 function _M.apply()
   local text = ngx.var.kubewire_limit
   if not text or text == "" then
@@ -83,7 +85,7 @@ function _M.apply()
   end
 end
 
--- log
+-- log phase: releases the request's count.
 function _M.release(id)
   local own_key = counted[id]
   if own_key then
@@ -105,7 +107,7 @@ local function forget(pid)
   end
 end
 
--- Removes the counts and slots of the workers that have ended.
+-- Removes the counts and slots of workers that have exited.
 function _M.forget_ended()
   for number = 1, counts and counts:get("slots") or 0 do
     local pid = counts:get("slot " .. number)

@@ -1,5 +1,6 @@
--- The control socket: takes backends, certificates and routes as JSON, whole or as changes, and puts them into the shared
--- dictionaries. control_auth.lua has authenticated every request that arrives here.
+-- The HTTP API on the control socket. The controller pushes backends, certificates and routes to it as JSON, in full or
+-- as changes, and this module stores them in the shared dictionaries. control_auth.lua has already authenticated each
+-- request.
 
 local cjson = require("cjson.safe")
 local drain = require("kubewire.drain")
@@ -33,8 +34,8 @@ local function read_body()
   return data
 end
 
--- Puts `entries` (text, or null to remove) under `prefix`; with `is_whole` everything else of the prefix goes.
--- An entry that does not fit does not stop the others; the first error is returned.
+-- Stores `entries` under `prefix`; null removes a key. With `is_whole`, all other keys with the prefix are removed,
+-- after `linger_seconds` if given. An entry that does not fit does not stop the others; the first error is returned.
 local function apply(dict, prefix, entries, is_whole, linger_seconds)
   local first_err
   for name, value in pairs(entries) do
@@ -60,7 +61,7 @@ local function apply(dict, prefix, entries, is_whole, linger_seconds)
 end
 
 local function take_backends(body)
-  -- A whole push follows a reload, when old workers still route to the backends that it removes.
+  -- A full push follows a reload. Old workers may still use the backends that it removes, so those expire after 10 s.
   local err = apply(configuration, "backend:", body.backends, body.whole, 10)
   configuration:incr("version", 1, 0)
   if body.whole and not err then
@@ -70,7 +71,7 @@ local function take_backends(body)
 end
 
 local function take_certificates(body)
-  -- New contents, then names, then removals: a name never points at nothing.
+  -- Add certificates, then update hosts, then remove certificates, so that no host points at a missing one.
   local added = {}
   for id, pem in pairs(body.certificates) do
     added[id] = pem ~= cjson.null and pem or nil
@@ -82,7 +83,8 @@ local function take_certificates(body)
   return pems_err and "certificate_data: " .. pems_err or hosts_err and "certificate_servers: " .. hosts_err
 end
 
--- A dictionary whose size changes is empty after the reload. The controller then leaves its data in a file.
+-- Loads the seed file, if any. A reload empties a dictionary whose size changes, so the controller leaves its data in
+-- this file.
 function _M.load_seed()
   local file = io.open(ngx.config.prefix() .. "control/seed.json", "rb")
   if not file then
@@ -101,12 +103,12 @@ local function take_drain(body)
   drain.start(tonumber(body.seconds) or 0)
 end
 
--- Counts starts and reloads: once per generation of workers.
+-- Counts a start or reload. Call it once for each generation of workers.
 function _M.note_start()
   configuration:incr("generation", 1, 0)
 end
 
--- Which of these expressions the router cannot use, each with why.
+-- Returns the regexes that do not compile, each with its error.
 local function refused_patterns(patterns)
   local refused = {}
   for _, pattern in ipairs(patterns) do
@@ -125,7 +127,8 @@ local takers = {
   ["/drain"] = take_drain,
 }
 
--- Whose pushes are taken; a POST makes it the caller: of two controllers the later one counts.
+-- Responds with the number of the controller whose pushes are accepted. A POST makes the caller the owner, so the newer
+-- of two controllers wins.
 local function owner()
   if ngx.req.get_method() == "POST" then
     return answer(201, tostring(configuration:incr("owner", 1, 0)))
@@ -133,13 +136,13 @@ local function owner()
   return answer(200, tostring(configuration:get("owner") or 0))
 end
 
--- Whether this worker could connect to a backend. A UDP socket takes one of its connections, and sends nothing.
+-- Reports whether this worker could connect to a backend. The UDP socket takes a connection slot but sends nothing.
 local function has_free_connection()
   local socket = ngx.socket.udp()
   return socket:setpeername("127.0.0.1", 9) and socket:close()
 end
 
--- Everything under `/`: POST of the two kinds of data, and two questions: have backends arrived, how many starts.
+-- Handles a request to the control socket: a status query, a regex check, or a push.
 function _M.handle()
   local uri = ngx.var.uri
   if uri == "/is-dynamic-lb-initialized" then

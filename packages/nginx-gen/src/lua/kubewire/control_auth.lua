@@ -1,5 +1,5 @@
--- Authentication of the control socket. The token is read by the master process and kept in a local variable, where no
--- nginx variable reaches it. Without a token file every request is denied.
+-- Authenticates requests to the control socket with a bearer token. The master process reads the token and keeps its
+-- hash in a Lua local, which no nginx variable can expose. Without a token file, every request is denied.
 
 local configuration = ngx.shared.configuration_data
 
@@ -7,7 +7,7 @@ local expected
 
 local _M = {}
 
--- init: reads the token.
+-- init phase: reads the token.
 function _M.load()
   local file = io.open(ngx.config.prefix() .. "control/token", "rb")
   local token = file and file:read("*l")
@@ -26,15 +26,16 @@ local function answer(status, text)
   return ngx.exit(status)
 end
 
--- rewrite: ends every request that lacks the token.
+-- rewrite phase: answers 403 unless the request has the token.
 function _M.check()
   local var = ngx.var
-  -- Not $http_authorization, which a snippet can redefine for all servers.
+  -- Do not use $http_authorization, which a snippet can redefine for all servers.
   local given = ngx.req.get_headers().authorization
   if expected and type(given) == "string" and ngx.sha1_bin(given) == expected then
     return
   end
-  -- A controller of a release without tokens stops nginx on shutdown unless this tells it that it was replaced.
+  -- A controller from a release without tokens stops nginx on shutdown, unless this answer shows that it has been
+  -- replaced.
   if var.request_method == "GET" and var.uri == "/owner" and configuration:get("has_tokenless_owner") then
     return answer(200, "0")
   end

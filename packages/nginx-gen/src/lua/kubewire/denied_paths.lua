@@ -1,5 +1,6 @@
--- The paths that answer 503 because their new protection needs a reload, and that reload is failing.
--- control/access/denied-paths.ts describes the entry, which is absent at all other times.
+-- Identifies the paths that must answer 503 because they have a new access check that needs a reload, and reloads are
+-- failing. The controller lists them in the routing table entry "Denied" (control/access/denied-paths.ts), which is
+-- absent at all other times.
 
 local find_route = require("kubewire.match").find
 local hostnames = require("kubewire.hostnames")
@@ -17,7 +18,8 @@ local function read(version)
   return entry
 end
 
--- The backend gets the target as it was sent, so any other spelling of the path could mean something else to it.
+-- Reports whether this is an ACME challenge, which is exempt. The path must be in normal form, because the backend gets
+-- it as sent and might read another spelling differently.
 local function is_challenge(var, uri)
   local method = var.request_method
   return uri:find("^/%.well%-known/acme%-challenge/[%w_-]+$")
@@ -30,13 +32,14 @@ local function is_denied(var, route, uri)
   return (denies == "all" or denies == var.scheme) and not is_challenge(var, uri)
 end
 
--- For a request that the running configuration gives to the Ingress host `name`.
+-- Reports whether to deny a request that the running configuration routes to the Ingress host `name`.
 function _M.denies_host(var, name, uri, version)
   local index = read(version) and (entry.hosts[var.host] or entry.hosts[name])
   return index and is_denied(var, find_route(index, uri), uri)
 end
 
--- The same in a location that the router has not chosen, after its rewrites.
+-- Like `denies_host`, for a location in a host's own server block, which the Lua router did not choose. It runs after
+-- the location's rewrites.
 function _M.denies_location()
   local version = routes.version()
   if not read(version) then
@@ -46,10 +49,10 @@ function _M.denies_location()
   if (var.route_host or "") ~= "" then
     return false
   end
-  -- The name of a wildcard's server is a regex that starts with a group.
+  -- A wildcard host's server name is a regex that starts with a group. Convert it back to `*.domain`.
   local domain = var.server_name:match("^~%^%(.-%)(.*)%$$")
   local name = domain and "*" .. domain:gsub("\\", "") or var.server_name
-  -- The session record ends with "?$args" and the path that chose the location.
+  -- $kubewire_session ends with "?$args" and the path before any rewrite.
   local uri = (var.kubewire_session or ""):match("\t%?[^\t]*\t(.*)$") or var.uri
   return _M.denies_host(var, name, uri, version)
 end
@@ -62,8 +65,8 @@ local function running_entry(site, name)
   end
 end
 
--- For a request to a Gateway. The first hostname with a match decides, as in gateway_match.find. The site of
--- a solver sees the requests of an Ingress host, which no other route takes.
+-- Reports whether to deny a request to a Gateway. The first hostname with a match decides, as in gateway_match.find.
+-- ACME solver routes are exempt, because they serve an Ingress's host, which no other route can take.
 function _M.denies_route(var, socket, site, uri, version)
   if not (read(version) and site.listener) or site.is_solver then
     return false

@@ -1,5 +1,6 @@
--- Asks HTTP/1 clients to reconnect shortly before a reload. nginx then closes idle connections, and a client that has just
--- sent a request on one would see a reset. For HTTP/2, and in a worker that is exiting, nginx tells the client itself.
+-- Turns off keep-alive for HTTP/1 clients shortly before a reload. nginx closes idle connections when it reloads, and a
+-- client that has just sent a request on one would see a reset. For HTTP/2, and in an exiting worker, nginx notifies
+-- the client itself.
 
 local configuration = ngx.shared.configuration_data
 local http_version = ngx.req.http_version
@@ -9,12 +10,12 @@ local until_time
 
 local _M = {}
 
--- Reads again until when; asked whenever the version of the pushed data has changed.
+-- Rereads when draining ends. backends.lua calls this whenever the version of the pushed data changes.
 function _M.refresh()
   until_time = configuration:get("drain_until")
 end
 
--- From now on, for some seconds.
+-- Starts draining in all workers for this many seconds.
 function _M.start(seconds)
   configuration:set("drain_until", now() + seconds, seconds)
   configuration:incr("version", 1, 0)
@@ -27,12 +28,13 @@ local function is_due()
   return until_time and http_version() < 2
 end
 
--- Whether the router must start again in the location `@drain`, which turns keep-alive off.
+-- Reports whether the router must restart the request in the location `@drain`, which disables keep-alive.
 function _M.must_restart()
   return is_due() and not ngx.req.is_internal()
 end
 
--- A request cannot enter a location of a server block twice, so there the header is added beside that of nginx.
+-- Adds `Connection: close` for a host with its own server block, where a request cannot restart. nginx sends its own
+-- header too.
 function _M.announce()
   local var = ngx.var
   if is_due() and (var.route_host or "") == "" and not var.http_upgrade and not ngx.worker.exiting() then

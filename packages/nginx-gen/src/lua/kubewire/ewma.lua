@@ -1,11 +1,11 @@
--- Peak EWMA: of two random endpoints the one with the lower decaying average of response times. Averages are shared
--- by all workers; a lost update costs nothing but a little accuracy, so no lock is taken.
+-- Peak EWMA load balancing: of two random endpoints, picks the one with the lower moving average of response times. All
+-- workers share the averages without a lock, because a lost update costs only a little accuracy.
 
 local averages = ngx.shared.balancer_ewma
 local touched = ngx.shared.balancer_ewma_last_touched_at
 
 local decay_seconds = 10
--- An average has decayed to nothing by then, and its endpoint may be gone.
+-- Averages expire after this time. They have decayed to zero by then, and the endpoint may be gone.
 local keep_seconds = 30 * decay_seconds
 
 local _M = {}
@@ -19,7 +19,7 @@ function _M.new(peers, data, old)
   return self
 end
 
--- New endpoints start at the mean of the known ones, so that they are not flooded.
+-- Starts new endpoints at the mean of the existing ones, so that they are not flooded.
 function _M:start_at_mean(old)
   local sum, count = 0, 0
   local is_old = {}
@@ -76,7 +76,7 @@ function _M:pick(failed)
   return self:score(b) < self:score(a) and b or a
 end
 
--- After the response: folds the time of the last try into the endpoint's average.
+-- log phase: adds the duration of the last attempt to the endpoint's average.
 function _M:after(peer)
   local times = ngx.var.upstream_response_time
   local last = times and tonumber(times:match("([%d.]+)%s*$"))

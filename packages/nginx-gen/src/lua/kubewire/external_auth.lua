@@ -1,5 +1,5 @@
--- A question to an authentication service over connections that stay: nginx keeps none for those of its own module.
--- Only 200 lets the request pass; 401 and 403 are passed on, everything else is an error of the service.
+-- Sends the auth subrequest of `auth-url` over keepalive connections, which nginx's auth_request module does not keep.
+-- Only 200 lets the request pass. 401 and 403 are returned to the client, and any other status becomes 500.
 
 local _M = {}
 

@@ -1,5 +1,6 @@
--- Round robin for Gateway routes that avoids endpoints to which connections fail. The workers share the list.
--- When the time is over, one request tries the endpoint again; each further failure doubles the time.
+-- Round-robin load balancing for Gateway API routes that skips an endpoint for a while after a failed connection. All
+-- workers share the list. When the wait is over, one request probes the endpoint; each further failure doubles the
+-- wait, up to a limit.
 
 local round_robin = require("kubewire.round_robin")
 
@@ -11,7 +12,7 @@ _M.__index = _M
 local first_wait, longest_wait = 10, 80
 
 function _M.new(peers, data)
-  -- By backend: a route's own timeouts must not mark the endpoint for another Service.
+  -- Failures are kept per backend, so that one route's timeouts do not mark the endpoint for another Service.
   return setmetatable({ turns = round_robin.new(peers), prefix = "failed " .. data.name .. " " }, _M)
 end
 
@@ -36,14 +37,14 @@ function _M:pick(failed)
   return ngx.ctx.kubewire_probed
 end
 
--- A connection to the endpoint has failed.
+-- Records a failed connection to the endpoint.
 function _M:note_failure(peer)
   if not failures:get(self.prefix .. peer.key) then
     avoid(self.prefix .. peer.key, first_wait)
   end
 end
 
--- log: `peer` is the endpoint of the last try.
+-- log phase: clears or records the failure of `peer`, the endpoint of the last attempt.
 function _M:after(peer)
   local is_probed = ngx.ctx.kubewire_probed == peer
   if not is_probed and ngx.status < ngx.HTTP_BAD_GATEWAY then

@@ -1,5 +1,6 @@
--- The filters and timeouts of a Gateway API rule, phase by phase. generate/routing/gateway-entry.ts describes the data,
--- and simulate/gateway-action.ts is the pure twin.
+-- Applies the filters and timeouts of a Gateway API rule (its *action*) in each nginx phase.
+-- generate/routing/gateway-entry.ts describes the data, and simulate/gateway-action.ts is the simulator's copy of this
+-- logic.
 
 local auth = require("kubewire.gateway_auth")
 local backends = require("kubewire.backends")
@@ -12,11 +13,12 @@ local route_data = require("kubewire.route_data")
 
 local _M = {}
 
--- Entering a class clears ngx.ctx, and a mirror has its own. Variables survive both, so one holds a key of this table.
+-- The actions by ID. Jumping to a named location clears ngx.ctx, and a mirror has its own, so $gateway_action carries
+-- the ID.
 local actions = setmetatable({}, { __mode = "v" })
 local last_id = 0
 
--- Called by the router before it enters the class.
+-- Stores the action in nginx variables. The router calls this before it jumps to the route's named location.
 function _M.hand_over(action, prefix, port)
   if not action.id then
     last_id = last_id + 1
@@ -37,8 +39,8 @@ local function has_dot_segment(raw)
   return (decode(raw) .. "/"):find("/%.%.?/")
 end
 
--- The path after the matched prefix. It keeps the client's encoding, unless that would hide a dot segment: "/a/../a"
--- matches the prefix "/a", and must not climb out of the replacement.
+-- Returns the path after the matched prefix. It keeps the client's encoding, unless the path has a dot segment:
+-- "/a/../a" matches the prefix "/a", and must not escape from the replacement prefix.
 local function remainder(raw, prefix)
   if (raw .. "/"):sub(1, #prefix + 1) == prefix .. "/" and not has_dot_segment(raw) then
     return raw:sub(#prefix + 1)
@@ -46,7 +48,7 @@ local function remainder(raw, prefix)
   return ngx.escape_uri(ngx.var.uri:sub(#prefix + 1), 0)
 end
 
--- The new path, and the query with its question mark.
+-- Returns the rewritten path, and the query with its question mark.
 local function changed_target(change)
   local path, query = ngx.var.request_uri:match("^([^?#]*)([^#]*)")
   if change then
@@ -67,7 +69,8 @@ local function redirect(action)
   return ngx.redirect(scheme .. "://" .. authority .. path .. query, to.statusCode or 302)
 end
 
--- The backend gets the target as it was sent, so any other spelling of the path could mean something else to it.
+-- Reports whether this is a GET or HEAD with a normalized path and no query. The backend gets the path as sent, and
+-- might read another spelling differently.
 function _M.is_plain_get(var)
   local method = var.request_method
   return (method == "GET" or method == "HEAD") and var.request_uri == var.uri
@@ -92,7 +95,7 @@ local function change_header(change)
   end
 end
 
--- The authentication service sees the effect of the filters that are written before it.
+-- Prepares the auth subrequest, which must see the effect of the filters that are listed before ExternalAuth.
 local function prepare_auth(var, action)
   for i = 1, action.auth.changesBefore do
     change_header(action.request[i])
@@ -101,7 +104,7 @@ local function prepare_auth(var, action)
   var.gateway_auth_target = action.auth.pathPrefix .. target
 end
 
--- rewrite: answers the requests that no backend gets, and applies what comes before authentication.
+-- rewrite phase: answers requests that reach no backend, and applies the filters that precede authentication.
 function _M.begin()
   hops.count()
   local var = ngx.var
@@ -119,7 +122,7 @@ function _M.begin()
   elseif action.isChallenge and not _M.is_plain_get(var) then
     return ngx.exit(ngx.HTTP_FORBIDDEN)
   elseif action.auth and has_dot_segment(var.request_uri:match("^[^?]*")) then
-    -- It could climb out of the authentication service's prefix, to a page that answers 200.
+    -- A dot segment could escape the authentication service's path prefix and reach a page that answers 200.
     return ngx.exit(ngx.HTTP_BAD_REQUEST)
   elseif action.cors and cors.is_preflight() then
     return ngx.exit(ngx.HTTP_NO_CONTENT)
@@ -140,7 +143,7 @@ end
 
 local none = {}
 
--- access, after authentication: changes the path and the headers.
+-- access phase, after authentication: changes the path and the request headers.
 function _M.change_request()
   local action = ngx.ctx.kubewire_action
   if action.auth then
@@ -151,7 +154,7 @@ function _M.change_request()
   elseif action.path then
     local path, query = changed_target(action.path)
     ngx.var.gateway_target = path .. query
-    -- grpc_pass takes no URI.
+    -- grpc_pass takes no URI, so change the request's own.
     if action.isHttp2 then
       ngx.req.set_uri(decode(path), false, true)
     end
@@ -161,14 +164,14 @@ function _M.change_request()
   end
 end
 
--- rewrite and header_filter of the subrequest of an ExternalAuth filter.
+-- The rewrite and header_filter phases of an ExternalAuth filter's subrequest.
 function _M.ask()
   local action = actions[ngx.var.gateway_action]
   return auth.ask(action.auth, action.requestTimeout)
 end
 _M.note_answer = auth.note_answer
 
--- rewrite of a mirror's subrequest, whose path ends in the number of its slot.
+-- rewrite phase of a mirror subrequest, whose path ends with the mirror's index.
 function _M.mirror()
   local var = ngx.var
   local mirror = actions[var.gateway_action].mirrors[tonumber(var.uri:match("%d+$"))]
@@ -180,11 +183,11 @@ function _M.mirror()
   ngx.ctx.kubewire_backend = backend
 end
 
--- header_filter
+-- header_filter phase: applies timeouts, cookies, CORS and response header filters.
 function _M.change_response()
   local ctx = ngx.ctx
   local action = ctx.kubewire_action or none
-  -- A balancer can only fail with 500.
+  -- A failure in the balancer phase always gives 500, so turn a timeout into 504 here.
   if ctx.kubewire_timed_out then
     ngx.status = ngx.HTTP_GATEWAY_TIMEOUT
     ngx.header["Content-Length"] = 0
@@ -207,7 +210,7 @@ function _M.change_response()
   end
 end
 
--- body_filter: nginx times only silences, so a response that keeps trickling is cut here.
+-- body_filter phase: aborts a response at its deadline. nginx's own timeouts apply only between reads.
 function _M.watch_body()
   local ctx = ngx.ctx
   if ctx.kubewire_timed_out then

@@ -1,5 +1,6 @@
--- The ExternalAuth filter. auth_request can only deny with 401 or 403, so its subrequest notes the service's answer in
--- a variable, and the access phase decides. generate/routing/gateway-auth.ts renders the subrequest.
+-- Implements Gateway API's ExternalAuth filter. auth_request can deny only with 401 or 403, so its subrequest stores
+-- the authentication service's response in a variable, and the access phase decides. generate/routing/gateway-auth.ts
+-- renders the subrequest.
 
 local backends = require("kubewire.backends")
 local cjson = require("cjson.safe")
@@ -7,7 +8,7 @@ local response = require("ngx.resp")
 
 local _M = {}
 
--- These describe the service's own response or connection.
+-- Headers that describe the service's own response or connection, and are never copied.
 local own = {}
 for name in ("host connection keep-alive transfer-encoding te trailer upgrade expect x-ingress-hops"):gmatch("%S+") do
   own[name] = true
@@ -17,7 +18,7 @@ local function is_own(name)
   return own[name] or name == "content-length" or name == "content-type" or name == "content-encoding"
 end
 
--- rewrite of the subrequest. `seconds` is the rule's `timeouts.request`.
+-- rewrite phase of the subrequest. `seconds` is the rule's `timeouts.request`.
 function _M.ask(auth, seconds)
   local var = ngx.var
   local backend = backends.get(auth.backend)
@@ -27,13 +28,14 @@ function _M.ask(auth, seconds)
   for _, one in ipairs(auth.sent) do
     var[one[1]] = var[one[2]] or ""
   end
-  -- The host that chose the route: an absolute request target overrides the Host header.
+  -- Use $host, which selected the route: an absolute request target overrides the Host header.
   var.gateway_auth_host = auth.host or var.host .. ((var.http_host or ""):match(":%d+$") or "")
   ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2 }
   ngx.ctx.kubewire_action = seconds and { requestTimeout = seconds, endsOnTimeout = true }
 end
 
--- header_filter of the subrequest. But for a timeout, a status from 500 on stays, and auth_request answers 500.
+-- header_filter phase of the subrequest: stores the response. A 5xx status other than a timeout is left as it is, so
+-- auth_request answers 500.
 function _M.note_answer()
   local var, status = ngx.var, ngx.status
   if ngx.ctx.kubewire_timed_out or status == ngx.HTTP_GATEWAY_TIMEOUT and ngx.ctx.kubewire_action then
@@ -43,7 +45,7 @@ function _M.note_answer()
   end
   local headers = {}
   for name, value in pairs(ngx.resp.get_headers(0)) do
-    -- Not those that nginx has added.
+    -- Skip the headers that nginx has added.
     if not is_own(name) and var["upstream_http_" .. name:gsub("-", "_")] then
       headers[name] = value
     end
@@ -68,7 +70,7 @@ local function copy_all(auth, headers)
   for name in pairs(headers) do
     dashed[name:gsub("_", "-")] = true
   end
-  -- To many backends, X_User is X-User.
+  -- Remove every spelling that the client sent, because many backends treat X_User as X-User.
   for name in pairs(ngx.req.get_headers(0)) do
     if dashed[name:gsub("_", "-")] then
       ngx.req.clear_header(name)
@@ -87,12 +89,12 @@ local function deny(answer)
   end
   ngx.status = answer.status >= 300 and answer.status or ngx.HTTP_FORBIDDEN
   ngx.header["Content-Length"] = 0
-  -- Sent from here, so that no error page replaces the redirect to a sign-in page.
+  -- Send the headers now, so that no error page replaces a redirect to a sign-in page.
   ngx.send_headers()
   return ngx.exit(ngx.HTTP_OK)
 end
 
--- access, after the subrequest: only 200 lets the request pass.
+-- access phase, after the subrequest: only 200 lets the request pass.
 function _M.decide(auth)
   local answer = cjson.decode(ngx.var.gateway_auth_answer)
   if not answer then
@@ -110,7 +112,7 @@ function _M.decide(auth)
   ngx.ctx.kubewire_cookies = answer.headers["set-cookie"]
 end
 
--- header_filter: the client gets the cookies of a session that the service has renewed.
+-- header_filter phase: passes on the cookies that the service has set, for example to renew a session.
 function _M.add_cookies(cookies)
   for _, cookie in ipairs(type(cookies) == "table" and cookies or { cookies }) do
     response.add_header("Set-Cookie", cookie)

@@ -1,4 +1,5 @@
--- Sends the headers that read/model/cors-policy.ts has listed for a CORS filter.
+-- Sets the response headers of Gateway API's CORS filter, for gateway_action.lua. read/model/cors-policy.ts computes
+-- the list.
 
 local _M = {}
 
@@ -7,7 +8,8 @@ function _M.is_preflight()
   return var.request_method == "OPTIONS" and var.http_origin and var.http_access_control_request_method
 end
 
--- `origin` is the client's, from before any filter.
+-- Returns a header's value: a constant, or an echo of a request header. `origin` is the client's, before any filter
+-- changed it.
 local function text_of(value, origin)
   if type(value) == "string" then
     return value
@@ -15,7 +17,7 @@ local function text_of(value, origin)
   return value.echoes == "origin" and origin or ngx.var["http_" .. value.echoes:gsub("-", "_")]
 end
 
--- Replaces the CORS headers of the response.
+-- Replaces the CORS headers of the response, or removes them if the origin is not allowed.
 function _M.answer(cors, origin)
   local is_allowed = origin and ngx.re.find(origin, cors.origins, "jo")
   local is_preflight = is_allowed and _M.is_preflight()

@@ -1,4 +1,5 @@
--- Which listener, route hostname and target of a Gateway take a request. Its twin is generate/routing/gateway-match.ts.
+-- Finds the Gateway listener, route match and target for a request, for route.lua. A *site* caches everything that the
+-- routing table has for one socket and host. generate/routing/gateway-match.ts is the simulator's copy of this logic.
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")
@@ -8,7 +9,7 @@ local routes = require("kubewire.routes")
 
 local _M = {}
 
--- Puts the parts of a large entry into its list; false if one is missing.
+-- Loads the parts of a large entry into its array. Returns false if one is missing.
 local function attach_parts(entry, key, version)
   for i = 1, entry.parts or 0 do
     local part = routes.get("P" .. i .. " " .. key, version)
@@ -20,7 +21,7 @@ local function attach_parts(entry, key, version)
   return true
 end
 
--- What Ingresses have of a host: all of it, or only the paths of ACME challenges.
+-- Says whether Ingresses serve the whole host (`is_ingress`), or only some ACME challenge paths (`challenges`).
 local function ingress_part(host, version)
   local entry = routes.of_host(host, version)
   if not (entry and entry.challenges) or routes.get((host:gsub("^[^.]+", "*")), version) then
@@ -42,7 +43,7 @@ local function has_entry(prefix, names, version)
   return false
 end
 
--- The hostname and the entry of the most specific listener.
+-- Returns the hostname and the entry of the most specific listener.
 local function find_listener(socket, names, version)
   for _, name in ipairs(names) do
     local listener = routes.get("L" .. socket .. " " .. name, version)
@@ -64,7 +65,7 @@ local function read_site(socket, host, version)
     local key = "R" .. socket .. " " .. site.listener .. " " .. name
     local entry = routes.get(key, version)
     if entry and not attach_parts(entry, key, version) then
-      -- Another worker has split or joined the entry since the version was read.
+      -- A push has split or merged the entry since the version was read, so retry with the latest version.
       local latest = routes.latest_version()
       assert(latest ~= version, "a part of the routes is missing")
       return read_site(socket, host, latest)
@@ -74,7 +75,7 @@ local function read_site(socket, host, version)
     end
   end
   site.host, site.is_shared = host, not tonumber(socket)
-  -- A solver is attached to an HTTP listener. On the host of an Ingress it answers under both schemes.
+  -- An ACME solver route is attached to an HTTP listener, but on an Ingress's host it answers both HTTP and HTTPS.
   local solver_listener = site.is_shared and site.is_ingress and find_listener("http", names, version)
   site.has_solver = solver_listener and has_entry("Racme " .. solver_listener, { host }, version)
   site.is_closed = not site.is_named and has_entry("X" .. socket, names, version)
@@ -82,10 +83,11 @@ local function read_site(socket, host, version)
 end
 
 local sites, sites_version, site_bytes = {}, nil, 0
--- Clients choose the hosts.
+-- Bounds the cache, because clients choose the host names.
 local most_site_bytes = 8 * 1024 * 1024
 
--- What a socket has for a host: its entries, most specific first, with the listener's hostname and port.
+-- Returns the site of a socket and host: its routing table entries, most specific first, and the listener's hostname
+-- and port.
 function _M.site(socket, host, version)
   if version ~= sites_version or site_bytes > most_site_bytes then
     sites, sites_version, site_bytes = {}, version, 0
@@ -104,7 +106,7 @@ function _M.site(socket, host, version)
   return site
 end
 
--- Whether the host belongs to a namespace that keeps it from this one's routes without hostnames.
+-- Reports whether another namespace owns the host, so that this namespace's routes without hostnames must not serve it.
 function _M.is_foreign(site, namespace, version)
   site.foreign = site.foreign or {}
   if site.foreign[namespace] == nil then
@@ -113,7 +115,7 @@ function _M.is_foreign(site, namespace, version)
   return site.foreign[namespace]
 end
 
--- The match of the highest precedence, and the route hostname that has it.
+-- Returns the match with the highest precedence, and the route hostname that it belongs to.
 function _M.find(site, uri)
   for i = 1, #site do
     local match = find_route(site[i], uri)
@@ -125,8 +127,8 @@ end
 
 local golden_ratio = 0.6180339887498949
 
--- The target that an affinity cookie names, or one by weight.
--- Steps of the golden ratio spread even a few requests in proportion.
+-- Returns the target that an affinity cookie names, or else picks one by weight. Stepping by the golden ratio spreads
+-- even a few requests in proportion.
 function _M.draw(rule)
   local targets = rule.targets
   if not targets[2] then

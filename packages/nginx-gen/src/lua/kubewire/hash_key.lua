@@ -1,8 +1,8 @@
--- The value of a hash expression: text with `$name` and `${name}` taken from nginx variables.
+-- Evaluates an `upstream-hash-by` expression: text in which `$name` and `${name}` are nginx variables.
 
 local _M = {}
 
--- Parses the expression once into parts: texts, and tables that name a variable.
+-- Parses the expression into a list of strings and `{ name }` tables for variables.
 function _M.compile(expression)
   local parts = {}
   local at = 1
@@ -16,18 +16,18 @@ function _M.compile(expression)
       parts[#parts + 1] = expression:sub(at, from - 1)
     end
     parts[#parts + 1] = { name }
-    -- A closing brace belongs to the name only where one was opened.
+    -- A closing brace is part of the variable only if there was an opening one.
     at = (open == "" and close ~= "") and to or to + 1
   end
   return parts
 end
 
--- Where hosts are data, the name of the server is that of the router.
+-- Hosts in the routing table share one server block, so $serving_name replaces $server_name.
 local function value_of(name)
   return name == "server_name" and ngx.var.serving_name or ngx.var[name] or ""
 end
 
--- The text for this request; unknown variables count as empty.
+-- Returns the expression's value for this request. Unknown variables are empty.
 function _M.value(parts)
   local texts = {}
   for i, part in ipairs(parts) do

@@ -1,4 +1,4 @@
--- Consistent hash by an expression: the same value leads to the same endpoint.
+-- Consistent-hash load balancing for `upstream-hash-by`: requests with the same key go to the same endpoint.
 
 local hash_key = require("kubewire.hash_key")
 local ring = require("kubewire.ring")
@@ -14,7 +14,8 @@ function _M:pick(failed)
   local key = hash_key.value(self.parts)
   local peer = self.ring:find(key)
   if failed and failed[peer.key] then
-    -- The key's endpoint failed: another place on the ring, the same for each request with this key.
+    -- The key's endpoint has failed. Try other positions on the ring, in the same order for every request with this
+    -- key.
     for i = 1, 20 do
       local other = self.ring:find(key .. "\1" .. i)
       if not failed[other.key] then

@@ -1,4 +1,5 @@
--- Consistent hash over sets of endpoints: the key picks a set, chance picks the endpoint in it.
+-- Load balancing for `upstream-hash-by-subset`: the key's hash picks a subset of the endpoints, and one of those is
+-- picked at random.
 
 local hash_key = require("kubewire.hash_key")
 local ring = require("kubewire.ring")
@@ -13,7 +14,7 @@ function _M.new(peers, data)
   for set = 1, count do
     local members = {}
     for i = 1, size do
-      -- The last set is filled up from the start of the list.
+      -- The last subset wraps around to the start of the list.
       members[i] = peers[((set - 1) * size + i - 1) % #peers + 1]
     end
     nodes[set] = { key = "set" .. set, peers = members }

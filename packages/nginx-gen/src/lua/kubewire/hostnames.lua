@@ -1,11 +1,11 @@
--- Gateway API hostnames: a wildcard covers one label or more, and "*" covers every host.
+-- Helpers for matching Gateway API hostnames, in which a wildcard covers one or more labels, and "*" covers every host.
 
 local _M = {}
 
--- No DNS name is longer, and each label costs a lookup.
+-- The maximum length of a DNS name. It bounds the work, because each label costs a lookup.
 local longest = 253
 
--- The hostnames that cover a host, most specific first.
+-- Returns the hostnames that cover a host, most specific first: "a.b.c" gives "a.b.c", "*.b.c", "*.c" and "*".
 function _M.covering(host)
   local names = { host }
   local at = host:find(".", math.max(1, #host - longest), true)
@@ -17,7 +17,7 @@ function _M.covering(host)
   return names
 end
 
--- An SNI name in the form that nginx gives $host.
+-- Normalizes an SNI name as nginx does $host: lower case, without a trailing dot.
 function _M.normalize(name)
   return (name:lower():gsub("%.$", ""))
 end

@@ -1,5 +1,6 @@
--- Which route of a host takes a request, for Ingress and Gateway API alike: an exact path, then the first regex, then
--- the longest prefix. A route whose conditions do not hold is skipped. Its pure twin is generate/routing/path-index.ts.
+-- Finds the route for a request within one host's routing table entry, for both Ingress and Gateway API: an exact path,
+-- then the first regex, then the longest prefix. A route is skipped if its method, header or query conditions fail.
+-- generate/routing/path-index.ts is the simulator's copy of this logic.
 
 local requests = require("kubewire.requests")
 
@@ -11,13 +12,13 @@ local _M = {}
 local function test(pattern, text, flags)
   local from, _, err = find_pattern(text, pattern, flags)
   if err then
-    -- Fails the request with 500, as nginx does: a later route might lack this one's access rules.
+    -- Fail the request with 500, as nginx does, because a later route might lack this one's access rules.
     error("failed to match the regex " .. pattern .. ": " .. err, 0)
   end
   return from ~= nil
 end
 
--- Of repeated headers the joined value counts, of repeated query parameters the first.
+-- Returns the value to match: repeated headers are joined, and of repeated query parameters the first is used.
 local function value_of(values, name, joins)
   local found = rawget(values, name)
   if type(found) == "table" then
@@ -49,7 +50,8 @@ local function child(parent, key)
   return parent[key]
 end
 
--- The routes of one path in order, and their positions by a header value that they need. The rest is in `others`.
+-- Lists the routes that share one path, in order, and indexes their positions by an exact header value that they
+-- require. Routes without one are in `others`.
 local function index_chain(routes, at)
   local chain = { by_header = {}, names = {}, others = {}, tested = {} }
   while at do
@@ -72,8 +74,8 @@ local function index_chain(routes, at)
   return chain
 end
 
--- The first route that fits among several lists of positions. They are merged in order, because a later route's regex
--- must not fail a request that an earlier route takes.
+-- Returns the first matching route from several lists of positions. The lists are merged in order, so that a regex
+-- error in a later route cannot fail a request that an earlier route matches.
 local function first_of(chain, lists, uri, headers, query)
   local cursors = {}
   while true do
@@ -91,7 +93,7 @@ local function first_of(chain, lists, uri, headers, query)
   end
 end
 
--- The route with this number, or the first of its successors that fits.
+-- Returns the first matching route in the chain that starts at the zero-based index `at`.
 local function first_fit(entry, at, uri)
   local first = at and entry.routes[at + 1]
   if not first or not (first.next or first.headers or first.query) then
@@ -109,7 +111,7 @@ local function first_fit(entry, at, uri)
   return first_of(chain, lists, uri, headers, query)
 end
 
--- `kind` is "exact" or "prefix". The paths of a large entry are in its parts.
+-- Looks up a path in the entry, or in its parts if it is large. `kind` is "exact" or "prefix".
 local function fit_of_path(entry, kind, path, uri)
   for i = 1, #entry do
     local at = entry[i][kind][path]
@@ -134,7 +136,8 @@ local function first_pattern(entry, uri)
   end
 end
 
--- Prefixes end in a slash, all but the odd ones.
+-- Finds the longest matching prefix. Indexed prefixes end with a slash; `odd` is the matching one that does not, if
+-- any.
 local function longest_prefix(entry, uri, odd)
   local path = entry.isBySegment and #uri < entry.longest and uri .. "/" or uri
   for i = math.min(#path, entry.longest), odd and #odd[1] or 1, -1 do
@@ -146,7 +149,7 @@ local function longest_prefix(entry, uri, odd)
   return odd and entry.routes[odd[2] + 1]
 end
 
--- The route of a path, and whether the path lacks only its closing slash.
+-- Returns the route for a path, and true if the path lacks only its trailing slash and must be redirected.
 function _M.find(entry, uri)
   local route = fit_of_path(entry, "exact", uri, uri)
   if route then

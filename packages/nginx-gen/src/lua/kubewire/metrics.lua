@@ -1,10 +1,11 @@
--- Request metrics, for metrics/request-metrics.ts of ingress-ts. A batch has one row for each set of labels: the eight
--- labels, then seven values for each request. The values stay nginx's text, because printing numbers is slow.
+-- Sends request metrics to the controller (metrics/request-metrics.ts in ingress-ts). A batch has one row for each set
+-- of labels: the eight labels, then seven values for each request. Values stay as nginx's strings, because formatting
+-- numbers is slow.
 
 local batches = require("kubewire.batches")
 
 local batch
--- The rows of the batch that is being filled, by their labels.
+-- The rows of the current batch, by their labels.
 local by_labels, indexed
 
 local _M = {}
@@ -13,7 +14,7 @@ local function row_of(host, namespace, ingress, service, canary, path, method, s
   if indexed ~= batch.rows then
     by_labels, indexed = {}, batch.rows
   end
-  -- Only the path can hold a space.
+  -- Only the path can contain a space, so it goes last to keep the key unambiguous.
   local labels = host .. " " .. namespace .. " " .. ingress .. " " .. service .. " " .. canary
   local key = labels .. " " .. method .. " " .. status .. " " .. path
   local row = by_labels[key]
@@ -27,14 +28,14 @@ local function row_of(host, namespace, ingress, service, canary, path, method, s
   return row
 end
 
--- log: adds this request, if metrics are on.
+-- log phase: records this request, if metrics are enabled.
 function _M.note()
   if not batch or ngx.is_subrequest then
     return
   end
   local var = ngx.var
   local path, status = var.location_path or "", var.status or ""
-  -- Servers that are not for clients have no path. A body that is too large is refused before the location sets it.
+  -- Skip internal servers, which set no path. Keep 413, which nginx sends before the location sets the path.
   if path == "" and status ~= "413" or not batch:has_room() then
     return
   end
@@ -54,12 +55,12 @@ function _M.note()
   row[last + 3] = var.upstream_connect_time or "-"
   row[last + 4] = var.upstream_header_time or "-"
   row[last + 5] = var.upstream_response_time or "-"
-  -- Unused, but the workers of a release that is taken over send a value here.
+  -- An unused column, kept because the workers of an older release send a value here during an upgrade.
   row[last + 6] = "-"
   row[last + 7] = var.bytes_sent or "-"
 end
 
--- init_worker: counts at most this many requests a second.
+-- init_worker phase: enables metrics for at most this many requests a second.
 function _M.start(max_batch_size)
   batch = batches.new("metrics.sock", max_batch_size)
 end

@@ -1,5 +1,5 @@
--- OCSP stapling: the answer of the certificate's responder goes along with the handshake. It is asked for when a
--- certificate is first served, and remembered for three days; a handshake never waits for it.
+-- OCSP stapling, for certificates.lua. The OCSP response is fetched in the background when a certificate is first
+-- served, and cached for three days. A handshake never waits for it.
 
 local ocsp = require("ngx.ocsp")
 local ssl = require("ngx.ssl")
@@ -7,13 +7,13 @@ local ssl = require("ngx.ssl")
 local answers = ngx.shared.ocsp_response_cache
 
 local keep_seconds = 3 * 24 * 60 * 60
--- After a failure, or while somebody asks.
+-- The minimum time between two fetches for one certificate, so that a failed or running fetch is not repeated.
 local pause_seconds = 300
 local most_bytes = 64 * 1024
 
 local _M = {}
 
--- Body of the responder's answer, or nil and why not.
+-- Posts an OCSP request. Returns the response body, or nil and an error.
 local function post(url, body)
   local host, port, path = url:match("^http://([^/:]+):?(%d*)(.*)$")
   if not host then
@@ -57,7 +57,7 @@ local function fetch(_, id, pem)
   local chain, err = ssl.cert_pem_to_der(pem)
   local url = chain and ocsp.get_ocsp_responder_from_der_chain(chain, 1024)
   if not url then
-    -- Self-signed ones and many others name none.
+    -- Many certificates, such as self-signed ones, name no responder.
     return
   end
   local question, answer
@@ -76,7 +76,7 @@ local function fetch(_, id, pem)
   answers:set(id, answer, keep_seconds)
 end
 
--- Staples the answer for the certificate of this handshake, or sets out to fetch it for later ones.
+-- Staples the cached response to this handshake, or starts fetching it for later ones.
 function _M.staple(id, pem)
   local answer = answers:get(id)
   if answer then
@@ -88,7 +88,7 @@ function _M.staple(id, pem)
     end
     return
   end
-  -- One worker asks, the others wait for what it finds.
+  -- The empty entry acts as a lock, so only one worker fetches.
   if pem and answers:add(id, "", pause_seconds) then
     ngx.timer.at(0, fetch, id, pem)
   end

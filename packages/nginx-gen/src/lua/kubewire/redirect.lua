@@ -1,10 +1,11 @@
--- The redirect from http to https, decided per request: a certificate may come and go without a reload.
+-- Redirects HTTP to HTTPS. This is decided for each request, because a host's certificate can come and go without a
+-- reload.
 
 local certificates = require("kubewire.certificates")
 
 local _M = {}
 
--- Answers with the redirect where the location wants one; returns otherwise. `version` is that of the pushed data.
+-- Sends the redirect if the location requires one, and otherwise returns. `version` is that of the pushed data.
 function _M.to_https(version)
   local var = ngx.var
   local wish = var.ssl_redirect
@@ -15,10 +16,10 @@ function _M.to_https(version)
     return
   end
   local host = ngx.var.best_http_host or ngx.var.host
-  -- Without the port; an IPv6 address keeps its brackets.
+  -- Remove the port. An IPv6 address keeps its brackets.
   host = host:match("^(%[[^%]]*%])") or host:match("^([^:]*)")
   local uri = ngx.var.request_uri
-  -- COMPAT: the closing slash of the URI is dropped unless the Ingress asks to keep it.
+  -- COMPAT: the URI's trailing slash is dropped, unless the Ingress sets `preserve-trailing-slash`.
   if ngx.var.redirect_slash ~= "keep" and uri:byte(-1) == 47 then
     uri = uri:sub(1, -2)
   end

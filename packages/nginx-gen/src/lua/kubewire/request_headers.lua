@@ -1,14 +1,16 @@
--- Routes take request headers that nginx would drop or reject. generate/routing/gateway-headers.ts says where nginx
--- admits them.
+-- Filters request headers. For Gateway API routes, nginx is configured to accept large headers and names with
+-- underscores, which it would normally reject or drop (see generate/routing/gateway-headers.ts). This module restores
+-- the defaults for Ingresses, and removes headers that a client could spoof.
 
 local find = string.find
 
 local _M = {}
 
--- One buffer of large_client_header_buffers by default, and all four.
+-- The default size of one of the large_client_header_buffers, and of all four.
 local line_bytes, head_bytes = 8192, 4 * 8192
 
--- Gives a request for an Ingress what the defaults would have done. The limits of HTTP/2 apply before decompression.
+-- Applies nginx's default header rules to a request for an Ingress. HTTP/2 skips the size check, because its limits
+-- apply before decompression.
 function _M.restore_defaults(drops_underscores, limits_size)
   if ngx.is_subrequest then
     return
@@ -35,8 +37,8 @@ function _M.restore_defaults(drops_underscores, limits_size)
   end
 end
 
--- To CGI programs and to nginx's variables, X_User is X-User. Drops the other spellings of the headers that nginx sets,
--- or that a proxy in front of it may have set. `reserved.names` maps the spelling with dashes to nginx's.
+-- Drops alternative spellings of the headers that nginx or a proxy in front of it sets, because CGI programs and nginx
+-- variables treat X_User as X-User. `reserved.names` maps each dashed spelling to the one that nginx sets.
 function _M.drop_aliases(reserved)
   local headers = ngx.req.get_headers(0)
   for name in pairs(headers) do
@@ -49,7 +51,8 @@ function _M.drop_aliases(reserved)
   end
 end
 
--- Replaces the client's ssl-client-* headers, in any spelling. generate/routing/client-identity.ts has the format.
+-- Replaces the client's ssl-client-* headers, in any spelling, with nginx's values. generate/routing/client-identity.ts
+-- defines `identity`.
 function _M.set_identity(identity)
   for name in pairs(ngx.req.get_headers(0)) do
     if identity[(name:gsub("_", "-"))] then

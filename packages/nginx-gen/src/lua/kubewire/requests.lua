@@ -1,14 +1,15 @@
--- The requests that this worker is proxying, for session_watch.lua. read/model/session.ts lists the fields of their
--- text.
+-- Tracks the requests that this worker is proxying. One that stays open for over a second becomes a *session*, which
+-- session_watch.lua re-authorizes when the rules change. read/model/session.ts lists the fields of a request's `text`.
 
 local ffi = require("ffi")
 local get_request = require("resty.core.base").get_request
 
 local uintptr = ffi.typeof("uintptr_t")
 
--- All by the id of the request. Most requests are over before they leave `young`.
+-- New requests, requests that are sessions, and recorded headers, each by request ID. Most requests end while still in
+-- `young`.
 local young, watched, headers = {}, {}, {}
--- The sessions of this worker.
+-- This worker's sessions (see sessions.lua).
 local known
 
 local _M = {}
@@ -17,13 +18,13 @@ local function socket_of(request)
   return request.text:match("^[^\t]*\t[^\t]*\t[^\t]*\t([^\t]*)") or ""
 end
 
--- A number for the running request. Unlike ngx.ctx, it survives an internal redirect.
+-- Returns an ID for the current request. Unlike ngx.ctx, it survives an internal redirect.
 function _M.id()
   return tonumber(ffi.cast(uintptr, get_request()))
 end
 
--- rewrite of the router: keeps the names of all headers, and the values of the `tested` ones, so that a later check
--- finds the same rule. Nothing is kept for a subrequest, because a cancelled one has no log phase.
+-- Records the names of all headers and the values of the `tested` ones, so that re-authorization finds the same rule as
+-- the router. Subrequests are skipped, because a cancelled one has no log phase to clean up.
 function _M.note_headers(all, tested)
   if not known or ngx.is_subrequest then
     return
@@ -40,7 +41,7 @@ function _M.note_headers(all, tested)
   headers[id] = noted
 end
 
--- rewrite, last: before nginx waits for an authentication service or for the body.
+-- End of the rewrite phase: starts tracking the request, before nginx waits for authentication or for the body.
 function _M.begin(backend)
   local text = known and not ngx.is_subrequest and ngx.var.kubewire_session
   if not text or text == "" then
@@ -56,14 +57,15 @@ function _M.begin(backend)
     known:doubt(first)
   else
     if first then
-      -- A snippet has replaced the log phase of an earlier request with this id.
+      -- An earlier request with this ID was never finished, because a snippet replaced its log phase.
       _M.finish(id)
     end
     young[id] = request
   end
 end
 
--- balancer: notes what only the access checks have settled, where the location asks for that.
+-- balancer phase: records the client address and authentication that the access phase settled, if the location sets
+-- $kubewire_login.
 function _M.note_admission()
   local var = ngx.var
   local login = var.kubewire_login
@@ -79,7 +81,7 @@ function _M.note_admission()
   end
 end
 
--- log
+-- log phase: stops tracking the request.
 function _M.finish(id)
   young[id] = nil
   if watched[id] then
@@ -91,12 +93,12 @@ function _M.finish(id)
   end
 end
 
--- init_worker: from now on requests are noted, for these sessions.
+-- init_worker phase: enables tracking. Long requests are added to `sessions`.
 function _M.start(sessions)
   known = sessions
 end
 
--- Makes sessions of the requests that were already open at the last call.
+-- Turns the requests that were already open at the previous call into sessions.
 function _M.follow()
   for id, request in pairs(young) do
     if request.is_seen then
@@ -107,7 +109,7 @@ function _M.follow()
   end
 end
 
--- The sockets of the other requests, as a set.
+-- Returns the set of sockets whose requests are not yet sessions.
 function _M.young_sockets()
   local found = {}
   for _, request in pairs(young) do

@@ -1,6 +1,6 @@
--- A consistent hash ring with the placement of ingress-nginx, so that a key reaches the same endpoint under both. A node
--- has 160 points, each the CRC-32 of its name and the four bytes of the previous point. A key belongs to the first point
--- at or after its own CRC-32.
+-- A consistent hash ring with the same placement as in ingress-nginx, so that a key reaches the same endpoint under
+-- both. Each node has 160 points, each the CRC-32 of its name and the four bytes of the previous point. A key belongs
+-- to the first point at or after its own CRC-32.
 
 local bit = require("bit")
 local ffi = require("ffi")
@@ -27,7 +27,7 @@ local function shift_out(crc)
   return bxor(crc_table[band(crc, 255)], rshift(crc, 8))
 end
 
--- The points of all nodes, node by node.
+-- Computes the points of all nodes, grouped by node.
 local function points_of(nodes)
   local points = int32_array(#nodes * points_per_node)
   for index, node in ipairs(nodes) do
@@ -40,12 +40,13 @@ local function points_of(nodes)
   return points
 end
 
--- `nodes` is a list of tables with a `key`. Points are chained in buckets by their top bits: a sort would stall the worker.
+-- Builds a ring from a list of tables that each have a `key`. Points are chained into buckets by their top bits,
+-- because sorting them would stall the worker.
 function _M.new(nodes)
   local count = #nodes * points_per_node
   local bits = math.floor(math.log(count) / math.log(2))
   local points, heads, links = points_of(nodes), int32_array(2 ^ bits), int32_array(count)
-  -- A link is the position of a point plus one; 0 ends the chain.
+  -- A link is the index of a point plus one; 0 ends the chain.
   for at = 0, count - 1 do
     local bucket = rshift(points[at], 32 - bits)
     links[at], heads[bucket] = heads[bucket], at + 1
@@ -53,7 +54,7 @@ function _M.new(nodes)
   return setmetatable({ nodes = nodes, points = points, heads = heads, links = links, bits = bits }, _M)
 end
 
--- The node of a key.
+-- Returns the node that a key belongs to.
 function _M:find(key)
   local points, links, last = self.points, self.links, 2 ^ self.bits - 1
   local hash = crc32(key)

@@ -1,4 +1,4 @@
--- Round robin: every endpoint in turn, per worker, from a random start.
+-- Round-robin load balancing. Each worker takes the endpoints in turn, from a random start.
 
 local _M = {}
 _M.__index = _M
@@ -7,7 +7,7 @@ function _M.new(peers)
   return setmetatable({ peers = peers, at = math.random(#peers) }, _M)
 end
 
--- The next endpoint, passing over those that failed in this request while others are left.
+-- Returns the next endpoint. Those that have failed for this request are skipped, unless all have.
 function _M:pick(failed)
   local peers = self.peers
   local count = #peers

@@ -1,5 +1,8 @@
--- The router: which route takes a request, by nginx's rules for server names and locations, and the class of settings
--- that it enters. Its pure twin is generate/routing/match.ts of nginx-gen; both read the same table.
+-- The router. It looks a request up in the routing table in shared memory, following nginx's rules for server names and
+-- locations. It then sets the route's variables and jumps to its *settings class*: a named location that all paths with
+-- equal settings share.
+--
+-- generate/routing/match.ts is the simulator's copy of this logic, and gateway_match.lua explains `site`.
 
 local backends = require("kubewire.backends")
 local denied_paths = require("kubewire.denied_paths")
@@ -34,7 +37,8 @@ local function fill(var, route, uri)
   end
 end
 
--- An early answer lacks what a location would set, but not the texts of its directives.
+-- Sets only the $route_* variables. In a server block, an early response would see a location's directives, which these
+-- stand in for, but not its variables.
 local function set_carried(var, set)
   for i = 1, #set, 2 do
     if set[i]:find("^route_") then
@@ -43,9 +47,10 @@ local function set_carried(var, set)
   end
 end
 
--- Enters the class of a route.
+-- Sets a route's variables and jumps to its settings class.
 local function enter(var, route, uri, lacks_slash)
-  -- nginx checks the body size and the trailing slash before a location sets its variables; the class answers.
+  -- nginx checks the body size and trailing slash before a location sets its variables. Do the same; the settings class
+  -- sends the response.
   if route.maxBody and (tonumber(var.content_length) or 0) > route.maxBody then
     ngx.log(ngx.ERR, "client intended to send too large body: ", var.content_length, " bytes")
     var.route_too_large = "1"
@@ -68,7 +73,7 @@ local function enter(var, route, uri, lacks_slash)
   return ngx.exec(route.class)
 end
 
--- rewrite of the server of all routed hosts.
+-- rewrite phase: routes a request for an Ingress host.
 function _M.route()
   local version = routes.version()
   if not version then
@@ -94,10 +99,10 @@ function _M.route()
   if not route then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   elseif route.set[1] and denied_paths.denies_host(var, entry.name, uri, version) then
-    -- nginx's own paths, such as /healthz, set no variables.
+    -- nginx's own paths, such as /healthz, set no variables and are never denied.
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif not route_data.load(route, version) then
-    -- Another worker may have replaced the route since the version was read.
+    -- A push may have replaced the route since the version was read, so retry with the latest version.
     if routes.latest_version() ~= version then
       return _M.route()
     end
@@ -109,7 +114,7 @@ function _M.route()
   return enter(var, route, uri, lacks_slash)
 end
 
--- Whether the TLS handshake was made with another listener than the host selects (RFC 9113, 9.1.1).
+-- Reports whether the TLS handshake selected a different listener than the request's host does (RFC 9113, 9.1.1).
 local function is_misdirected(var, socket, site, version)
   local name = var.ssl_server_name
   return site.is_passthrough
@@ -126,8 +131,8 @@ local function by_protocol(var, target)
   return target
 end
 
--- With use-forwarded-headers, gives a route on the shared address the scheme and port that only a trusted proxy can
--- change. Returns the port. generate/routing/forwarded-origin.ts defines the variables.
+-- Returns the client's port for a route on the address of the Ingresses. With use-forwarded-headers, it also sets the
+-- scheme and port, which only a trusted proxy can override. generate/routing/forwarded-origin.ts defines the variables.
 local function take_shared_origin(var, site)
   local port = site.is_solver and var.https == "on" and "443" or site.port
   local scheme = var.gateway_scheme_shared
@@ -140,7 +145,8 @@ local function take_shared_origin(var, site)
   return port
 end
 
--- `restart` routes the request again; `unmatched` takes it if no rule does. Both get the remaining arguments.
+-- Routes a request to a Gateway API rule. It calls `restart` to route again, and `unmatched` if no rule matches; both
+-- get the remaining arguments.
 local function route_site(var, socket, site, version, restart, unmatched, ...)
   if socket ~= "http" and site.listener and is_misdirected(var, socket, site, version) then
     return ngx.exit(421)
@@ -152,7 +158,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   elseif not match then
     return unmatched(...)
   elseif site.is_solver and not gateway_action.is_plain_get(var) then
-    -- The access rules of the Ingress do not apply to its solver.
+    -- An ACME solver route bypasses the Ingress's access rules, so it may get only plain GET and HEAD requests.
     return ngx.exit(ngx.HTTP_FORBIDDEN)
   end
   local rule = routes.get(match.targets, version)
@@ -160,7 +166,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   local action = target and target.action and routes.get(target.action, version)
   local route = target and by_protocol(var, target)
   local is_whole = target and (action or not target.action) and route_data.load(route, version)
-  -- Another worker may have replaced the route and removed its parts since the version was read.
+  -- A push may have replaced the route and removed its parts since the version was read.
   if not (is_whole and (not target.backend or backends.get(target.backend))) and routes.latest_version() ~= version then
     return restart(...)
   elseif not is_whole then
@@ -173,7 +179,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
     request_headers.set_identity(target.identity)
   end
   var.location_path = match.path or match.prefix
-  -- The key of the authentication cache has this name, so it must tell hosts apart.
+  -- The auth cache key includes this variable, so a wildcard must be replaced by the actual host.
   var.route_host = byte(hostname) == 42 and var.host or hostname
   local port = site.is_shared and take_shared_origin(var, site)
   if action then
@@ -186,7 +192,8 @@ local function not_found()
   return ngx.exit(ngx.HTTP_NOT_FOUND)
 end
 
--- Whether an Ingress without a host, or nginx's health check, has this path. The fourth item is $ingress_name.
+-- Reports whether an Ingress without a host, or nginx's health check, serves this path. `route.set[4]` is the value of
+-- $ingress_name.
 local function is_caught(uri, version)
   local entry = routes.get("_", version)
   local route = entry and find_route(entry, uri)
@@ -207,7 +214,7 @@ local function route_ingress(drops_underscores, limits_size)
   return _M.route()
 end
 
--- Gives a request for the host of an Ingress to the solver route that may answer it, and any other to `unmatched`.
+-- Routes a request for an Ingress's host to a matching ACME solver route, or else calls `unmatched`.
 local function route_solver(restart, unmatched, ...)
   local version, var = routes.version(), ngx.var
   if not version then
@@ -216,13 +223,13 @@ local function route_solver(restart, unmatched, ...)
   return route_site(var, "http", gateway_match.site("acme", var.host, version), version, restart, unmatched, ...)
 end
 
--- rewrite of the location of a challenge in the server block of an Ingress.
+-- rewrite phase of an ACME challenge's location in an Ingress's own server block.
 function _M.route_challenge()
   return route_solver(_M.route_challenge, not_found)
 end
 
--- rewrite of the router's server with Gateway API. Ingresses keep their hosts; those without a host come before routes
--- without one. The arguments are those of `restore_defaults`.
+-- rewrite phase on the address that Ingresses and Gateways share. Ingresses keep their hosts, and an Ingress without a
+-- host precedes a route without one. The arguments are those of `restore_defaults`.
 function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme
@@ -241,7 +248,7 @@ function _M.route_shared(...)
   return route_site(var, socket, site, version, _M.route_shared, site.is_named and not_found or route_ingress, ...)
 end
 
--- rewrite on the ports of Gateways that have a Service.
+-- rewrite phase on the ports of Gateways that have their own Service.
 function _M.route_gateway()
   local version, var = routes.version(), ngx.var
   if not version then

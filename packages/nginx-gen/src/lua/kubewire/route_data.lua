@@ -1,14 +1,15 @@
--- The source ranges, CORS origins and timeouts of a route. read/model/route-data.ts describes them.
+-- Applies a route's source ranges, CORS origins and timeouts. They are stored in the routing table, so changing them
+-- needs no reload. read/model/route-data.ts describes the format.
 
 local address_ranges = require("kubewire.address_ranges")
 local routes = require("kubewire.routes")
 
 local _M = {}
 
--- Entering a class clears ngx.ctx, so $route_data holds a key of this table. Keys are hashes of the content.
+-- The data by content hash. Jumping to a named location clears ngx.ctx, so $route_data carries the hash.
 local loaded = setmetatable({}, { __mode = "v" })
 
--- Whether the table has the data that a route names.
+-- Loads the data that a route refers to. Returns false if the routing table lacks it.
 function _M.load(route, version)
   local key = route.data
   if key and not route.loaded then
@@ -18,10 +19,11 @@ function _M.load(route, version)
   return not key or route.loaded ~= nil
 end
 
--- Called by the router before it enters the class.
+-- Stores the data's key in $route_data and matches the CORS origin. The router calls this before it jumps to the named
+-- location.
 function _M.hand_over(var, route)
   local data = route.loaded
-  -- Also without data, since an internal redirect may have left that of another route.
+  -- Set it even without data, because an internal redirect may have left another route's key.
   var.route_data = route.data or ""
   if data and data.origins then
     local origin = var.http_origin
@@ -29,7 +31,7 @@ function _M.hand_over(var, route)
   end
 end
 
--- rewrite of the class, last: denies the client, or leaves the timeouts for the balancer.
+-- End of the named location's rewrite phase: enforces the source ranges, and passes the timeouts to the balancer.
 function _M.apply(ctx)
   local var = ngx.var
   local key = var.route_data

@@ -1,12 +1,14 @@
--- Each configuration has a routing table of its own in the shared dictionary, so a worker never reads a route whose
--- settings class it lacks. Before a start or reload the controller leaves the new table in a file, one
--- `[name, text]` a line. It appends what it pushes meanwhile, with null for a removal.
+-- Gives each loaded nginx.conf its own routing table, under a key prefix in the shared dictionary, so that a worker
+-- never reads a route whose named location it lacks.
+--
+-- Before a start or reload, the controller writes the new table to a file, one `[name, text]` on each line. It appends
+-- what it pushes in the meantime, with null for a removal.
 
 local cjson = require("cjson.safe")
 
 local dict = ngx.shared.route_table
 
--- Old workers still route the requests whose headers are on their way.
+-- How long a replaced table is kept. Old workers still route requests whose headers are arriving.
 local keep_old_seconds = 60
 local handover_seconds = 2
 
@@ -29,7 +31,7 @@ end
 local function fill(file, prefix)
   file:seek("set")
   for line in file:lines() do
-    -- The last line may still be on its way. What was appended is pushed again after the reload.
+    -- Skip a last line that is still being written. Appended entries are pushed again after the reload.
     local entry = cjson.decode(line)
     if entry then
       local ok, err = dict:safe_set(prefix .. "host:" .. entry[1], entry[2] ~= cjson.null and entry[2] or nil, 0, 1)
@@ -41,12 +43,12 @@ local function fill(file, prefix)
   return dict:safe_set(prefix .. "version", 1)
 end
 
--- Exists for as long as the workers of a replaced table may get requests.
+-- Returns the key that exists while the workers of a replaced table may still get requests.
 local function in_use_key(number)
   return prefix_of(number) .. "in-use"
 end
 
--- init: loads the table of this configuration, and returns its prefix. Without a file the current table stays.
+-- init phase: loads this configuration's table and returns its prefix. Without a file, the current table is kept.
 function _M.load()
   local current = dict:get("current") or 0
   own = current
@@ -57,7 +59,8 @@ function _M.load()
     end)
     own = dict:incr("tables", 1, 0)
     local is_filled = fill(file, prefix_of(own))
-    -- A push may need half of the dictionary, and comes before the requests of old workers.
+    -- Drop older tables if space is short: a push may need half the dictionary, and matters more than old workers'
+    -- requests.
     if not is_filled or dict:free_space() < dict:capacity() / 2 then
       drop(function(number)
         return number < current
@@ -74,9 +77,10 @@ function _M.load()
   return prefix_of(own)
 end
 
--- init_worker: pushes go to this table from now on. Every worker does it, since any may be the first to answer.
+-- init_worker phase: directs pushes to this table. Every worker does so, because any of them may receive the first
+-- push.
 function _M.activate()
-  -- A new worker has the time at which its master began to load, which may be longer ago than the handover lasts.
+  -- A new worker's cached time is from when the master began loading, which may be more than `handover_seconds` ago.
   ngx.update_time()
   local replaced = dict:get("current") or 0
   if replaced < own then
@@ -85,7 +89,7 @@ function _M.activate()
   dict:set("current", own)
 end
 
--- init_worker of the first worker.
+-- init_worker phase of the first worker: schedules the removal of older tables.
 function _M.drop_old_later()
   ngx.timer.at(keep_old_seconds, function(is_exiting)
     if not is_exiting then
@@ -96,14 +100,15 @@ function _M.drop_old_later()
   end)
 end
 
--- The prefix of the table that has replaced this worker's, once the requests that met the reload have been routed.
+-- Returns the prefix of the table that replaced this worker's. It returns nil for the first `handover_seconds`, so that
+-- requests in flight during the reload are still routed.
 function _M.successor()
   local seconds_left = dict:ttl(in_use_key(own)) or 0
   local is_replaced = (dict:get("current") or 0) > own and keep_old_seconds - seconds_left >= handover_seconds
   return is_replaced and _M.current() or nil
 end
 
--- The prefix of the table that takes pushes, also in an old worker.
+-- Returns the prefix of the table that receives pushes, even in an old worker.
 function _M.current()
   return prefix_of(dict:get("current") or 0)
 end

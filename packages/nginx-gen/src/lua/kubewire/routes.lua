@@ -1,30 +1,31 @@
--- The table of routes as this worker knows it: an entry per host name in the shared dictionary, decoded when it is first
--- asked for and again when it changed. A push is seen as a whole or not at all: new entries wait under names of their own
--- until one key, the version, says that they count (control.lua).
+-- This worker's cache of the routing table, which has one JSON entry for each host in a shared dictionary. An entry is
+-- decoded on first use, and again when it changes. Pushes are atomic: new entries are staged under separate keys, and
+-- take effect when the version key changes (see stage_routes.lua).
 
 local cjson = require("cjson.safe")
 
 local dict = ngx.shared.route_table
 local now = ngx.now
 local seen_version, seen_at
--- The keys of this worker's table: see route_tables.lua.
+-- The key prefixes of this worker's table (see route_tables.lua).
 local version_key, host_key, next_key
--- In an old worker: the table of the new ones, and a fraction of a version that makes every cache read again.
+-- In an old worker: the prefix of the new workers' table, and a fraction that is added to the version to invalidate all
+-- caches.
 local successor, rereads = nil, 0
 
--- What a host has none of is not written (generate/routing/table.ts of nginx-gen). Thousands of entries in turn cost cache lines: an
--- entry has no field for it.
+-- Defaults for the empty fields that the controller omits (generate/routing/table.ts). A metatable supplies them,
+-- because extra fields in thousands of entries cost CPU cache.
 local none = {}
 local empty_parts = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }
 local host_entry = { __index = empty_parts }
 
--- Decoded entries in two generations: what nobody asks for while the younger one fills up is forgotten.
+-- The cache has two generations. An entry that is not used while `young` fills up is dropped.
 local most_hosts = 20000
 local young, old, count = {}, {}, 0
 
 local _M = {}
 
--- init: makes the workers read the table with this prefix.
+-- init phase: selects the table with this prefix.
 function _M.use(prefix)
   version_key, host_key, next_key = prefix .. "version", prefix .. "host:", prefix .. "next:"
 end
@@ -50,7 +51,7 @@ local function known(name)
   return entry
 end
 
--- Text and version of a host's entry: the staged one once its version counts, else the settled one.
+-- Returns an entry's text and version: the staged value if its version is active, and otherwise the settled one.
 local function read_from(staged, settled, version)
   local text, stamp = dict:get(staged)
   if text and stamp <= version then
@@ -70,13 +71,13 @@ local function read(name, version)
   return text, stamp
 end
 
--- Before an old worker routes a request. If the entries for it differ in the table with this prefix, the connection is
--- closed like an idle one, and the client comes back to a new worker.
+-- Called before an old worker routes a request. If an entry that it reads differs in the table with this prefix, the
+-- connection is closed like an idle one, so that the client retries on a new worker.
 function _M.compare_with(prefix)
   successor, rereads, seen_at = prefix, rereads + 2 ^ -20, nil
 end
 
--- Version of the table, looked up once in a millisecond; nil before the first push.
+-- Returns the table's version, read at most once a millisecond; nil before the first push.
 function _M.version()
   local time = now()
   if time ~= seen_at then
@@ -87,7 +88,7 @@ function _M.version()
   return seen_version
 end
 
--- The entry of exactly this name, or nil.
+-- Returns the entry with exactly this name, or nil.
 function _M.get(name, version)
   local entry = known(name)
   if entry and entry.version == version then
@@ -114,7 +115,8 @@ function _M.get(name, version)
   return entry
 end
 
--- Exact name, then the name with its first label masked. Also returns that label.
+-- Returns a host's entry, by its exact name or else by a wildcard for its first label. In the second case it also
+-- returns that label.
 function _M.of_host(host, version)
   local entry = _M.get(host, version)
   local label
@@ -128,7 +130,7 @@ function _M.of_host(host, version)
   return entry, label
 end
 
--- Drops the decoded entries that are no longer in the table.
+-- Drops the cached entries that are no longer in the table.
 function _M.forget_deleted(version)
   for _, entries in ipairs({ young, old }) do
     for name, entry in pairs(entries) do
@@ -139,7 +141,7 @@ function _M.forget_deleted(version)
   end
 end
 
--- The version of this very moment.
+-- Returns the table's version, bypassing the cache.
 function _M.latest_version()
   seen_at = nil
   return _M.version()

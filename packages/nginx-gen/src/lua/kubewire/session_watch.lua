@@ -1,7 +1,9 @@
--- Also in an old worker: asks the controller about new sessions and about those whose rules have changed, and ends the
--- refused ones after their grace period. control/sessions/ of nginx-gen answers. Both nginx of the controller run this.
+-- Ends open sessions (WebSockets, gRPC streams, TCP and UDP connections) that have lost their access. Every worker of
+-- the HTTP and the TCP/UDP nginx runs this, even after a reload has replaced it. It asks the controller
+-- (control/sessions/) to authorize new sessions and those whose rules have changed, and closes denied ones after a
+-- grace period.
 --
--- The worker's file in `sessions/` exists until its last client has gone. One that is left behind tells of a crash.
+-- Each worker has a file in `sessions/` until its last client is gone, so a leftover file indicates a crash.
 
 local cjson = require("cjson.safe")
 local requests = require("kubewire.requests")
@@ -11,16 +13,17 @@ local streams = require("kubewire.streams")
 
 local most_reported = 20
 local most_per_question = 250
--- Every second tick.
+-- With a tick every second, this polls on every second tick.
 local poll_seconds = 1.5
 
 local known = sessions.new()
 local address, own_file
 local exit_time, client_fd
--- What the controller said last, and when.
+-- The controller's last response, and its time.
 local orders, answer_time = {}, 0
 local sequence = 0
--- For the next question: why sessions are stuck, and how many have ended for each cause.
+-- For the next query: the reasons of denied sessions that cannot be ended yet, and the number of ended sessions by
+-- cause.
 local stuck, ended = {}, {}
 local told_refused_count = 0
 local has_closed_clients, is_checking, is_failing = false, false, false
@@ -43,7 +46,7 @@ local function exchange(question)
   return line and cjson.decode(line), err
 end
 
--- Returns how many of the sessions were judged, or nil without an answer.
+-- Sends one query. Returns the number of sessions that the controller decided on, or nil if it did not answer.
 local function ask(asked)
   sequence = sequence + 1
   local question = known:question(asked)
@@ -55,7 +58,7 @@ local function ask(asked)
   is_failing = not answer
   known:take(asked, answer, ngx.now())
   if not answer then
-    -- The gap tells the controller that this worker may have missed a change.
+    -- Skip a number, to tell the controller that this worker may have missed a change.
     sequence = sequence + 1
     return nil
   end
@@ -66,13 +69,13 @@ local function ask(asked)
   return #answer.refusals
 end
 
--- Asks what has changed, and then about every session without a valid verdict.
+-- Asks which rules have changed, and then submits every session that has no valid decision.
 local function catch_up()
   local judged = ask({})
   local list, first, count = judged and known:doubted() or {}, 1, most_per_question
   while judged and list[first] do
     judged = ask({ unpack(list, first, math.min(#list, first + count - 1)) })
-    -- The controller judges as many as it has time for.
+    -- The controller decides on only as many sessions as it has time for, so adapt the batch size.
     local step = math.max(judged or 0, 1)
     first, count = first + step, math.min(2 * step, most_per_question)
   end
@@ -103,7 +106,8 @@ local function end_sessions(list)
   end
 end
 
--- Backends go a second after the clients, because nginx would repeat a request whose client is still there.
+-- Closes client sockets, and backend sockets on the next call, because nginx would retry a request whose client is
+-- still connected.
 local function close_all()
   for fd, _, is_client in sockets.connected() do
     if is_client or has_closed_clients then
@@ -144,7 +148,7 @@ local function serves_client(key, is_client)
   return is_client or key and streams.has(key)
 end
 
--- One client is enough, so the descriptors are searched only when that one has left.
+-- Reports whether any client is connected. It remembers one, and scans the descriptors only when that one has left.
 local function has_clients()
   if client_fd and serves_client(sockets.describe(client_fd)) then
     return true
@@ -159,8 +163,8 @@ local function has_clients()
   return false
 end
 
--- An exiting worker accepts only timers without a delay, and stays for as long as one runs. So that one sleeps, in
--- short steps.
+-- Sleeps for a second, or returns false as soon as no client is left. An exiting worker accepts only timers without a
+-- delay, and stays alive while one runs, so the timer sleeps in short steps.
 local function sleep_while_needed()
   for _ = 1, 5 do
     if not has_clients() then
@@ -189,7 +193,7 @@ local function check_while_exiting()
     return os.remove(own_file)
   end
   check_once()
-  -- A new timer each time, because nginx frees the memory of one only at its end.
+  -- Use a new timer each time, because nginx frees a timer's memory only when it ends.
   local ok, err = ngx.timer.at(0, check_while_exiting)
   if not ok then
     ngx.log(ngx.ERR, "this old worker stops checking its sessions: ", err)
@@ -203,7 +207,8 @@ local function tick(is_exiting)
   return check_once()
 end
 
--- init_worker. `way_up` leads from nginx's prefix to the run directory of the controller.
+-- init_worker phase: starts the checks. `way_up` is the relative path from nginx's prefix to the controller's run
+-- directory.
 function _M.start(way_up)
   local directory = ngx.config.prefix() .. way_up
   address, own_file = "unix:" .. directory .. "sessions.sock", directory .. "sessions/" .. ngx.worker.pid()
@@ -215,7 +220,7 @@ function _M.start(way_up)
   end
   sockets.note_listeners()
   requests.start(known)
-  -- Unlike a timer that sets the next one, this goes on after a second in which the worker had no free connection.
+  -- Unlike a timer that schedules its successor, this survives a tick at which the worker has no free connection.
   ngx.timer.every(1, tick)
 end
 

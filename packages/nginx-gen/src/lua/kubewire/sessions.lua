@@ -1,7 +1,8 @@
--- What a worker knows about its sessions: which to ask the controller about, since when each is refused, and which
--- sockets to shut down. Nothing here looks at a session whose verdict holds. session_watch.lua does the I/O.
+-- A worker's record of its open sessions: which ones the controller must re-authorize, since when each has been denied,
+-- and which to end. A session with a valid decision costs no work. session_watch.lua does the I/O.
 
--- Short requests may keep an HTTP/2 connection busy for a moment.
+-- The wait before a session is reported as stuck, because short requests may keep its HTTP/2 connection busy for a
+-- moment.
 local stuck_after_seconds = 5
 
 local _M = {}
@@ -9,11 +10,12 @@ _M.__index = _M
 
 function _M.new()
   return setmetatable({
-    -- Sets of sessions. A site is the controller's name for those that depend on the same rules.
+    -- The sessions that need a decision, that are denied, and of each *site* (the controller's name for a protocol,
+    -- port and host).
     in_doubt = {},
     refused = {},
     by_site = {},
-    -- The sites whose last session has gone since the last question.
+    -- The sites whose last session has ended since the last query.
     left = {},
     count_by_socket = {},
     refused_count = 0,
@@ -41,7 +43,7 @@ local function leave_site(self, session)
   end
 end
 
--- A session is a table with the `text` for the controller. It has a `socket` for as long as it is known here.
+-- Adds a session: a table with the `text` that describes it to the controller. Its `socket` is set until it is removed.
 function _M:add(session, socket)
   session.socket, self.in_doubt[session] = socket, true
   self.count_by_socket[socket] = (self.count_by_socket[socket] or 0) + 1
@@ -61,7 +63,7 @@ function _M:remove(session)
   end
 end
 
--- Has a session judged again.
+-- Marks a session for re-authorization.
 function _M:doubt(session)
   if session.socket then
     self.in_doubt[session] = true
@@ -72,7 +74,8 @@ function _M:is_empty()
   return next(self.count_by_socket) == nil
 end
 
--- Whether a question is due at once. A refused session must not end after its access is back.
+-- Reports whether to query the controller now. That includes any time when a session is denied, because its access may
+-- be restored.
 function _M:has_news()
   return self.refused_count > 0 or next(self.in_doubt) ~= nil or next(self.left) ~= nil
 end
@@ -85,12 +88,12 @@ local function keys_of(set)
   return list
 end
 
--- The sessions to ask about.
+-- Returns the sessions that need a decision.
 function _M:doubted()
   return keys_of(self.in_doubt)
 end
 
--- The question about these sessions, as control/sessions/worker-question.ts reads it. `take` must follow.
+-- Builds the query for these sessions, in the format of control/sessions/worker-question.ts. Call `take` afterwards.
 function _M:question(asked)
   local described, left = {}, keys_of(self.left)
   for i, session in ipairs(asked) do
@@ -115,14 +118,15 @@ local function take_verdict(self, session, reason, note, now)
     join_site(self, session, note.site or "")
   end
   if not session.socket then
-    -- It has ended while the controller answered.
+    -- The session ended while the query was in flight.
     return leave_site(self, session)
   end
   session.reason, session.cause, session.heir = reason, note.cause or "", note.heir or session.heir
   set_refused_time(self, session, reason and (self.refused[session] or now) or nil)
 end
 
--- Takes the controller's answer. Without one, nginx cannot have got a change either, so what was refused still is.
+-- Applies the controller's response. Without one, denied sessions stay denied, because nginx cannot have received a
+-- change either.
 function _M:take(asked, answer, now)
   for _, name in ipairs(not answer and self.told_left or {}) do
     self.left[name] = not self.by_site[name] or nil
@@ -143,8 +147,8 @@ function _M:take(asked, answer, now)
   end
 end
 
--- The sessions to end now, and those that are stuck: their HTTP/2 connection carries a request that may go on. `busy`
--- has the sockets of the requests that are too young to be sessions.
+-- Returns the sessions to end now, and those that are *stuck*: due to end, but on an HTTP/2 connection that also
+-- carries a permitted request. `busy` is the set of sockets with requests that are not yet sessions.
 function _M:to_end(now, ends_shared, busy)
   local due, due_by_socket = {}, {}
   for session, time in pairs(self.refused) do

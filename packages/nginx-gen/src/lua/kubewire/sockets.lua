@@ -1,5 +1,6 @@
--- The sockets of this worker, through the C library alone. No API of nginx ends a request from outside. But once its
--- socket is shut down, nginx ends it as if the client had left: it writes the log and releases what the request held.
+-- Finds and shuts down this worker's sockets through libc, for session_watch.lua. nginx has no API to end a request
+-- from outside. But when its socket is shut down, nginx ends it as if the client had left: it logs the request and
+-- frees its resources.
 
 local address_ranges = require("kubewire.address_ranges")
 local ffi = require("ffi")
@@ -12,7 +13,7 @@ ffi.cdef([[
   int shutdown(int fd, int how);
 ]])
 
--- The values of Linux on amd64 and arm64.
+-- The values on Linux amd64 and arm64.
 local AF_UNSPEC, AF_INET, AF_INET6 = 0, 2, 10
 local SOL_SOCKET, SO_TYPE, SO_ACCEPTCONN = 1, 3, 30
 local SOCK_STREAM, SHUT_RDWR = 1, 2
@@ -25,7 +26,7 @@ local listening_ports = {}
 
 local _M = {}
 
--- The bytes of the address, and the port, of one end of an IP socket.
+-- Returns the address bytes and the port of one end of an IP socket. `call` is getsockname or getpeername.
 local function read_end(call, fd)
   length[0] = ffi.sizeof(buffer)
   if call(fd, buffer, length) ~= 0 then
@@ -44,7 +45,8 @@ local function read_option(fd, name)
   return ffi.C.getsockopt(fd, SOL_SOCKET, name, value, length) == 0 and value[0]
 end
 
--- The table of descriptors never shrinks, so the last size holds for a worker that can open no further file.
+-- Returns the highest possible descriptor. The table never shrinks, so the last known size serves if no file can be
+-- opened.
 local function last_descriptor()
   local file = io.open("/proc/self/status")
   if file then
@@ -54,7 +56,8 @@ local function last_descriptor()
   return descriptor_count - 1
 end
 
--- init_worker: an exiting worker has closed its listeners, and still needs to tell clients from backends.
+-- init_worker phase: records the listening ports. An exiting worker has closed its listeners, but must still
+-- distinguish clients from backends.
 function _M.note_listeners()
   for fd = 0, last_descriptor() do
     if read_option(fd, SO_ACCEPTCONN) == 1 then
@@ -64,8 +67,9 @@ function _M.note_listeners()
   end
 end
 
--- The key of the socket that a session names: "ADDRESS PORT LOCAL-ADDRESS LOCAL-PORT" for the connection of a TCP
--- client. UDP clients share a socket, so there it is "ADDRESS PORT fdN LOCAL-PORT" for the socket to the backend.
+-- Converts a session's socket name to the key that `describe` returns. For TCP, the name is "ADDRESS PORT LOCAL-ADDRESS
+-- LOCAL-PORT" of the client's connection. UDP clients share a socket, so it is "ADDRESS PORT fdN LOCAL-PORT" of the
+-- socket to the backend.
 function _M.key_of(name)
   local peer, peer_port, own, own_port = name:match("^(%S+) (%d+) (%S+) (%d+)$")
   local peer_bytes = peer and address_ranges.parse(peer)
@@ -76,7 +80,8 @@ function _M.key_of(name)
   return peer_bytes .. peer_port .. " " .. (own_bytes and own_bytes .. own_port or own)
 end
 
--- The key of a descriptor that is a connected IP socket, and whether it is the connection of a TCP client.
+-- Returns the key of a connected IP socket, and whether it is a TCP client's connection. Returns nothing for other
+-- descriptors.
 function _M.describe(fd)
   local peer, peer_port = read_end(ffi.C.getpeername, fd)
   if peer and read_option(fd, SO_TYPE) ~= SOCK_STREAM then
@@ -87,7 +92,7 @@ function _M.describe(fd)
   end
 end
 
--- Iterates over the connected IP sockets: the descriptor, and what `describe` says.
+-- Iterates over the connected IP sockets, yielding the descriptor and the results of `describe`.
 function _M.connected()
   local fd, last = -1, last_descriptor()
   return function()
@@ -101,10 +106,10 @@ function _M.connected()
   end
 end
 
--- nginx still owns the descriptor, and closes it.
+-- Shuts a socket down without closing it: nginx still owns the descriptor.
 function _M.shut_down(fd)
   ffi.C.shutdown(fd, SHUT_RDWR)
-  -- A UDP socket would go on receiving, until it gives up its port.
+  -- A UDP socket would keep receiving, so disconnect it to release its port.
   if read_option(fd, SO_TYPE) ~= SOCK_STREAM then
     family[0] = AF_UNSPEC
     ffi.C.connect(fd, buffer, ffi.sizeof(buffer))

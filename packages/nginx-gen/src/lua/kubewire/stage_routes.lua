@@ -1,12 +1,13 @@
--- Takes a push of routes so that it counts as a whole or not at all: entries are staged beside the settled ones, one key
--- is switched, then they are settled. A worker that dies in between leaves what the next push cleans up.
+-- Applies a push to the routing table atomically, for control.lua. Entries are first *staged* under "next:" keys. One
+-- write to the version key activates them all, and they are then *settled* by moving them to their "host:" keys. If a
+-- worker dies halfway, the next push cleans up.
 
 local cjson = require("cjson.safe")
 local route_tables = require("kubewire.route_tables")
 
 local dict = ngx.shared.route_table
 
--- Of the table that a call works on.
+-- The key prefix of the table that the current call works on.
 local prefix
 
 local _M = {}
@@ -16,7 +17,7 @@ local function settle_one(name)
   if text == "" then
     dict:delete(prefix .. "host:" .. name)
   elseif text and not dict:safe_set(prefix .. "host:" .. name, text, 0, stamp) then
-    -- There is no room for both: the staged one goes on counting.
+    -- There is no room for both copies, so the staged one stays active.
     return
   end
   dict:delete(prefix .. "next:" .. name)
@@ -31,7 +32,7 @@ local function each_key(kind, visit)
   end
 end
 
--- What a push that never ended has left: what counts already is settled, the rest goes.
+-- Cleans up after an unfinished push: settles the staged entries that are active, and deletes the rest.
 local function clean_up()
   local version = dict:get(prefix .. "version") or 0
   each_key("next:", function(name)
@@ -44,7 +45,7 @@ local function clean_up()
   end)
 end
 
--- The text that counts now.
+-- Returns the active text of an entry.
 local function current(name)
   local text = dict:get(prefix .. "next:" .. name)
   if text then
@@ -81,7 +82,7 @@ local function stage(hosts, is_whole, version)
   return staged
 end
 
--- The first push of an nginx: nothing counts before there is a version, so nothing has to be staged.
+-- Stores the first push directly. Workers read nothing until there is a version, so no staging is needed.
 local function take_first(hosts)
   for name, text in pairs(hosts) do
     if text ~= cjson.null then
@@ -122,9 +123,10 @@ local function take(body)
   dict:delete(prefix .. "staging")
 end
 
--- Takes `body.hosts`: name to text, or null to remove; with `whole` everything else goes. The answer is an error text.
+-- Applies `body.hosts`, which maps names to text, or to null for a removal. With `body.whole`, all other entries are
+-- removed. Returns an error message, or nil.
 function _M.take(body)
-  -- Two at a time would count as one version.
+  -- Two concurrent pushes would get the same version.
   if not dict:add("lock", true, 5) then
     return "another push is under way"
   end
@@ -134,7 +136,7 @@ function _M.take(body)
   return err
 end
 
--- The table that counts: name to text.
+-- Returns the active table, as a map from name to text.
 function _M.table()
   prefix = route_tables.current()
   local hosts = {}

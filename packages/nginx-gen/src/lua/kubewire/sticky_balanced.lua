@@ -1,5 +1,5 @@
--- Cookie affinity, balanced: the cookie holds a random key, the endpoint is its place on the ring. Scaling moves some
--- sessions, and the ring keeps the load even.
+-- Cookie affinity in `balanced` mode: the cookie holds a random key, which a consistent hash ring maps to an endpoint.
+-- Scaling moves some sessions, which keeps the load even.
 
 local ring = require("kubewire.ring")
 
@@ -14,7 +14,7 @@ function _M:find(key)
   return self.ring:find(key)
 end
 
--- A new key whose endpoint did not fail in this request, if one is found in twenty tries.
+-- Returns an endpoint and a new key. It tries up to twenty keys to avoid endpoints that have failed for this request.
 function _M:pick_new(failed)
   local peer, key
   for i = 1, 20 do

@@ -1,4 +1,5 @@
--- Cookie affinity, persistent: the cookie names the endpoint itself, so a session stays as long as its endpoint exists.
+-- Cookie affinity in `persistent` mode: the cookie identifies the endpoint itself, so a session stays on it for as long
+-- as it exists.
 
 local _M = {}
 _M.__index = _M

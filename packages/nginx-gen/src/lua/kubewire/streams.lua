@@ -1,18 +1,19 @@
--- The TCP and UDP sessions of this worker, for session_watch.lua. Stream servers have no Lua, so the njs script appends
--- a line for each session to the worker's file. Nothing tells when one ends, except that its socket is gone.
+-- Tracks this worker's TCP and UDP sessions, for session_watch.lua. Stream servers have no Lua, so the njs script
+-- appends a line for each new session to the worker's file. The end of a session is detected only by its socket being
+-- gone.
 
 local sockets = require("kubewire.sockets")
 
--- Looking through the sockets may take this share of a worker's time.
+-- The maximum share of a worker's time to spend scanning sockets.
 local most_busy = 0.01
 
--- By the key of the socket.
+-- The open sessions, by socket key.
 local open = {}
 local next_scan_time, has_grown = 0, false
 
 local _M = {}
 
--- The script runs in the same thread, so no line can come between the reading and the emptying.
+-- Reads and empties the file. The njs script runs in the same thread, so no line can be added in between.
 local function take_lines(path)
   local file = io.open(path, "rb")
   if not file then
@@ -27,7 +28,7 @@ local function take_lines(path)
   return lines
 end
 
--- Takes the sessions whose socket is gone out of `known`.
+-- Removes from `known` the sessions whose socket is gone.
 function _M.forget_closed(known)
   if not next(open) then
     return
@@ -45,7 +46,8 @@ function _M.forget_closed(known)
   next_scan_time = ngx.now() + (os.clock() - start_seconds) / most_busy
 end
 
--- Adds the sessions in the worker's file to `known`. Those that have ended stay until others come or some are refused.
+-- Adds the sessions in the worker's file to `known`. Ended sessions are removed only when new ones arrive or some are
+-- denied.
 function _M.follow(path, known)
   for line in take_lines(path):gmatch("([^\n]+)\n") do
     local socket = line:match("^[^\t]*")
@@ -63,7 +65,7 @@ function _M.follow(path, known)
   end
 end
 
--- Whether the socket with this key belongs to a session.
+-- Reports whether the socket with this key belongs to a session.
 function _M.has(key)
   return open[key] ~= nil
 end

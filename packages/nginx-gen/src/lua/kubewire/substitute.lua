@@ -1,11 +1,11 @@
--- The Service of the default-backend annotation. It answers for a backend without endpoints, and serves error pages
--- while it has endpoints itself. read/annotations/default-backend.ts sets the variables.
+-- Implements the `default-backend` annotation. Its Service, the *substitute*, answers for a backend without endpoints,
+-- and serves error pages as long as it has endpoints itself. read/annotations/default-backend.ts sets the variables.
 
 local backends = require("kubewire.backends")
 
 local _M = {}
 
--- These tell the substitute what it stands for.
+-- The headers that describe the original request to the substitute, each with its nginx variable.
 local variables = {
   ["X-Format"] = "http_accept",
   ["X-Namespace"] = "namespace",
@@ -14,11 +14,12 @@ local variables = {
   ["X-Service-Port"] = "service_port",
 }
 
--- Gives the request to the substitute and returns it; nil without one that has endpoints.
+-- Switches the request to the substitute and returns that backend, or nil if there is no substitute with endpoints.
 function _M.take_over(version)
   local var = ngx.var
   local name = var.substitute_backend
-  -- An internal redirect may have left the variables of another location.
+  -- Check that the variables belong to this backend, because an internal redirect may have left those of another
+  -- location.
   local backend = var.substitute_for == var.proxy_upstream_name and backends.get(name, version)
   if not backend then
     return nil
@@ -31,7 +32,7 @@ function _M.take_over(version)
   return backend
 end
 
--- In the location of an error page.
+-- In an error page's location: falls back to the global default backend if the substitute has no endpoints.
 function _M.choose_error_backend()
   if not backends.of_request() then
     ngx.var.proxy_upstream_name = "upstream-default-backend"

@@ -1,10 +1,11 @@
--- Texts with nginx variables and groups of a pattern, taken apart by the controller (generate/routing/template.ts of nginx-gen).
+-- Fills in templates that contain nginx variables and regex groups, such as redirect targets, for route.lua. The
+-- controller has already split them into parts (generate/routing/template.ts).
 
 local concat = table.concat
 
 local _M = {}
 
--- The joined text; a part is a text, { variable = name } or { group = number }.
+-- Joins the parts. Each is a string, { variable = name } or { group = number }.
 function _M.fill(parts, groups)
   local texts = {}
   for i = 1, #parts do

@@ -1,4 +1,5 @@
--- OpenTelemetry: one server span for each request, with W3C Trace Context. ingress-ts exports the rows.
+-- OpenTelemetry tracing: creates one server span for each request, and propagates W3C Trace Context. Finished spans are
+-- sent in batches to ingress-ts, which exports them.
 
 local batches = require("kubewire.batches")
 
@@ -10,7 +11,7 @@ local batch
 
 local traceparent = "^([0-9a-f]{2})-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$"
 
--- The fields of a valid traceparent header. Only versions after 00 may have more.
+-- Parses a traceparent header; nil if it is invalid. Only versions after 00 may have extra fields.
 local function read_parent(header)
   local fields = header and ngx.re.match(header, traceparent, "jo")
   if fields and fields[1] ~= "ff" and not (fields[1] == "00" and fields[5]) then
@@ -18,16 +19,16 @@ local function read_parent(header)
   end
 end
 
--- set_by_lua: starts the span, and returns the traceparent that backends get.
+-- set_by_lua: starts the span, and returns the traceparent for the backend.
 function _M.start(ratio, is_parent_based, trusts_parent)
   local var = ngx.var
-  -- An error page or internal redirect continues the span.
+  -- An error page or internal redirect continues the existing span.
   if var.opentelemetry_span_id ~= "" then
     return var.http_traceparent
   end
   batch = batch or batches.new("spans.sock", spans_per_second)
   local parent = trusts_parent == "true" and read_parent(var.http_traceparent)
-  -- Backends see $request_id, so the IDs are derived from it, not equal to it.
+  -- Backends can see $request_id, so hash it rather than use it as an ID.
   local random = var.request_id .. math.random()
   local trace_id = parent and parent.trace_id or ngx.md5("trace" .. random)
   local span_id = ngx.md5("span" .. random):sub(1, 16)
@@ -51,7 +52,7 @@ local function short(text)
   return (text or ""):sub(1, 1024)
 end
 
--- log: ends the span.
+-- log phase: ends the span, and queues it if it is sampled.
 function _M.finish()
   local var = ngx.var
   if not batch or ngx.is_subrequest or var.opentelemetry_sampled ~= "1" or not batch:has_room() then
