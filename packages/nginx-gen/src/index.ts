@@ -1,6 +1,7 @@
-// Ingresses into nginx configuration. Most programs need only `generateNginx`.
+// The main entry point of `@kubewire/nginx-gen`, which turns Ingresses into nginx configuration. Most programs need
+// only `generateNginx`.
 
-// Objects into the files that stock nginx serves
+// Generate the files that stock nginx serves
 
 export type { ObjectSource, Problem } from '@kubewire/kube-model'
 export {
@@ -10,7 +11,7 @@ export {
   generateNginx,
 } from './stock/generate-nginx.ts'
 
-// The same in steps: objects into a model, and the model into a configuration tree
+// The individual steps: translate objects into a model, and render the model as a configuration tree
 
 export { createTranslator, translateIngresses } from './generate/translate-objects.ts'
 export type {
@@ -25,7 +26,7 @@ export { ingressFeatures } from './read/translate/ingress-features.ts'
 export { ownClass, selectIngresses } from './read/translate/select.ts'
 export { type CertificateFacts, coversHost, readCertificate } from './language/encoding/certificate.ts'
 
-// The model
+// The types of the model
 
 export { type Backend, type BackendEndpoint, defaultBackendName } from './read/model/backend.ts'
 export type { Location, Route } from './read/model/location.ts'
@@ -34,7 +35,7 @@ export { catchAllHost, type Server } from './read/model/server.ts'
 export type { StreamService } from './read/model/stream.ts'
 export type { Certificate, ConfigFile, TlsModel } from './read/model/tls.ts'
 
-// The configuration tree: build, print, parse and check it
+// Build, print, parse and check a configuration tree
 
 export { checkConfig } from './language/syntax/check.ts'
 export type {
@@ -70,7 +71,7 @@ export { type PlainNode, plainLine, plainTree } from './language/syntax/plain.ts
 export { printConfig } from './language/syntax/print.ts'
 export { literalDollar } from './language/syntax/quote.ts'
 
-// What happens to a request
+// Simulate a request
 
 export { isInspected } from './simulate/modsecurity.ts'
 export { explainRequest, printOutcome } from './simulate/explain.ts'
@@ -82,7 +83,7 @@ export { type SourceNode, sourceTree } from './simulate/source-tree.ts'
 export type { RequestOutcome, Trace, TraceStep } from './simulate/trace.ts'
 export { backendsByName, type ServingBackend, servingBackends } from './simulate/canary.ts'
 
-// Annotations and ConfigMap keys, for reference pages, linters and extensions
+// The definitions of annotations and ConfigMap keys, for reference pages, linters and extensions
 
 export { annotations, families } from './read/annotations/registry.ts'
 export type { Setting } from './read/config-map/define.ts'
@@ -108,13 +109,13 @@ export { type IngressFlags, type IngressFlagTable, ingressFlags } from './read/f
 export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './read/flags/from-flags.ts'
 export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './language/encoding/key-matcher.ts'
 
-// Admission and status
+// Admission checks and Ingress status
 
 export { type Admission, admitIngress } from './control/admission/admit-ingress.ts'
 export { predictSnippetFaults } from './control/admission/snippet-faults.ts'
 export { type AddressSources, statusAddresses } from './control/status/status-addresses.ts'
 
-// Routes as data, and what Lua reads from shared memory
+// Dynamic routing: the routing table, and the other data that Lua reads from shared memory
 
 export type { HostPlan } from './generate/routing/plan-hosts.ts'
 export {
@@ -148,7 +149,7 @@ export { defaultSharedDicts, type LuaOptions } from './read/annotations/lua-dire
 
 export { type NginxProblemCode, nginxProblemCodes } from './problem-codes.ts'
 
-// Deprecated: updates planned from whole states
+// Deprecated: plan an update by comparing two complete states of nginx
 
 export { foundState } from './legacy/found-state.ts'
 export { planUpdate, type UpdatePlan, withChange, withDataOf } from './legacy/plan-update.ts'

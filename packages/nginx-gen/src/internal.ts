@@ -1,4 +1,5 @@
-// Wiring for ingress-ts and the offline tools. Nothing here is covered by the compatibility promise.
+// The entry point `@kubewire/nginx-gen/internal`, for ingress-ts and the offline tools. These exports may change in any
+// release.
 
 export { admitAmong, wrongPath } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'

@@ -1,4 +1,6 @@
-// Snapshot → model, in one pass over everything. Deterministic; never throws for what users write.
+// Translates a whole cluster snapshot into the model in one pass. Used by `translateIngresses`, `generateNginx`, the
+// admission webhook and the offline tools; the running controller uses its incremental pipeline instead. The result is
+// deterministic, and invalid user input is reported as problems, never thrown.
 
 import {
   type ClusterSnapshot,
@@ -26,42 +28,50 @@ import { compareIngresses, selectIngresses } from '../read/translate/select.ts'
 import { streamServices } from '../read/translate/stream.ts'
 import { withGateways } from './with-gateways.ts'
 
-/** What a translation gives. */
+/** The result of a translation: the model (`value`), the problems found, and which Ingresses are served. */
 export interface Translation {
   readonly value: Model
   readonly problems: readonly Problem[]
-  /** Ingresses of ours that are served, oldest first. */
+  /** The controller's Ingresses that are served, oldest first. */
   readonly accepted: readonly ObjectRef[]
-  /** Ingresses of ours that are rejected for what they hold; a daemon may serve their last good version. */
+  /**
+   * The controller's Ingresses that are rejected because of their content. A controller may keep serving their last
+   * valid version.
+   */
   readonly refused: readonly ObjectRef[]
 }
 
-/** Translates one snapshot after the other. */
+/** Translates successive snapshots of a cluster. Create one with `createTranslator`. */
 export interface Translator {
   translate(snapshot: ClusterSnapshot): Translation
 }
 
 /**
- * Translates the Ingresses of a cluster into the model that configuration and data plane are made of.
+ * Translates the Ingresses and Gateway API objects of a cluster into the model, from which nginx.conf and the shared
+ * memory data are generated.
  *
- * One bad Ingress or annotation never affects others: it is refused, denied (503) or ignored, as its definition says.
+ * An invalid Ingress or annotation never affects other Ingresses. It is rejected, answered with 503 or ignored,
+ * depending on the annotation's definition.
  *
- * @param snapshot - the cluster; the main ConfigMap is the one that `options.configMap` names
- * @param options - flags; the original's defaults for what is absent
- * @returns the model, with every problem met (`NGX_*`)
+ * @param snapshot - the cluster's objects; the main ConfigMap is the one that `options.configMap` names
+ * @param options - the controller's flags; missing ones have the defaults of ingress-nginx
+ * @returns the model, with all problems found (`NGX_*`)
  * @see ingress-nginx 1.15 internal/ingress/controller
  */
 export function translateCluster(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
   return translateWith(snapshot, options, { readGateways, withGateways })
 }
 
-/** The steps for Gateway API. They are passed in, so that a bundle of `generateNginx` lacks them. */
+/**
+ * The translation steps for Gateway API. They are passed in rather than imported, so that a bundler can omit them from
+ * a program that only uses `generateNginx`.
+ */
 interface GatewaySteps {
   readonly readGateways: typeof readGateways
   readonly withGateways: typeof withGateways
 }
 
-/** As `translateCluster`; without `steps`, only Ingresses are translated. */
+/** Implements `translateCluster`. Without `steps`, only Ingresses are translated. */
 export function translateWith(
   snapshot: ClusterSnapshot,
   options: Partial<ExtendedOptions>,
@@ -113,7 +123,10 @@ export function translateWith(
   return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, slicesOf) : translation
 }
 
-/** The Ingresses of the controller, valid or not, and the routes on their address. */
+/**
+ * Returns the objects that claim host names, with their claims: the controller's Ingresses, valid or not, and the
+ * Gateway API objects on the same address.
+ */
 export function claimantsOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): readonly Claimant[] {
   const { context, reader } = baseOf(snapshot, options)
   const { selected, invalid } = ownIngresses(context)
@@ -144,7 +157,10 @@ function ownIngresses({ snapshot, options }: Base['context']): {
   return { selected, invalid, problems }
 }
 
-/** Whether an Ingress with this problem of selection may keep its last good version. A forbidden catch-all may not. */
+/**
+ * Reports whether an Ingress that `selectIngresses` rejected with this problem may keep serving its last valid version.
+ * A catch-all Ingress that `--disable-catch-all` forbids may not.
+ */
 export function keepsLastGood({ path }: Problem): boolean {
   return path !== 'spec.defaultBackend'
 }

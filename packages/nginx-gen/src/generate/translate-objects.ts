@@ -1,4 +1,5 @@
-// Translation for programs that gather their own objects: it also names what their input leaves out.
+// The public translation functions, for programs that pass their own objects. They wrap `translateCluster`, and also
+// warn about objects that are ignored because the input is incomplete.
 
 import { type ClusterSnapshot, deepEqual } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
@@ -8,10 +9,17 @@ import { leftOutProblems } from './left-out.ts'
 import { type Translation, type Translator, translateCluster } from './translate-cluster.ts'
 
 /**
- * Translates Ingresses into the model that `renderConfig` takes. The snapshot needs their IngressClass, Services,
- * EndpointSlices and Secrets. An invalid Ingress or annotation is a problem, and never affects another Ingress.
+ * Translates Ingresses into the model that `renderConfig` takes. The snapshot must also contain their IngressClass,
+ * Services, EndpointSlices and Secrets. An invalid Ingress or annotation is reported as a problem, and never affects
+ * another Ingress.
  *
- * @param options - the flags of ingress-nginx, with its defaults; `configMap` names the main ConfigMap
+ * Use this to inspect or simulate the configuration. To get files that nginx can serve in one call, use
+ * `generateNginx`.
+ *
+ * @param snapshot - the objects, for example from `snapshotOf`
+ * @param options - the flags of ingress-nginx, with its defaults; `configMap` names the main ConfigMap as
+ * `namespace/name`
+ * @returns the model as `value`, the problems, and the accepted and rejected Ingresses
  * @example
  * ```ts
  * import { snapshotOf } from '@kubewire/kube-model'
@@ -28,8 +36,8 @@ export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<E
 }
 
 /**
- * Creates a translator for a stream of snapshots. It says of each snapshot what `translateIngresses` says, and servers
- * and backends that are equal to those of the model before are the same objects.
+ * Creates a translator for successive snapshots. Each result equals that of `translateIngresses`, but unchanged servers
+ * and backends are the same objects as in the previous model, so `createRenderer` can reuse their output.
  */
 export function createTranslator(options: Partial<ExtendedOptions> = {}): Translator {
   let before: Model | undefined

@@ -1,4 +1,5 @@
-// Adds the Gateways to a translation, with the conditions that depend on how nginx routes.
+// Adds the Gateway API objects to a translation of Ingresses, as the last step of `translateCluster`. It also adds the
+// route conditions that depend on nginx's routing, such as a host that an Ingress already serves.
 
 import { printRef, type WithProblems } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -24,7 +25,10 @@ import {
 import { withAllLostTies } from './routing/grpc-ties.ts'
 import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
 
-/** The translation with the Gateways of the snapshot. */
+/**
+ * Returns the translation with the Gateways' ports, streams, backends and problems added. Listeners and hostnames that
+ * host ownership rejects are removed first.
+ */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
   { resolution: written, extensions, claimants }: ReadGateways,

@@ -1,5 +1,6 @@
-// The shortcut for new Ingresses on new hosts: they are rendered by themselves, at a cost that does not depend on the size
-// of the cluster. Whatever could involve another Ingress is left to the full rendering.
+// A deprecated fast path for new Ingresses on new hosts, kept for library users. The new Ingresses are rendered on
+// their own, at a cost that does not depend on the size of the cluster. Any change that could involve another Ingress
+// needs a full rendering.
 
 import {
   type ClusterSnapshot,
@@ -17,7 +18,10 @@ import { catchAllHost, type Server } from '../read/model/server.ts'
 
 type Reported = NginxState & { readonly problems: readonly Problem[] }
 
-/** The snapshot with only these Ingresses, their Services and their EndpointSlices. */
+/**
+ * Returns a snapshot with only these Ingresses and the Services and EndpointSlices that they use. Other kinds are
+ * unchanged.
+ */
 export function snapshotOfIngresses(snapshot: ClusterSnapshot, ingresses: readonly Ingress[]): ClusterSnapshot {
   const services = ingresses.flatMap((ingress) =>
     serviceNames(ingress).flatMap((name) => snapshot.services.get(name, ingress.metadata?.namespace) ?? []),
@@ -40,16 +44,16 @@ function serviceNames({ spec }: Ingress): readonly string[] {
 }
 
 /**
- * The data to push so that a running nginx also serves `added`, a rendering of new Ingresses alone.
+ * Returns the data to push so that a running nginx also serves `added`, which is a rendering of only the new Ingresses.
  *
- * @returns `undefined` where only a full rendering can tell, or a reload is needed
+ * @returns `undefined` if a full rendering or a reload is needed
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
 export function planAddition(running: Reported, added: Reported): DataChange | undefined {
   const { model, data } = added
   const isIndependent =
-    // A canary without a main Ingress may be waiting for this one.
+    // A canary without a main Ingress might belong to one of the new Ingresses.
     running.problems.every(({ code }) => code !== 'NGX_CANARY') &&
     added.problems.every(({ object }) => object.kind !== 'Ingress') &&
     added.classes.every((name) => running.rendered.includes(name)) &&

@@ -1,12 +1,14 @@
-// The state of an nginx that another controller has started: what of it can be read from its configuration.
+// Reconstructs the state of an nginx that another controller process started, as far as its nginx.conf reveals it.
+// Deprecated, and kept for library users.
 
 import { readFrame } from '../generate/routing/render-routed.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
 
 /**
- * What runs, if the data of `wanted` is pushed to it: its text is the one found, whatever else is as wanted.
+ * Returns the state that a running nginx will have once the data of `wanted` is pushed to it. The text and the settings
+ * classes come from `text`, and everything else from `wanted`.
  *
- * @param text - the configuration that its workers have read
+ * @param text - the nginx.conf that the running workers have loaded
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */

@@ -1,4 +1,5 @@
-// Finds what only nginx can tell is invalid, such as a damaged CA bundle or a regex that is too large.
+// Finds Gateway API input that only nginx can detect as invalid, such as a damaged CA bundle or a regex that is too
+// large. Deprecated, and kept for users of `@kubewire/nginx-gen/gateway`.
 
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
 import type { Rejection } from '../control/quarantine/isolate.ts'
@@ -11,9 +12,10 @@ import { regexesOf } from '../read/model/gateway.ts'
 type Rejected = NonNullable<GatewayOptions['rejected']>
 
 /**
- * The entries to add to `GatewayOptions.rejected`; none if the cause lies elsewhere.
+ * Finds the objects loaded for Gateways that make nginx reject the configuration. Returns the entries to add to
+ * `GatewayOptions.rejected`, which are empty if the cause lies elsewhere.
  *
- * @param test - runs nginx on a configuration without Ingresses, in which these objects count as invalid
+ * @param test - runs `nginx -t` on a configuration without Ingresses, in which the given objects are treated as invalid
  *
  * @deprecated Since 0.2.0. Use `findGuilty`.
  */
@@ -31,7 +33,8 @@ export async function findRejectedObjects(
 }
 
 /**
- * Creates a check of the regexes of routes with nginx's own library. One that fails there would fail its whole host.
+ * Creates a function that compiles the regexes of routes with nginx's own regex library, and returns those that it
+ * rejects. At run time, one invalid regex would fail all requests for its host.
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */

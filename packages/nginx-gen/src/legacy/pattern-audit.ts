@@ -1,23 +1,24 @@
-// Paths that are expressions and that nginx's library refuses. As text they are found by `nginx -t`; as data they would
-// just never match, so the running nginx is asked about each new one before it counts.
+// Finds regex paths that nginx's regex library rejects. In a server block, `nginx -t` would find them, but in the
+// routing table they would silently never match. The running nginx therefore compiles each new regex before it is used.
+// Deprecated, and kept for library users.
 
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { PatternCompiler } from '../control/quarantine/state-options.ts'
 import type { WantedState } from './render-state.ts'
 
-/** A path that cannot be used, and why. */
+/** An Ingress path whose regex nginx rejects, with the error message. */
 export interface RefusedPath {
   readonly ingress: ObjectKey
-  /** Field of the Ingress. */
+  /** The path of the field in the Ingress. */
   readonly field: string
   readonly message: string
 }
 
-/** Finds paths of routed hosts that cannot be used. */
+/** Returns the invalid regex paths of the hosts in the routing table. */
 export type PatternAudit = (wanted: Pick<WantedState, 'model' | 'data'>) => Promise<readonly RefusedPath[]>
 
 /**
- * Creates an audit that asks about each expression once while something uses it.
+ * Creates a `PatternAudit`. A valid regex is sent to nginx only once, for as long as some path uses it.
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */

@@ -1,4 +1,5 @@
-// What it takes to bring a running nginx from one whole state to another: nothing, new data, or a reload.
+// Compares two complete states of nginx, and decides whether the change needs nothing, a push of shared memory data, or
+// a reload. Deprecated, and kept for library users; ingress-ts uses its incremental pipeline instead.
 
 import type { DynamicData } from '../generate/shared-memory/backends.ts'
 import {
@@ -13,20 +14,21 @@ import type { Server } from '../read/model/server.ts'
 
 const mostReasons = 10
 
-/** What to do. */
+/** The action that brings a running nginx to the wanted state. */
 export type UpdatePlan =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'data'; readonly change: DataChange }
   /**
-   * After a reload all data is pushed again: the dictionaries survive, but a start begins empty. `early` is what the
-   * running text can serve already and need not wait: nothing is removed, and no route enters a class that is not there.
+   * After a reload, push all data again: shared dictionaries survive a reload, but are empty after a start. `early` is
+   * the part of the change that can be pushed before the reload. It removes nothing, and has no route that needs a
+   * settings class (shared named location) that the running nginx lacks.
    */
   | { readonly kind: 'reload'; readonly reasons: readonly string[]; readonly early: DataChange }
 
 /**
- * Compares what runs with what is wanted.
+ * Compares the running state with the wanted one, and returns the action needed.
  *
- * @param running - what nginx accepted last; `undefined` before the first start
+ * @param running - the last state that nginx accepted; `undefined` before the first start
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
@@ -51,7 +53,8 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
 }
 
 /**
- * What runs once nginx has taken the data of `wanted`, its text being what it was.
+ * Returns the running state after the data of `wanted` has been pushed without a reload. The text of nginx.conf stays
+ * that of `running`.
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
@@ -60,7 +63,7 @@ export function withDataOf<S extends NginxState>(running: S, wanted: S): S {
 }
 
 /**
- * What runs once nginx has taken an early change.
+ * Returns the running state after a change has been pushed, such as the `early` change of a reload plan.
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
@@ -77,7 +80,8 @@ export function withChange<S extends NginxState>(running: S, change: DataChange)
 
 const noChange: DataChange = { backends: {}, servers: {}, certificates: {}, routes: {} }
 
-// The old text may still name what is to go.
+// Returns the part of a change that is safe before the reload. It removes nothing, because the old nginx.conf may still
+// refer to those entries.
 function earlyChange(
   change: DataChange,
   isNew: (name: string) => boolean,
@@ -85,7 +89,7 @@ function earlyChange(
   after: Model,
   routed: ReadonlySet<string>,
 ): DataChange {
-  // A backend name that passes to another namespace must not change under the routes that still use it.
+  // If a backend's name now refers to a Service in another namespace, it must not change while old routes still use it.
   const namespaces = new Map(before.backends.map(({ name, service }) => [name, service?.namespace]))
   if (
     after.backends.some(
@@ -93,7 +97,8 @@ function earlyChange(
     )
   )
     return noChange
-  // The route of a host that still has a server block is not read before the reload, and is needed right after it.
+  // A host that still has a server block does not read its route before the reload, but needs it immediately
+  // afterwards.
   const blocks = new Set(before.servers.map(({ host }) => host).filter((host) => !routed.has(host)))
   const entersNew = (text: string, host: string): boolean => !blocks.has(host) && classesIn(text).some(isNew)
   return {
@@ -124,7 +129,8 @@ function changed(
   return Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== null))
 }
 
-// Hosts that are data are no reason; that their settings are new is.
+// Lists the reasons for a reload. A change to a host in the routing table counts only if the host needs a new settings
+// class.
 function reasonsOf(running: NginxState, wanted: NginxState, isNew: (name: string) => boolean): readonly string[] {
   const isServer = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
   const serversOf = (state: NginxState): Model => ({ ...state.model, servers: state.model.servers.filter(isServer) })

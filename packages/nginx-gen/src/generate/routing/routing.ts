@@ -1,4 +1,6 @@
-// Hosts as entries of the routing table, with the settings classes that they enter.
+// Builds the routing table of a model, from which the Lua router serves hosts without a `server` block, and collects
+// the settings classes (named locations shared by routes with equal settings) that the routes use. Used by frame.ts and
+// by the controller's pipeline.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { chooseForm } from '../../read/flags/form.ts'
@@ -17,21 +19,23 @@ import type { SettingsClass } from './settings-class.ts'
 import { createSplitter, type SplitOnce } from './split.ts'
 import { type RouteTable, routeTable } from './table.ts'
 
-/** A model, and what is rendered once for all models with its settings. */
+/** A model, with the rendering caches that stay valid while its options and settings are unchanged. */
 export interface Routing {
   readonly render: RenderModel
-  /** The same for settings classes. */
+  /** The variant of `render` that is used to render settings classes. */
   readonly ofClasses: RenderModel
   readonly splitOnce: SplitOnce
   readonly splitTarget: SplitTarget
-  /** The settings of a server's locations, and why it must keep its block. */
+  /** Returns the rendered settings of a server's locations and, if the server needs its own block, the reason. */
   readonly lookAt: (server: Server) => {
     readonly settings: readonly RenderedSettings[]
     readonly reason: string | undefined
   }
 }
 
-/** The routing of a model; what `before` rendered under the same settings is kept. */
+/**
+ * Prepares a model for dynamic routing. The caches of `before` are reused if the options and settings are unchanged.
+ */
 export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
   const render = renderModelOf(model, paths, before?.render, false)
   const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
@@ -40,7 +44,7 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
     const settings = server.locations.map((location) => locationSettings(location, server, ofClasses))
     return { settings, reason: whyStatic(server, model, settings) }
   })
-  // The same settings keep the same map of servers.
+  // `renderModelOf` keeps the same `servers` cache only if the options and settings are unchanged.
   if (before !== undefined && render.servers === before.render.servers) return { ...before, render, ofClasses, lookAt }
   const outer: readonly ConfigNode[] = [
     ...render.defaults,
@@ -51,7 +55,10 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
   return { render, ofClasses, splitOnce, splitTarget: createTargetSplitter(ofClasses, splitOnce), lookAt }
 }
 
-/** The table of these hosts and of the model's Gateways, and the classes that it names. */
+/**
+ * Builds the routing table for these servers, these www redirects and the model's Gateways. `used` contains the
+ * settings classes that the table refers to.
+ */
 export function routesOf(
   servers: readonly Server[],
   redirects: Model['wwwRedirects'],

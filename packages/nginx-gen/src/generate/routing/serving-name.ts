@@ -1,16 +1,20 @@
-// `$server_name` where hosts are data: the router's server has another name than the host it serves, so texts that name
-// the variable read the host's instead.
+// Makes `$server_name` work with dynamic routing, for frame.ts. One server block serves many hosts there, so its own
+// name is not the matched host. References to `$server_name` are therefore replaced by `$serving_name`, which is the
+// host that the Lua router matched.
 
 import { block, type ConfigNode, type ConfigTree, directive } from '../../language/syntax/node.ts'
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 
-/** The tree with `$serving_name` in place of `$server_name`. */
+/** Replaces `$server_name` by `$serving_name` throughout the tree, including in snippets. */
 export function withServingName(tree: ConfigTree): ConfigTree {
   return tree.map(withServingNameIn)
 }
 
-/** The map that makes it, for `http`; added after the replacement. */
+/**
+ * The `http` map that defines `$serving_name`. It falls back to the real `$server_name`, so it must be added after the
+ * replacement.
+ */
 export const servingName: ConfigNode = block(
   'map',
   ['$route_host', '$serving_name'],

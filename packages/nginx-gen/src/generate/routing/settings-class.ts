@@ -1,5 +1,9 @@
-// A settings class: the settings part of locations, rendered once for all routes that share it, as a named location that
-// the router enters. What belongs to one route only is taken out and replaced by the variable that carries it.
+// Turns the rendered settings of a location into a settings class: a named location that all routes with equal settings
+// share, and to which the Lua router passes their requests. Called through split.ts.
+//
+// Values that belong to a single route, such as a rewrite target, are replaced by variables and stored ("carried") with
+// the route in the routing table. Routes that differ only in such values share a class, so changing the values needs no
+// reload.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import type { Carrier, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -10,44 +14,50 @@ import { sharedKey } from './gateway-entry.ts'
 import { maxBodyBytes } from './max-body-bytes.ts'
 import { parseTemplate } from './template.ts'
 
-/** Settings that equal locations share, and what they need around them. */
+/**
+ * A named location that routes with equal settings share, with the directives that it needs in the `server` and `http`
+ * blocks.
+ */
 export interface SettingsClass {
-  /** `@class-…`, from a hash of all of it. */
+  /** `@class-` followed by a hash of the class's contents. */
   readonly name: string
   readonly location: ConfigNode
   readonly server: readonly ConfigNode[]
   readonly http: readonly ConfigNode[]
-  /** Largest body that its locations take; 0 for any. */
+  /** The maximum request body size in bytes, or 0 for no limit. */
   readonly maxBodyBytes: number
 }
 
-/** A text that travels with the route. */
+/** An argument that is stored with the route instead of in the class. The router assigns it to `variable`. */
 export interface CarriedText {
   readonly variable: string
   readonly text: TextArgument
-  /** Pattern whose groups the text names. */
+  /** The regex whose capture groups the text refers to, if any. */
   readonly pattern: string | undefined
 }
 
-/** The settings of a location, taken apart. */
+/** The settings of a location, split into the shared class and the values that are stored with the route. */
 export interface SplitSettings {
   readonly settingsClass: SettingsClass
   readonly carried: readonly CarriedText[]
-  /** Its `RouteData` as an entry of the table. */
+  /** The location's `RouteData`, as an entry for the routing table. */
   readonly data: { readonly key: string; readonly text: string } | undefined
 }
 
-/** Variables of the answers that a class gives before anything else: nginx gives them while it looks for a location. */
+/**
+ * The variables by which the router tells a class to respond at once with a trailing-slash redirect or 413. In a server
+ * block, nginx would send these responses while it selects the location.
+ */
 export const earlyAnswers = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
 
 /**
- * Splits the settings part of a location into its class and what travels with the route.
+ * Splits the settings part of a location into its class and the values that are stored with the route.
  *
- * @param outer - what http and the server say already, for the size of bodies
+ * @param outer - the directives of the enclosing `http` and `server` blocks, for an inherited `client_max_body_size`
  */
 export function splitSettings(settings: RenderedSettings, outer: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
-  // A snippet may change any variable after the router has run.
+  // A snippet may change any variable after the router has run, so texts with variables must then stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   const keepsPatterns = setsVariables || usesUnsettledPattern(settings)
   const stands = (text: TextArgument): TextArgument => {
@@ -82,7 +92,8 @@ function renderEarlyAnswers(): readonly ConfigNode[] {
   ]
 }
 
-// The router fills texts before the class runs: what changes later must be read where it stands.
+// Reports whether all variables in a text have their final value when the router runs. The router expands carried texts
+// before the class runs, so a text with any other variable must stay in the class.
 function isSettled({ kind, text }: TextArgument): boolean {
   if (kind !== 'interpolated') return true
   return parseTemplate(text).every(
@@ -97,14 +108,16 @@ function isSettledName(name: string): boolean {
   )
 }
 
-// A pattern that one text keeps in the class is kept for all of them: they name its groups.
+// Reports whether some text that uses capture groups must stay in the class. If so, the regex stays there too, along
+// with all other texts that use its groups.
 function usesUnsettledPattern({ body, server }: RenderedSettings): boolean {
   let found = false
   for (const node of [...body, ...server]) {
     replaceTexts(node, (text) => {
       const { carrier } = text
       if (carrier?.kind === 'variable' && carrier.pattern !== undefined) {
-        // nginx splits the query off a rewrite target when it reads the configuration.
+        // nginx splits the query string from a rewrite target when it reads the configuration, so a `?` cannot come
+        // from a variable.
         found ||= !isSettled(text) || text.text.includes('?')
       }
       return text

@@ -1,11 +1,12 @@
-// Which snippets behave the same under dynamic routing, where all hosts share one server block and a request reaches its
-// settings through a named location. These are allow lists: an unknown directive gets a server block.
+// Decides whether a snippet behaves the same with dynamic routing, where all hosts share one server block and a request
+// reaches its settings through a named location. Called by plan-hosts.ts. The checks are allow lists: a host whose
+// snippet has any other directive gets its own server block.
 
 import type { PlainNode } from '../../language/syntax/plain.ts'
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Model } from '../../read/model/model.ts'
 
-/** Directives that take effect after the location is chosen and do not depend on how it was reached. */
+/** Directives that take effect after the location is selected, and that do not depend on how the request reached it. */
 const laterPhases = [
   /^(?:proxy|grpc|fastcgi)_(?!pass$|store)\w+$/,
   /^(?:gzip|brotli|sub_filter|limit_req|limit_conn|limit_rate|auth_basic|charset)(?:_\w+)?$/,
@@ -16,13 +17,13 @@ const laterPhases = [
 
 const rewritePhase = /^(?:if|set|return)$/
 
-/** Definitions and connection settings, which no location changes. */
+/** Definitions and connection settings in `http`, which do not depend on the location. */
 const httpOnly =
   /^(?:(?:map|variables|server_names)_hash_\w+|map|geo|geoip2|split_clients|upstream|log_format|types|lua_shared_dict|resolver_timeout|merge_slashes|(?:ssl|http2)_\w+)$/
 
 const isLaterPhase = (name: string): boolean => laterPhases.some((pattern) => pattern.test(name))
 
-/** Why a snippet in a location needs a real location; `undefined` when it does not. */
+/** Returns the reason why a location snippet cannot run in a named location, or `undefined` if it can. */
 export function whyRealLocation(text: string | undefined): string | undefined {
   if (text !== undefined && readsCaptures(text)) return 'reads regex capture groups'
   const unsafe = nestedDirectives(snippetDirectives(text)).find(
@@ -31,12 +32,14 @@ export function whyRealLocation(text: string | undefined): string | undefined {
   return unsafe && `uses ${unsafe.name}`
 }
 
-/** Whether a text reads `$1` to `$9`. */
+/** Reports whether a text refers to one of the capture groups `$1` to `$9`. */
 export function readsCaptures(text: string): boolean {
   return /\$\{?[1-9]/.test(text)
 }
 
-/** Why the snippets of the ConfigMap need a server block for each host; `undefined` when they do not. */
+/**
+ * Returns the reason why the ConfigMap's snippets require a server block for every host, or `undefined` if they do not.
+ */
 export function whyServerBlocks({ settings, options }: Model): string | undefined {
   for (const key of ['location-snippet', 'server-snippet'] as const) {
     const why = whyRealLocation(settings[key])

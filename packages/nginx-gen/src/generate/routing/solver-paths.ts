@@ -1,10 +1,11 @@
-// Ingresses that only answer ACME challenges, as cert-manager creates them. They leave the other paths of their host to routes.
+// Recognizes hosts whose Ingresses only answer ACME HTTP-01 challenges, like the solver Ingresses of cert-manager. Such
+// an Ingress does not take over its host: Gateway API routes still get the other paths.
 
 import { challengePath } from '../../read/claims/claims.ts'
 import { defaultBackendName } from '../../read/model/backend.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 
-/** The paths of a host that has only challenges; `undefined` for any other host. */
+/** Returns the challenge paths of a host that has no other paths, or `undefined` for any other host. */
 export function solverPaths({ host, aliases, locations, passthrough }: Server): readonly string[] | undefined {
   const isPlain = host !== catchAllHost && !host.startsWith('*') && aliases.length === 0 && passthrough === undefined
   const own = locations.filter(

@@ -1,4 +1,5 @@
-// HTTPRoutes that answer ACME challenges for a host that an Ingress still has. They get those paths and no other.
+// Lets a "solver" HTTPRoute answer ACME HTTP-01 challenges for a host that an Ingress still serves, as happens during a
+// migration to Gateway API. The route gets only the challenge paths. Used when routes are resolved, and by frame.ts.
 
 import { compareText } from '@kubewire/kube-model'
 import { coveringHostnames, coversHostname } from '@kubewire/kube-model/gateway'
@@ -17,16 +18,19 @@ import { type IngressHosts, ownerOf } from './gateway-problems.ts'
 import { deniedBesidesAll, setsBuffers } from './gateway-snippets.ts'
 import type { SettingsClass } from './settings-class.ts'
 
-/** What decides whether a solver may answer. */
+/** The information needed to decide whether a solver route may answer for a host. */
 export interface SolverContext {
   readonly hosts: IngressHosts
-  /** Whether some route has this key among its `attachmentKeys`. */
+  /** Reports whether any route has this key among its `attachmentKeys`. */
   readonly isAttached: (key: string) => boolean
-  /** The hostnames of the route's HTTP listeners on the shared address. */
+  /** Returns the hostnames of the route's HTTP listeners on the address shared with Ingresses. */
   readonly listeners: () => readonly string[]
 }
 
-/** One key for each site of a route, and each other namespace to whose Gateway or ListenerSet it attaches. */
+/**
+ * Returns a key for each combination of a route's hostnames and the other namespaces whose Gateway or ListenerSet it
+ * attaches to. Hostnames that are claimed only for a challenge are skipped.
+ */
 export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
   const others = parents.filter((parent) => parent !== namespace)
   return claims
@@ -38,7 +42,11 @@ function attachmentKey(namespace: string, name: string, parent: string): string 
   return `${namespace} ${name} ${parent}`
 }
 
-/** The route with its challenges. It must be in the Ingress's namespace, or in one that will get the host's requests anyway. */
+/**
+ * Adds to a solver route the challenges that it may answer for hosts of Ingresses. The route must be in the Ingress's
+ * namespace, or in the namespace of a Gateway to which the Ingress's namespace has attached a route for that host. That
+ * Gateway will get the host's requests anyway.
+ */
 export function withChallenges(
   route: RestrictedRoute,
   { hosts, isAttached, listeners }: SolverContext,
@@ -58,12 +66,15 @@ export function withChallenges(
   return challenges.length === 0 ? route : { ...route, challenges }
 }
 
-/** The challenges of all routes. */
+/** Returns the challenges of all solver routes. */
 export function challengesOf({ challenges, resolution }: GatewayModel): readonly Challenge[] {
   return challenges ?? resolution.routes.flatMap((route: RestrictedRoute) => route.challenges ?? [])
 }
 
-/** A host with a server block never reaches the router, so its block gets a location for each challenge. */
+/**
+ * Adds a location for each challenge path to the server block of its host. This is needed because a host with its own
+ * server block never reaches the Lua router.
+ */
 export function withChallengeLocations(
   tree: ConfigTree,
   challenges: readonly Challenge[],
@@ -82,7 +93,10 @@ export function withChallengeLocations(
   })
 }
 
-/** nginx rejects a second location for a path, so one that the Ingress has stays its own. */
+/**
+ * Reports whether this server block needs a location for the challenge. If the Ingress already has that path, it keeps
+ * it, because nginx rejects a duplicate location.
+ */
 function needsLocation(server: readonly ConfigNode[], { serverName, path }: Challenge): boolean {
   const name = serverName.startsWith('*.') ? wildcardPattern(serverName).text : serverName
   if (!hasArgument(server, 'server_name', name)) return false
@@ -103,12 +117,13 @@ function withLocations(
   classes: readonly SettingsClass[],
   model: Model,
 ): readonly ConfigNode[] {
-  // The server of `from-to-www-redirect` answers before a location is chosen.
+  // The server for `from-to-www-redirect` returns before a location is selected, so challenge paths must skip that
+  // `return`.
   const isRedirect = (node: ConfigNode): boolean =>
     node.kind === 'directive' && node.name === 'return' && node.args.length > 1
   const exceptions = paths.map((path) => block('if', ['$uri', '=', literal(path)], [directive('break')]))
   const snippets = server.flatMap((node) => (node.kind === 'raw' ? node.text : []))
-  // The Ingress may have the same auxiliary locations, and nginx rejects two versions of one.
+  // The Ingress may already have the same helper locations, and nginx rejects duplicates.
   const present = new Set(server.map((node) => JSON.stringify(node)))
   const ofClasses = classes
     .toSorted((a, b) => compareText(a.name, b.name))
@@ -124,16 +139,22 @@ function withLocations(
   ])
 }
 
-/** A class inherits the access rules of the server's snippets. A solver passes their allow list, but not their deny list. */
+/**
+ * Exempts a solver's location from a `deny all` that it would inherit from the server's snippets. Explicitly denied
+ * ranges stay denied.
+ */
 function withoutDenyAll(location: ConfigNode, snippets: readonly string[], { settings }: Model): ConfigNode {
   const denied = deniedBesidesAll(snippets)
   if (denied === undefined || location.kind !== 'block') return location
-  // nginx takes the first rule that matches, so those of the class come first.
+  // nginx applies the first matching rule, so the location's own rules stay first.
   const rules = [...settings['block-cidrs'], ...denied].map((range) => directive('deny', literal(range)))
   return { ...location, children: [...location.children, ...rules, directive('allow', 'all')] }
 }
 
-/** nginx checks buffer sizes against each other, so a location inherits all of them from a server that sets some. */
+/**
+ * Removes a location's buffer sizes, so that it inherits all of them from a server whose snippet sets some. nginx
+ * validates the sizes against each other, and could reject a mixture.
+ */
 function withoutBuffers(node: ConfigNode): ConfigNode {
   if (node.kind !== 'block') return node
   return { ...node, children: node.children.filter((one) => one.kind !== 'directive' || !setsBuffers(one.name)) }

@@ -1,4 +1,6 @@
-// A location as its route and its settings: the route is data for the router, the settings are a class.
+// Splits a location in two for dynamic routing: a route entry, which the Lua router reads from the routing table, and a
+// settings class, which is a named location that all routes with equal settings share. Used for both Ingress paths and
+// Gateway API rules.
 
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -12,18 +14,21 @@ import type { PathPattern, RouteEntry } from './route.ts'
 import { type SettingsClass, type SplitSettings, splitSettings } from './settings-class.ts'
 import { parseTemplate } from './template.ts'
 
-/** A location of a routed host. */
+/** A location, split into its route entry and its settings class. */
 export interface SplitLocation extends Pick<SplitSettings, 'data'> {
   readonly route: RouteEntry
   readonly settingsClass: SettingsClass
-  /** What the location needs of its whole host. */
+  /** The settings before the split. They include the redirects that apply to the whole host. */
   readonly settings: RenderedSettings
 }
 
-/** Splits settings once: many locations hold the same object. */
+/** A cached `splitSettings`. Many locations share the same settings object. */
 export type SplitOnce = (settings: RenderedSettings) => SplitSettings
 
-/** A splitter that remembers; `outer` is what http and the server say about bodies. */
+/**
+ * Creates a `SplitOnce`. `outer` contains the directives of the enclosing `http` and `server` blocks, for an inherited
+ * `client_max_body_size`.
+ */
 export function createSplitter(outer: readonly ConfigNode[]): SplitOnce {
   const known = new WeakMap<RenderedSettings, SplitSettings>()
   return (settings) => {
@@ -33,7 +38,7 @@ export function createSplitter(outer: readonly ConfigNode[]): SplitOnce {
   }
 }
 
-/** Splits one location of a server, whose settings are known. */
+/** Splits one location of a server. `own` contains the location's rendered settings. */
 export function splitLocation(
   location: Location,
   own: RenderedSettings,
@@ -46,7 +51,8 @@ export function splitLocation(
   return { settings, settingsClass: split.settingsClass, data: split.data, route: routeOf(location, split) }
 }
 
-// What a server block would say for all its locations, as far as they do not say it themselves.
+// Copies the server's backend TLS directives into the location unless it sets them itself, because the host has no
+// server block to inherit them from.
 function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, render: RenderModel): RenderedSettings {
   if (proxyTls === undefined) return settings
   const own = new Set(settings.body.map((node) => ('name' in node ? node.name : '')))
@@ -56,7 +62,7 @@ function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, re
   return { ...settings, body: [...inherited, ...settings.body] }
 }
 
-/** The expression of a location that has one. */
+/** Returns the index entry for a regex location whose route is at index `at`. */
 export function patternOf({ route }: Location, at: number): PathPattern {
   return { start: literalStart(route.path), pattern: `^${route.path}`, route: at }
 }
@@ -70,7 +76,7 @@ function routeOf(
   for (const { variable, text } of carried) if (!isTemplate(text)) set.push(variable, text.text)
   const filled = carried.filter(({ text }) => isTemplate(text))
   const pattern = filled.find((one) => one.pattern !== undefined)?.pattern
-  // nginx sends a URI to the path with a slash at the end where the location proxies.
+  // nginx adds a missing trailing slash by a redirect only for a location that ends in a slash and proxies.
   const hasSlash = route.match !== 'regex' && route.path.endsWith('/') && denied === undefined
   const entry: { -readonly [Key in keyof RouteEntry]: RouteEntry[Key] } = { class: name, set }
   if (filled.length > 0)

@@ -1,16 +1,23 @@
-// The table that the router reads: an entry for each name of a routed host, as JSON.
+// Serializes and reads the routing table: the key-value map in nginx's shared memory in which the Lua router looks up
+// hosts that have no `server` block. route.ts defines the entries.
 
 import type { Server } from '../../read/model/server.ts'
 import type { RouteLookup } from './match.ts'
 import type { IndexedRoute, PathIndex } from './path-index.ts'
 import type { HostEntry, HostMoved, HostRoutes } from './route.ts'
 
-/** Host name → JSON of its `HostEntry`. */
+/**
+ * The routing table. Maps each host name to the JSON of its `HostEntry`. Gateway API entries and shared values have
+ * keys that start with a capital letter.
+ */
 export interface RouteTable {
   readonly [host: string]: string
 }
 
-/** The table of these hosts and of those that only redirect. Where two claim a name, the first in the file has it. */
+/**
+ * Builds the table from hosts, their aliases and www redirects (`moved`), in addition to the entries in `others`. If a
+ * name occurs twice, the one that would come first in nginx.conf wins.
+ */
 export function routeTable(
   hosts: readonly { readonly server: Server; readonly entry: HostRoutes }[],
   moved: readonly (readonly [host: string, entry: HostMoved])[],
@@ -29,7 +36,7 @@ export function routeTable(
   return Object.fromEntries(table)
 }
 
-/** Reads a table as the router does. */
+/** Returns a function that looks up and parses a host's entry, as the Lua router does. Pass it to `matchRoute`. */
 export function lookupIn(table: RouteTable): RouteLookup {
   return (host) => {
     const text = Object.hasOwn(table, host) ? table[host] : undefined
@@ -39,8 +46,8 @@ export function lookupIn(table: RouteTable): RouteLookup {
   }
 }
 
-// Most hosts have a path or two and nothing else: what is empty is not written, and both readers put it back (the router
-// one table for all, lua/kubewire/routes.lua).
+// The defaults for the fields of an entry. Most hosts have only a path or two, so empty fields are not serialized, and
+// both readers restore them. In lua/kubewire/routes.lua, all entries share one empty table.
 export const emptyParts: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'odd' | 'patterns'> = {
   redirects: [],
   exact: {},
@@ -56,7 +63,7 @@ function textOf(entry: HostRoutes): string {
   })
 }
 
-/** An entry as it is written. */
+/** Prepares an entry for serialization by dropping its empty path tables. */
 export function withoutEmptyPaths(entry: PathIndex<IndexedRoute>): object {
   const { exact, prefix, odd, patterns } = entry
   return {

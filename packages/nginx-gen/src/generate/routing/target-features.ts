@@ -1,5 +1,8 @@
-// The settings that a target of a route is served with: those of its own filters, under those of its Gateway. A route can
-// add to its Gateway's protections, and never takes one away. What nginx cannot apply together denies.
+// Computes the settings ("features") for one target of a Gateway API rule, by combining the rule's own filters with its
+// Gateway's policy. Used when rules are rendered, when route conditions are set and when sessions are re-authorized.
+//
+// A route can add to its Gateway's access rules but never remove one. If nginx cannot apply both together, the target
+// denies all requests.
 
 import { type Cidr, deepEqual, parseCidrSloppy } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -14,25 +17,25 @@ import type { FeatureValues } from '../../read/model/location.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { deniedBesidesAll, snippetExcludesAuth } from './gateway-snippets.ts'
 
-/** What a target's settings depend on besides its route. */
+/** The inputs of a target's settings that do not come from its route. */
 export interface TargetContext extends Pick<GatewayModel, 'features'> {
   readonly policy: GatewayPolicy | undefined
   readonly settings: Settings
 }
 
-/** A target on one Gateway. */
+/** A rule's target, with the settings that it has on one Gateway. */
 export interface ServedTarget {
-  /** With a `failure` if its protections do not combine. */
+  /** Has a `failure` if the access rules of the target and the Gateway cannot be combined. */
   readonly target: RuleTarget
   readonly features: FeatureValues
-  /** Whether it is exempt from a protection because it only answers ACME challenges. */
+  /** Whether the target is exempt from an access rule because it only answers ACME challenges. */
   readonly isExempt: boolean
 }
 
 const allowKeys = ['allowlist-source-range', 'whitelist-source-range']
 const accessKeys = [...allowKeys, 'denylist-source-range', 'auth-url', 'auth-type']
 
-/** Applies the settings of a Gateway to a target. */
+/** Combines the settings of a target with those of its Gateway. */
 export function serveTarget(
   context: TargetContext,
   namespace: string | undefined,
@@ -54,7 +57,10 @@ export function serveTarget(
   return { target, features: exempt, isExempt: exempt !== features }
 }
 
-/** Whether a redirect must wait for source ranges, or for an ExternalAuth filter that is written before it. */
+/**
+ * Reports whether a redirect must wait for an access check: either source ranges, or an ExternalAuth filter that
+ * precedes the redirect in the rule.
+ */
 export function redirectsLate(
   { redirect, externalAuth: filter }: RuleTarget['filters'],
   features: FeatureValues,
@@ -64,12 +70,18 @@ export function redirectsLate(
   return redirect !== undefined && (hasRanges || (filter !== undefined && filter.before?.redirect === undefined))
 }
 
-/** A redirect to HTTPS must not first ask for a password over HTTP. */
+/**
+ * Removes authentication from a redirect's settings, so that a redirect to HTTPS does not first prompt for a password
+ * over HTTP.
+ */
 const forRedirects = oncePerObject(
   (features: FeatureValues): FeatureValues => ({ ...withoutGlobalAuth(features), [basicAuth.name]: undefined }),
 )
 
-/** Why the protections of a target and its Gateway cannot all be applied. A location has one check of each kind. */
+/**
+ * Returns the reason why the access rules of a target and its Gateway cannot all be applied, or `undefined` if they
+ * can. An nginx location supports only one check of each kind.
+ */
 export function conflictOf(
   context: TargetContext,
   namespace: string | undefined,
@@ -111,7 +123,8 @@ function satisfiesAny(features: FeatureValues): boolean {
 
 const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
   oncePerObject((own: FeatureValues): FeatureValues => {
-    // `no-auth-locations` goes by the path of a rule, which the route chooses and can rewrite.
+    // The Gateway's authentication must ignore `no-auth-locations`. That setting matches the path of a rule, which the
+    // route's author chooses and can rewrite.
     const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
       isGiven(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
     const dropsGlobalAuth =
@@ -125,7 +138,10 @@ const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
   }),
 )
 
-/** A list of either replaces that of the controller's ConfigMap. Where both have one, both apply. */
+/**
+ * Combines the source ranges of a Gateway and a route. A list on either one replaces that of the controller's
+ * ConfigMap. If both have a list, both apply.
+ */
 function combinedRanges(gateway: FeatureValues, own: FeatureValues): SourceRanges {
   const [outer, inner] = [featureOf(gateway, sourceRanges), featureOf(own, sourceRanges)]
   const combined = (
@@ -138,7 +154,7 @@ function combinedRanges(gateway: FeatureValues, own: FeatureValues): SourceRange
   }
   const allowed = combined('allowed', allowKeys, intersection)
   const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
-  // An empty allow list would bar nobody.
+  // An empty allow list would allow everyone, so an empty intersection must deny all addresses explicitly.
   const admitsNobody = allowed.length === 0 && isGiven(gateway, ...allowKeys)
   return {
     allowed,
@@ -147,7 +163,7 @@ function combinedRanges(gateway: FeatureValues, own: FeatureValues): SourceRange
   }
 }
 
-/** Two CIDRs are disjoint, or one holds the other. */
+/** Returns the CIDRs that both lists cover. It relies on the fact that two CIDRs are either disjoint or nested. */
 function intersection(a: readonly string[], b: readonly string[]): readonly string[] {
   const parse = (texts: readonly string[]): readonly Cidr[] =>
     texts.flatMap(
@@ -156,7 +172,7 @@ function intersection(a: readonly string[], b: readonly string[]): readonly stri
   const ordered = [...parse(a).map((cidr) => ({ cidr, side: 0 })), ...parse(b).map((cidr) => ({ cidr, side: 1 }))].sort(
     ({ cidr: x }, { cidr: y }) => x.family - y.family || Number(x.first - y.first) || x.bits - y.bits,
   )
-  // In this order, a CIDR follows all that hold it.
+  // In this order, each CIDR comes after all those that contain it.
   const widest: (Cidr | undefined)[] = []
   return ordered.flatMap(({ cidr, side }) => {
     const holds = (outer: Cidr | undefined): boolean => outer?.family === cidr.family && outer.last >= cidr.last
@@ -165,13 +181,19 @@ function intersection(a: readonly string[], b: readonly string[]): readonly stri
   })
 }
 
-/** An ExternalAuth filter replaces `global-auth-url`. */
+/**
+ * Removes external authentication from the settings, for example because an ExternalAuth filter replaces
+ * `global-auth-url`.
+ */
 export const withoutGlobalAuth: (features: FeatureValues) => FeatureValues = oncePerObject(
   (features: FeatureValues): FeatureValues =>
     featureOf(features, externalAuth) === undefined ? features : { ...features, [externalAuth.name]: undefined },
 )
 
-/** cert-manager exempts its solver Ingress by an annotation, and cannot do that for a route. */
+/**
+ * Reports whether a rule only forwards ACME challenge paths. cert-manager exempts its solver Ingress from source ranges
+ * by an annotation, but cannot do that for a route, so solver rules are recognized by their shape.
+ */
 function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
   const { extensions, requestHeaders, mirrors, rewrite, externalAuth: filter } = filters
   return (
@@ -181,7 +203,10 @@ function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
   )
 }
 
-/** Without allow lists and the Gateway's authentication. `no-auth-locations` decides about the controller's. */
+/**
+ * Returns a function that removes allow lists and the Gateway's authentication from a solver's settings. Whether the
+ * ConfigMap's authentication applies is left to `no-auth-locations`.
+ */
 const forChallenges = oncePerObject((settings: Settings) => {
   const ofSnippets = deniedBesidesAll([
     settings['http-snippet'],
@@ -194,7 +219,7 @@ const forChallenges = oncePerObject((settings: Settings) => {
       (family) => featureOf<{ readonly isMandatory?: boolean } | undefined>(features, family)?.isMandatory,
     )
     if (allowed.length + mandatory.length === 0 && ofSnippets === undefined) return features
-    // Only an explicit list overrides the `deny all` of a snippet.
+    // Only an explicit allow list overrides the `deny all` of a snippet.
     const ranges =
       ofSnippets === undefined
         ? { allowed: [], denied }

@@ -1,10 +1,11 @@
-// A text with nginx variables and groups of a pattern, taken apart once so that the router only has to join it.
+// Splits a text with nginx variables and capture groups into parts. The parts are stored in the routing table, so the
+// Lua router only has to concatenate them for each request.
 // Source: nginx ngx_http_script_compile (`$name`, `${name}`, `$1`).
 
-/** A text, the value of a variable, or a group of the route's pattern. */
+/** A constant text, a reference to a variable, or a reference to a capture group of the route's regex. */
 export type TemplatePart = string | { readonly variable: string } | { readonly group: number }
 
-/** The parts of a text in which variables expand, in order. */
+/** Splits a text into its parts: `/$1?h=$host` gives `/`, group 1, `?h=` and the variable `host`. */
 export function parseTemplate(text: string): readonly TemplatePart[] {
   const parts: TemplatePart[] = []
   let at = 0
@@ -20,7 +21,7 @@ export function parseTemplate(text: string): readonly TemplatePart[] {
   return parts
 }
 
-/** The joined text. */
+/** Concatenates the parts, and looks up variables and capture groups with the given functions. */
 export function fillTemplate(
   parts: readonly TemplatePart[],
   variable: (name: string) => string,

@@ -1,6 +1,7 @@
-// What the data plane holds beside the configuration text: backends with endpoints and balancing, certificates by host,
-// routes by host. Changing it reloads nothing. The Lua side reads these names: lua/kubewire/backends.lua, certificates.lua
-// and routes.lua.
+// Serializes the data that nginx keeps in shared memory rather than in nginx.conf: backends with their endpoints and
+// load balancing, certificates by host, and routes by host. The controller pushes changes to it without a reload.
+//
+// The field names must match those that lua/kubewire/backends.lua, certificates.lua and routes.lua read.
 
 import type { Problem } from '@kubewire/kube-model'
 import { whyForbidden } from '../../read/destinations/policy.ts'
@@ -14,29 +15,32 @@ import { listenerKey } from '../routing/gateway-entry.ts'
 import { namesUnderAliases } from '../routing/listed-names.ts'
 import type { RouteTable } from '../routing/table.ts'
 
-/** The data of a model, ready to be pushed. Texts are JSON or PEM; keys are sorted. */
+/**
+ * The contents of nginx's shared memory for a model, ready to be pushed. The values are JSON or PEM text, and the keys
+ * are sorted.
+ */
 export interface DynamicData {
-  /** Backend name → JSON. */
+  /** Maps each backend's name to its JSON. */
   readonly backends: { readonly [name: string]: string }
   /**
-   * Host or mask → certificate id. `C NAME` marks a name that must not get the certificate of its mask. `M1 KEY`, `M2 KEY`
-   * and so on have more certificates of a listener.
+   * Maps each host or wildcard to a certificate ID. The key `C NAME` marks a name that must not get the certificate of
+   * a matching wildcard. The keys `M1 KEY`, `M2 KEY` and so on hold the additional certificates of a Gateway listener.
    */
   readonly servers: { readonly [host: string]: string }
-  /** Certificate id → chain and key as PEM. Never log. */
+  /** Maps each certificate ID to its chain and private key as PEM. Never log these values. */
   readonly certificates: { readonly [id: string]: string }
-  /** Host → JSON of its routes; empty where hosts are servers. */
+  /** The routing table. It is empty if every host has its own server block. */
   readonly routes: RouteTable
 }
 
-/** Addresses of a DNS name as last looked up; an empty list when there are none. */
+/** Returns the addresses that a DNS name last resolved to, or an empty list if there are none. */
 export type ResolveName = (name: string) => readonly string[]
 
 /**
- * The data of a model.
+ * Returns the backends, certificates and routes of a model in the form that nginx's Lua code reads from shared memory.
  *
- * @param resolve - for endpoints of `ExternalName` Services, whose address is a name
- * @param routes - the table of `renderRouted`
+ * @param resolve - supplies the addresses of `ExternalName` Services, whose endpoint is a DNS name
+ * @param routes - the `table` that `renderRouted` returned
  */
 export function dynamicData(model: Model, resolve: ResolveName = () => [], routes: RouteTable = {}): DynamicData {
   const certificates = model.tls.certificates.map((one) => [one.id, pemOf(one)] as const)
@@ -56,7 +60,10 @@ export function dynamicData(model: Model, resolve: ResolveName = () => [], route
   }
 }
 
-/** The data of some backends: name → JSON. Resolved addresses that tenants may not reach under `options` are omitted. */
+/**
+ * Serializes backends as a map from name to JSON. Resolved addresses that `options` does not allow as destinations are
+ * omitted.
+ */
 export function backendTexts(
   backends: readonly Backend[],
   resolve: ResolveName = () => [],
@@ -79,7 +86,7 @@ const pemOf = oncePerObject(({ certificate, key }: Certificate) => `${certificat
 
 const fixedText = oncePerObject((backend: Backend) => JSON.stringify(backendData(backend)))
 
-/** DNS names among the endpoints of a model, sorted: what the daemon must look up. */
+/** Returns the sorted DNS names among a model's endpoints. The caller must resolve them for `dynamicData`. */
 export function externalNames(model: Model): readonly string[] {
   const names = model.backends.flatMap((backend) => backend.endpoints.map((endpoint) => endpoint.address))
   return [...new Set(names.filter((address) => !isAddress(address)))].sort()
@@ -91,19 +98,20 @@ function backendData(backend: Backend): { readonly [key: string]: unknown } {
   return {
     name: backendLabel(backend.name),
     algorithm,
-    // Only the backends of Gateway routes have an underscore in their name.
+    // Only the backends of Gateway API routes have an underscore in their name.
     failover: (algorithm === 'round_robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,
     endpoints: backend.endpoints.map(({ address, port }) => ({ address, port: String(port) })),
     affinity: affinity && affinityData(affinity),
     canary,
-    // COMPAT: of several canaries of one backend only the first is ever used.
+    // COMPAT: if a backend has several canaries, only the first is used.
     alternative: backend.alternatives[0],
   }
 }
 
-// Affinity beats hashing beats the algorithm (ingress-nginx rootfs balancer.lua, choice of implementation).
+// Cookie affinity takes precedence over hashing, and hashing over `load-balance` (ingress-nginx rootfs balancer.lua,
+// choice of implementation).
 function algorithmOf(balancing: Balancing, affinity: CookieAffinity | undefined): string {
   if (affinity !== undefined) return `sticky_${affinity.mode}`
   if (balancing.kind === 'hash') return balancing.subsetSize === undefined ? 'chash' : 'chashsubset'
@@ -126,7 +134,10 @@ function affinityData(affinity: CookieAffinity): { readonly [key: string]: unkno
   }
 }
 
-/** A problem for each forbidden address that an ExternalName Service names or resolves to. */
+/**
+ * Returns a warning for each address of an ExternalName Service that is not allowed as a destination, whether it is
+ * written directly or resolved.
+ */
 export function forbiddenAddresses(
   { service, endpoints }: Pick<Backend, 'service' | 'endpoints'>,
   resolve: ResolveName,
@@ -145,7 +156,7 @@ export function forbiddenAddresses(
 }
 
 function resolved(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {
-  // Only the backends of `auth-keepalive` have names and no Service.
+  // Only the backends created for `auth-keepalive` have DNS names but no Service.
   const use = backend.service === undefined ? 'auth' : 'endpoint'
   const endpoints = backend.endpoints.flatMap(({ address: name, port }) =>
     (isAddress(name) ? [name] : resolve(name))

@@ -1,25 +1,31 @@
-// States of nginx, changes of its data, and the reasons for a reload.
+// The types for a state of nginx and for a change to its shared memory, and the functions that explain why a reload is
+// needed. The controller uses the reasons in its logs and metrics.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { DynamicData } from './backends.ts'
 
-/** One state of nginx: the model, its text, its data. */
+/** A complete state of nginx: the model, the text of nginx.conf and the contents of shared memory. */
 export interface NginxState {
   readonly model: Model
   readonly text: string
-  /** Stands for the text without classes of settings; the text itself where hosts are servers. */
+  /**
+   * Identifies nginx.conf without its settings classes (the named locations that routes share). It is a hash, or the
+   * text itself if there is no dynamic routing.
+   */
   readonly frame: string
-  /** Classes that routes enter, and all that the text has. */
+  /** `classes` lists the settings classes that routes use, and `rendered` all those in `text`. */
   readonly classes: readonly string[]
   readonly rendered: readonly string[]
-  /** Names of hosts that are data. */
+  /** The hosts that are served from the routing table. */
   readonly routed: ReadonlySet<string>
   readonly data: DynamicData
 }
 
-/** Entries to set, and entries to remove (`null`), per kind of data. */
+/**
+ * A change to nginx's shared memory. For each kind of data, it has the entries to set, and `null` for those to remove.
+ */
 export interface DataChange {
   readonly backends: { readonly [name: string]: string | null }
   readonly servers: { readonly [host: string]: string | null }
@@ -27,19 +33,22 @@ export interface DataChange {
   readonly routes: { readonly [host: string]: string | null }
 }
 
-/** Whether there is nothing to push. */
+/** Reports whether a change sets and removes nothing, so that it need not be pushed. */
 export function isEmptyChange(change: DataChange): boolean {
   return Object.values(change).every((part) => Object.keys(part).length === 0)
 }
 
-/** The settings classes that an entry of the table names. */
+/** Returns the names of the settings classes that a routing table entry refers to. */
 export function classesIn(entry: string): readonly string[] {
   return [...entry.matchAll(/"class":"(@class-[0-9a-f]+)"/g)].map(([, name = '']) => name)
 }
 
 const mostReasons = 10
 
-/** A reason for a reload. The metric counts its kind, so that series do not grow with hosts. */
+/**
+ * A reason for a reload. The reload metric is labelled by `kind` only, so that the number of series does not grow with
+ * the number of hosts.
+ */
 export interface ReloadCause {
   readonly kind: 'start' | 'setting' | 'host' | 'path' | 'stream' | 'file' | 'certificate' | 'other'
   readonly text: string
@@ -47,12 +56,15 @@ export interface ReloadCause {
 
 const cause = (kind: ReloadCause['kind'], text: string): ReloadCause => ({ kind, text })
 
-/** Why the text differs, for logs: settings, hosts, paths; at most ten. */
+/**
+ * Describes for a log what differs between two models, such as settings, hosts and paths. Returns at most ten reasons,
+ * followed by a count of the rest.
+ */
 export function reloadReasons(before: Model, after: Model): readonly string[] {
   return reloadCauses(before, after).map(({ text }) => text)
 }
 
-/** The same with their kinds. */
+/** Like `reloadReasons`, but also returns the kind of each reason. */
 export function reloadCauses(before: Model, after: Model): readonly ReloadCause[] {
   const ifChanged = (
     partOf: (model: Model) => unknown,

@@ -1,4 +1,5 @@
-// Sizes of nginx's shared dictionaries, from the data that they must hold.
+// Computes the sizes of nginx's Lua shared dictionaries from the data that they must store. The controller's pipeline
+// uses them to grow a dictionary beyond its size in `lua-shared-dicts`.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { bytesOf } from '../../language/values/values.ts'
@@ -6,7 +7,7 @@ import { configuredDicts } from '../../read/annotations/lua-directives.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { DynamicData } from './backends.ts'
 
-/** Dictionary name → size as nginx writes it. */
+/** Maps each dictionary's name to its size in nginx's notation, such as `16m`. */
 export interface DictionarySizes {
   readonly [name: string]: string
 }
@@ -19,9 +20,9 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
 }
 
 /**
- * The dictionaries that need more than their configured size. Each has room for its data twice, since new entries are
- * written before old ones are removed. A new size costs a reload, so sizes double, and shrink only once
- * the data needs less than an eighth.
+ * Returns the sizes of the dictionaries that need more than their configured size. Each gets room for twice its data,
+ * because new entries are written before old ones are removed. A new size needs a reload, so sizes grow in powers of
+ * two, and shrink only when less than an eighth is needed.
  */
 export function grownDictionaries(
   bytes: (kind: keyof DynamicData) => number,
@@ -41,10 +42,13 @@ export function grownDictionaries(
 }
 
 const pageBytes = 4096
-/** A tree node and the prefix of a key. */
+/** The overhead of one entry: its tree node and the prefix of its key. */
 const entryBytes = 80
 
-/** The room that an entry takes. nginx's slab allocator rounds up to a power of two, and to whole pages from half a page on. */
+/**
+ * Returns the shared memory that an entry occupies. nginx's slab allocator rounds up to a power of two or, above half a
+ * page, to whole pages.
+ */
 export function storedBytes(key: string, text: string | undefined): number {
   if (text === undefined) return 0
   const bytes = entryBytes + byteLength(key) + byteLength(text)

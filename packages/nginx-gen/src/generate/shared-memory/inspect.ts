@@ -1,4 +1,5 @@
-// What `/dbg` prints, the program that the ingress-nginx kubectl plugin runs in the controller's Pod.
+// Produces the output of `/dbg`, the program that the ingress-nginx kubectl plugin runs in the controller's Pod to show
+// backends, certificates and nginx.conf.
 // Source: ingress-nginx 1.15 cmd/dbg.
 
 import { printConfig } from '../../language/syntax/print.ts'
@@ -10,7 +11,10 @@ import { renderModelOf } from '../nginx-conf/render-model.ts'
 import { renderServer } from '../nginx-conf/server.ts'
 import type { NginxState } from './changes.ts'
 
-/** The output of a `dbg` command; `undefined` for an unknown one. `certs get` prints a private key. */
+/**
+ * Returns the output of a `dbg` command line, such as `['backends', 'list']`, or `undefined` for an unknown command.
+ * The output of `certs get` contains a private key.
+ */
 export function inspectState(
   state: Pick<NginxState, 'model' | 'data' | 'text'>,
   [command, verb, name = '']: readonly string[],
@@ -71,7 +75,10 @@ function describeBackend({
   }
 }
 
-/** `conf --host` cuts the text between two markers. Most hosts have no server block, so each gets its equivalent as a comment. */
+/**
+ * Renders each host as a commented-out server block between the two markers that the plugin's `conf --host` searches
+ * for. With dynamic routing, most hosts have no real server block.
+ */
 function serverSections(model: Model): string {
   const render = renderModelOf(model, defaultConfigPaths, undefined, false)
   const sections = model.servers.map((server) => {

@@ -1,12 +1,12 @@
-// Base64 of Secret data, without any platform's own buffers.
+// Decodes the base64 data of Secrets. It does not use Node's `Buffer`, so it also runs in a browser.
 
-/** The UTF-8 text of base64 `data`; `undefined` when absent or no base64. */
+/** Decodes base64 into UTF-8 text. Returns `undefined` if `data` is missing or is not valid base64. */
 export function decodeBase64(data: string | undefined): string | undefined {
   const bytes = decodeBase64Bytes(data)
   return bytes === undefined ? undefined : new TextDecoder().decode(bytes)
 }
 
-/** The bytes of base64 `data`; `undefined` when absent or no base64. */
+/** Decodes base64 into bytes, ignoring white space. Returns `undefined` if `data` is missing or is not valid base64. */
 export function decodeBase64Bytes(data: string | undefined): Uint8Array | undefined {
   if (data === undefined) return undefined
   try {

@@ -1,10 +1,11 @@
-// Reads a certificate (RFC 5280) and tells whether it covers a host and whether a key belongs to it. Verifies nothing:
-// clients do that; we only choose what to serve.
+// Parses X.509 certificates (RFC 5280), and checks whether one covers a host and whether a private key belongs to it.
+// Used when TLS Secrets are read. Signatures and chains are not verified: that is the client's job, and this code only
+// decides which certificate to serve.
 
 import { decodeBase64Bytes } from './base64.ts'
 import { childrenOf, type DerElement, readElements, readOid, readText, readTime } from './der.ts'
 
-/** The DER bodies of the PEM blocks with this label, in order. */
+/** Returns the DER contents of the PEM blocks whose label matches `label`, in order. */
 export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
   const blocks = pem.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\s]+?)-----END \1-----/g)
   return [...blocks]
@@ -13,7 +14,10 @@ export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
     .filter((bytes) => bytes !== undefined)
 }
 
-/** Whether a bundle has a block with this label, and every block is whole: OpenSSL rejects the file for a damaged one. */
+/**
+ * Reports whether a PEM bundle has a block with this label, and all its certificates and CRLs are complete. OpenSSL
+ * rejects the whole file if one block is damaged.
+ */
 export function isWholeBundle(pem: string, label: RegExp): boolean {
   const isWhole = (der: Uint8Array): boolean => {
     try {
@@ -27,7 +31,10 @@ export function isWholeBundle(pem: string, label: RegExp): boolean {
   return pemBlocks(pem, label).length > 0 && whole.length >= Math.max(begun.length, 1)
 }
 
-/** Facts of the first certificate in `pem`; `undefined` when there is none that can be read. */
+/**
+ * Returns the names, validity period and issuer of the first certificate in `pem`, or `undefined` if there is no
+ * readable certificate.
+ */
 export function readCertificate(pem: string): CertificateFacts | undefined {
   try {
     return factsOf(tbsOf(pem))
@@ -37,8 +44,9 @@ export function readCertificate(pem: string): CertificateFacts | undefined {
 }
 
 /**
- * Whether `keyPem` holds the private key of the first certificate. A key that does not carry its public half (some
- * EC keys, Ed25519) can only be checked for its type; `createKeyMatcher` checks every key.
+ * Reports whether `keyPem` contains the private key of the first certificate in `certificatePem`. For a key that does
+ * not include its public half (Ed25519 and some EC keys), only the algorithm is compared. `createKeyMatcher` can check
+ * every key.
  */
 export function keyMatches(certificatePem: string, keyPem: string): boolean {
   try {
@@ -54,13 +62,15 @@ export function keyMatches(certificatePem: string, keyPem: string): boolean {
   }
 }
 
-/** Whether the certificate is valid for `host` by its alternative names, else by its common name. */
+/** Reports whether the certificate is valid for `host`, by a subject alternative name or else by its common name. */
 export function coversHost(facts: CertificateFacts, host: string): boolean {
   if (listsHost(facts, host)) return true
   return facts.commonName !== undefined && matchesName(facts.commonName.toLowerCase(), hostText(host))
 }
 
-/** Whether one of the alternative names does, as Go looks at nothing else. */
+/**
+ * Reports whether a subject alternative name matches `host`. Go's verification ignores the common name in the same way.
+ */
 export function listsHost(facts: CertificateFacts, host: string): boolean {
   const name = hostText(host)
   return facts.ipAddresses.includes(name) || facts.dnsNames.some((pattern) => matchesName(pattern.toLowerCase(), name))
@@ -70,7 +80,7 @@ function hostText(host: string): string {
   return host.toLowerCase().replace(/\.$/, '')
 }
 
-/** RFC 6125 as Go reads it: a `*` stands for the whole first label. */
+/** Matches a host against a certificate name as Go implements RFC 6125: `*` matches exactly the whole first label. */
 function matchesName(pattern: string, host: string): boolean {
   if (pattern === host) return true
   if (!pattern.startsWith('*.')) return false
@@ -78,11 +88,12 @@ function matchesName(pattern: string, host: string): boolean {
   return dot > 0 && host.slice(dot) === pattern.slice(1)
 }
 
+/** Returns the fields of the first certificate's TBSCertificate, starting at the serial number. */
 function tbsOf(pem: string): DerElement[] {
   const [certificate] = pemBlocks(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
   if (certificate === undefined) throw new RangeError('no certificate')
   const fields = childrenOf(childrenOf(readElements(certificate)[0])[0])
-  // The version is optional and tagged [0]; without it fields are one place earlier.
+  // The version field is optional and has the tag [0]. Skipping it gives the other fields fixed positions.
   return fields[0]?.tag === 0xa0 ? fields.slice(1) : fields
 }
 
@@ -141,14 +152,17 @@ function alternativeNames(fields: readonly DerElement[]): Pick<CertificateFacts,
   return { dnsNames: [], ipAddresses: [] }
 }
 
-/** `fields` are those of a PKCS#8, PKCS#1 (RSA) or SEC1 (EC) key. */
+/**
+ * Reports whether a private key contains the given public key, or contains none to compare. `fields` are the top-level
+ * fields of a PKCS#8, PKCS#1 (RSA) or SEC1 (EC) key.
+ */
 function holdsPublicHalf(fields: readonly DerElement[], publicBits: Uint8Array): boolean {
   const [version, second, third] = fields
   if (version === undefined || second === undefined) return false
-  // PKCS#8: version, algorithm, OCTET STRING with the key proper.
+  // PKCS#8: version, algorithm, OCTET STRING with the actual key.
   if (second.tag === 0x30 && third?.tag === 0x04) {
     const inner = third.content
-    // Ed25519 and the like: the key proper is an OCTET STRING and has no public half.
+    // For Ed25519 and similar keys, the actual key is an OCTET STRING without a public half.
     return inner[0] === 0x30 ? holdsPublicHalf(childrenOf(readElements(inner)[0]), publicBits) : true
   }
   if (second.tag === 0x02) {
@@ -167,7 +181,7 @@ function hex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** What is read from a certificate without checking a signature. */
+/** The fields that `readCertificate` extracts from a certificate. No signature has been checked. */
 export interface CertificateFacts {
   readonly commonName: string | undefined
   readonly dnsNames: readonly string[]

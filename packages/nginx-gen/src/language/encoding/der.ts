@@ -1,14 +1,14 @@
-// Just enough DER to read names and dates out of certificates and keys: tag, length, content. Checks no signature.
+// A minimal DER reader, with which certificate.ts extracts names, dates and keys from certificates and private keys.
 // Source: ITU-T X.690 (DER).
 
-/** One element: its tag byte, its content, and the bytes of both with their header. */
+/** One DER element: its tag byte, its content, and its complete encoding including the header (`bytes`). */
 export interface DerElement {
   readonly tag: number
   readonly content: Uint8Array
   readonly bytes: Uint8Array
 }
 
-/** The elements that stand one after another in `bytes`; throws a RangeError when they are cut off. */
+/** Parses consecutive DER elements. Throws a RangeError if one is truncated. */
 export function readElements(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = []
   for (let at = 0; at < bytes.length; ) {
@@ -19,12 +19,12 @@ export function readElements(bytes: Uint8Array): DerElement[] {
   return elements
 }
 
-/** The elements inside a constructed one; none when it is absent. */
+/** Parses the elements inside a constructed element, such as a SEQUENCE. Returns an empty list for `undefined`. */
 export function childrenOf(element: DerElement | undefined): DerElement[] {
   return element === undefined ? [] : readElements(element.content)
 }
 
-/** An object identifier in dotted form. */
+/** Decodes an object identifier into dotted form, such as `2.5.4.3`. */
 export function readOid(element: DerElement | undefined): string {
   const bytes = element?.content ?? new Uint8Array()
   const parts: number[] = []
@@ -40,14 +40,14 @@ export function readOid(element: DerElement | undefined): string {
   return parts.join('.')
 }
 
-/** Text of any string type. */
+/** Decodes an ASN.1 string: a BMPString as UTF-16, and any other type as UTF-8. */
 export function readText(element: DerElement | undefined): string {
   if (element === undefined) return ''
   const isWide = element.tag === 0x1e
   return new TextDecoder(isWide ? 'utf-16be' : 'utf-8').decode(element.content)
 }
 
-/** Milliseconds since the epoch of a UTCTime or GeneralizedTime; NaN when it is neither. */
+/** Decodes a UTCTime or GeneralizedTime into milliseconds since the epoch. Returns NaN for anything else. */
 export function readTime(element: DerElement | undefined): number {
   const text = readText(element)
   const match = /^([0-9]{2,4})([0-9]{2})([0-9]{2})([0-9]{2})([0-9]{2})([0-9]{2})Z$/.exec(text)

@@ -1,6 +1,6 @@
-// Percent-encoding of request paths.
+// Percent-encodes request paths, for redirects and rewrites in the routing table and for the simulator.
 
-/** Escapes what may not stand in a URI as nginx does when it builds one anew (NGX_ESCAPE_URI). */
+/** Percent-encodes the characters that nginx escapes when it rebuilds a URI from a decoded path (NGX_ESCAPE_URI). */
 export function escapePath(path: string): string {
   return path.replaceAll(/[\0-\x20#%?\x7f]|[^\0-\x7f]+/g, (text) => encodeURIComponent(text))
 }

@@ -1,16 +1,18 @@
-// Checks a private key against a certificate with a crypto library that the caller supplies.
+// Checks that a private key belongs to a certificate, using a crypto library that the caller supplies. This package
+// cannot import `node:crypto` itself, because it also runs in browsers.
 
-/** Whether `keyPem` holds the private key of the first certificate in `certificatePem`. Never throws. */
+/** Reports whether `keyPem` contains the private key of the first certificate in `certificatePem`. Never throws. */
 export type KeyMatcher = (certificatePem: string, keyPem: string) => boolean
 
-/** The part of `node:crypto` that key matching uses. */
+/** The part of `node:crypto` that `createKeyMatcher` uses. */
 export interface KeyCrypto<Key> {
   readonly X509Certificate: new (pem: string) => { checkPrivateKey(key: Key): boolean }
   readonly createPrivateKey: (pem: string) => Key
 }
 
 /**
- * Creates the `keyMatches` option.
+ * Creates a value for the `keyMatches` option, which checks private keys of every type. Without that option, only the
+ * public key embedded in a private key is compared.
  *
  * @example
  * translateIngresses(snapshot, { keyMatches: createKeyMatcher(await import('node:crypto')) })

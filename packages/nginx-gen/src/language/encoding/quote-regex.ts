@@ -1,6 +1,6 @@
-// Text inside a regex.
+// Escapes text for use inside a regular expression, such as a host name or a CORS origin.
 
-/** A regex that matches this text. */
+/** Escapes all regex metacharacters, so that the result matches `text` literally. */
 export function quoteRegex(text: string): string {
   return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 }

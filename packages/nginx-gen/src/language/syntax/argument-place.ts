@@ -1,10 +1,13 @@
-// Where an argument stands: what nginx expands and what the printer quotes depends on it.
+// The position of an argument in an nginx configuration, for quote.ts and directives.ts.
 
-/** Where an argument stands: what decides whether nginx expands variables in it. */
+/**
+ * Identifies an argument by its directive, index and enclosing block. These determine whether nginx expands variables
+ * in it, and thus how it must be escaped.
+ */
 export interface ArgumentPlace {
   readonly directive: string
-  /** Counts from 0. */
+  /** The zero-based index among the directive's arguments. */
   readonly index: number
-  /** Name of the enclosing block, empty at the top of the file. */
+  /** The name of the enclosing block, or the empty string in the main context. */
   readonly parent: string
 }

@@ -1,11 +1,12 @@
-// Length of a text as nginx holds it. Without an encoder: this package runs in browsers and reads no globals of Node.
+// Computes the length of a text in bytes, as nginx and Lua measure it. It needs no encoder and no Node global such as
+// `Buffer`, because this package also runs in browsers.
 
-/** Bytes of the UTF-8 form. */
+/** Returns the number of bytes in the UTF-8 encoding of `text`. */
 export function byteLength(text: string): number {
   let bytes = text.length
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
-    // The halves of a pair take four bytes together.
+    // The two halves of a surrogate pair take four bytes together.
     if (code > 0x7f) bytes += code < 0x800 || (code >= 0xd800 && code <= 0xdfff) ? 1 : 2
   }
   return bytes

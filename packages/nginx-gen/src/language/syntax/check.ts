@@ -1,5 +1,5 @@
-// Checks a tree as far as nginx's own reading of the directives goes: names, places, numbers of arguments, sizes,
-// spelling of variables. Runs nothing and opens no file, so it is safe on what nobody has accepted yet.
+// Statically checks a configuration tree: directive names, allowed contexts, numbers and lengths of arguments, and the
+// syntax of variables. It runs nothing and opens no file, so the admission webhook can use it on untrusted input.
 
 import type { ObjectRef, Problem } from '@kubewire/kube-model'
 import { quoteFound } from '@kubewire/kube-model'
@@ -10,9 +10,11 @@ import type { Argument, Block, ConfigNode, ConfigTree, Directive, Origin } from 
 import { argumentText } from './quote.ts'
 
 /**
- * What nginx would refuse in a tree, one problem each, with the origin of the node as its object.
+ * Returns a problem for each error in a tree that nginx would reject. A problem's object is the origin of the node, if
+ * it has one.
  *
- * An empty answer does not promise that `nginx -t` accepts the file: files, addresses and patterns are not looked at.
+ * An empty result does not guarantee that `nginx -t` accepts the file, because files, addresses and regexes are not
+ * checked.
  *
  * @returns problems with code `NGX_CONFIG_DIRECTIVE`
  * @see nginx 1.22 ngx_conf_handler
@@ -23,13 +25,16 @@ export function checkConfig(tree: ConfigTree): readonly Problem[] {
   return problems
 }
 
-// nginx reads the file through a buffer of 4096 bytes, and no argument may be longer (NGX_CONF_BUFFER).
+// nginx reads the file through a buffer of 4096 bytes, and each argument must fit into it (NGX_CONF_BUFFER).
 const maxArgumentBytes = 4096
 
 interface Parent {
   readonly place: Place
   readonly name: string
-  /** Of the nearest enclosing block that has one; children that locations share have none of their own. */
+  /**
+   * The origin of the nearest enclosing block that has one. Nodes that several locations share have no origin of their
+   * own.
+   */
   readonly origin?: Origin
 }
 
@@ -44,7 +49,7 @@ function checkNode(node: Directive | Block, parent: Parent, problems: Problem[])
   const report = (message: string): number => problems.push(problemAt(node, message, parent.origin))
   checkArguments(node, parent.name, report)
   if (hasKeys(parent.name)) return
-  // `server` is a block in http and a line in an upstream.
+  // `server` is a block in `http` and `stream`, but a simple directive in an upstream (contexts `U` and `W`).
   const rule = node.name === 'server' && 'UW'.includes(parent.place) ? upstreamServer : directiveRule(node.name)
   if (rule === undefined) report(`unknown directive ${quoteFound(node.name)}`)
   else checkRule(node, rule, parent, report)
@@ -83,7 +88,7 @@ function checkArguments(node: Directive | Block, parent: string, report: (m: str
   })
 }
 
-// Directives that compile their arguments as scripts and refuse a lone `$`.
+// The directives whose arguments nginx compiles as scripts, and which therefore reject a `$` without a variable name.
 const scripted: ReadonlySet<string> = new Set([
   'add_header',
   'more_set_headers',
@@ -118,6 +123,7 @@ function checkLua(name: string, node: ConfigNode, parent: Parent, problems: Prob
   }
 }
 
+/** Returns the context inside a block. directives.ts explains the letters. */
 function placeInside(name: string, outer: Place): Place {
   const inStream = outer === 'T'
   switch (name) {

@@ -1,27 +1,30 @@
-// Table of nginx's directives: where each may stand, how many arguments it takes, and where variables expand.
-// Source: the command arrays of nginx 1.22.1 and of Debian 12's modules lua 0.10.23, headers-more 0.34, stream, brotli, modsecurity.
+// A table of nginx's directives: the contexts that each is allowed in, how many arguments it takes, and in which
+// arguments variables expand. Used to check configurations and snippets, and to escape arguments.
+// Source: the command arrays of nginx 1.22.1 and of Debian 12's modules lua 0.10.23, headers-more 0.34, stream, brotli,
+// modsecurity.
 
 import type { ArgumentPlace } from './argument-place.ts'
 import { rareDirectives } from './rare-directives.ts'
 
 /**
- * Places a directive may stand in: `M` top of the file, `E` events, `H` http, `S` server, `L` location,
- * `J` if in a server, `I` if in a location, `X` limit_except, `U` upstream, `T` stream, `V` stream server,
- * `W` stream upstream.
+ * An nginx context, as one letter: `M` main, `E` events, `H` http, `S` server, `L` location, `J` if in a server, `I` if
+ * in a location, `X` limit_except, `U` upstream, `T` stream, `V` stream server, `W` stream upstream.
  */
 export type Place = 'M' | 'E' | 'H' | 'S' | 'L' | 'J' | 'I' | 'X' | 'U' | 'T' | 'V' | 'W'
 
-/** One directive of nginx. */
+/**
+ * The syntax of one directive: the letters of its allowed contexts, and its minimum and maximum number of arguments.
+ */
 export interface DirectiveRule {
   readonly places: string
   readonly least: number
   readonly most: number
   readonly isBlock: boolean
-  /** The only argument is `on` or `off`. */
+  /** Whether the directive takes a single argument, `on` or `off`. */
   readonly isFlag: boolean
 }
 
-/** What nginx knows of a directive; `undefined` for an unknown name. */
+/** Returns the syntax of a directive, or `undefined` for an unknown name. */
 export function directiveRule(name: string): DirectiveRule | undefined {
   const found = rules.get(name)
   if (found !== undefined) return found
@@ -32,21 +35,25 @@ export function directiveRule(name: string): DirectiveRule | undefined {
   return rule
 }
 
-/** Whether nginx expands variables in this argument; assumed where the table says nothing, which is the safe side. */
+/**
+ * Reports whether nginx expands variables in this argument. If the table does not say, expansion is assumed, which is
+ * safe because `$` is then escaped.
+ */
 export function expandsVariables({ directive, index, parent }: ArgumentPlace): boolean {
   if (keyedBlocks.has(parent)) return parent === 'map' && directive !== 'default' ? index === 0 : parent === 'map'
   const plain = plainArguments[directive]
   return plain === undefined || (plain !== 'all' && !plain.includes(index))
 }
 
-/** Whether the children of this block are keys with values and not directives. */
+/** Reports whether a block contains key-value entries instead of directives, as `map` and `geo` do. */
 export function hasKeys(blockName: string): boolean {
   return keyedBlocks.has(blockName)
 }
 
 const keyedBlocks: ReadonlySet<string> = new Set(['map', 'geo', 'geoip2', 'types', 'split_clients', 'charset_map'])
 
-// Arguments in which `$` stands for itself. `if` is absent: the comparison with `=` expands, a pattern is a `regex`.
+// The arguments in which `$` is a literal character. `if` is not listed: a comparison with `=` expands variables, and a
+// pattern is passed as a `regex` argument, which is never escaped.
 const plainArguments: { readonly [name: string]: 'all' | readonly number[] } = {
   location: 'all',
   server_name: 'all',
@@ -100,7 +107,8 @@ function readRow(row: string): DirectiveRule {
   }
 }
 
-// name: 'places arguments [{]'; `1-` is one or more.
+// Each row has the allowed contexts, the number of arguments, and `{` for a block. `1-` means one or more, and `flag`
+// means `on` or `off`.
 const directiveTable: { readonly [name: string]: string } = {
   // core
   daemon: 'M flag',
@@ -251,7 +259,7 @@ const directiveTable: { readonly [name: string]: string } = {
   gzip_proxied: 'HSL 1-',
   gzip_static: 'HSL 1',
   gzip_types: 'HSL 1-',
-  // Modules that may not be there: brotli-filter 1.0.0, modsecurity 1.0.3, geoip2 3.4.
+  // Optional modules: brotli-filter 1.0.0, modsecurity 1.0.3, geoip2 3.4.
   brotli: 'HSLI flag',
   brotli_comp_level: 'HSL 1',
   brotli_min_length: 'HSL 1',

@@ -1,7 +1,10 @@
-// Finds the end of the Lua code of a `*_by_lua_block`: strings, comments and long brackets may hold braces.
+// Finds the end of the Lua code in a `*_by_lua_block`, for the parser. Counting braces is not enough, because Lua
+// strings, comments and long brackets may contain them.
 // Source: Lua 5.1 manual §2.1; lua-nginx-module ngx_http_lua_lex.
 
-/** Offset of the `}` that closes the block whose code begins at `from`; -1 when there is none. */
+/**
+ * Returns the offset of the `}` that closes the block whose code begins at `from`, or -1 if the block is not closed.
+ */
 export function endOfLua(text: string, from: number): number {
   let depth = 1
   let at = from
@@ -19,7 +22,8 @@ export function endOfLua(text: string, from: number): number {
   return -1
 }
 
-// Past a comment, string or long bracket that starts at `at`; `at` itself where none does.
+// Returns the offset after the comment, string or long bracket that starts at `at`, or `at` itself if none starts
+// there.
 function skipLuaText(text: string, at: number): number {
   if (text.startsWith('--', at)) {
     const long = longBracket(text, at + 2)
@@ -41,7 +45,7 @@ function endOfString(text: string, from: number, quote: string): number {
   return text.length
 }
 
-// Offset behind `[==[ … ]==]`, 0 where no long bracket opens.
+// Returns the offset after a long bracket such as `[==[ … ]==]`, or 0 if none starts at `at`.
 function longBracket(text: string, at: number): number {
   const open = /^\[(=*)\[/.exec(text.slice(at, at + 32))
   if (open === null) return 0

@@ -1,10 +1,15 @@
-// Splits nginx text into statements exactly as nginx does, with the same idea of quotes, escapes and comments.
-// Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token. Knows nothing of any directive but Lua blocks.
+// Splits nginx configuration text into statements, with exactly nginx's rules for quotes, escapes and comments. Used by
+// the parser and to validate annotation values. It does not interpret directives; the caller must skip the code of Lua
+// blocks.
+// Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token.
 
-/** One statement of the text. `next` is the offset to go on from. */
+/**
+ * One statement: a directive (`simple`), the start or end of a block, a comment, the end of the text, or an error.
+ * `next` is the offset at which to continue.
+ */
 export interface Statement {
   readonly kind: 'simple' | 'open' | 'close' | 'comment' | 'end' | 'error'
-  /** Name and arguments, unquoted; the text of a comment or of an error. */
+  /** The directive's name and arguments, unquoted. For a comment or an error, its text. */
   readonly words: readonly string[]
   readonly start: number
   readonly next: number
@@ -50,7 +55,7 @@ function lexQuoted(text: string, from: number): Word {
     if (text[at] === '\\') at++
     else if (text[at] === quote) {
       const after = text[at + 1]
-      // A quoted word must be followed by a space, `;`, `{` or the `)` of a condition.
+      // A quoted token must be followed by white space, `;`, `{` or the `)` of a condition.
       if (after !== undefined && !/[ \t\r\n;{)]/.test(after)) {
         return { error: `unexpected ${JSON.stringify(after)} after a quoted word`, next: at + 1 }
       }

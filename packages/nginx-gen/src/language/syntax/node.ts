@@ -1,16 +1,20 @@
-// The configuration tree: what we render, what the parser returns and what the simulator walks.
-// Arguments say what their text means; only `quote.ts` knows how that is spelled in a file.
+// The types and constructors of the nginx configuration tree, which the renderers and the parser produce, and the
+// printer and the simulator consume. An argument's kind states what its text means, and only quote.ts decides how to
+// escape it.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
-/** Where a node comes from: an object and the field in it. Printed nowhere, shown by `explain`. */
+/**
+ * The Kubernetes object and field that a node was generated from. It is not printed in nginx.conf, but `explain` shows
+ * it.
+ */
 export interface Origin {
   readonly object: ObjectRef
-  /** `spec.rules[0].http.paths[1]`, `metadata.annotations["…/app-root"]`. */
+  /** The field's path, such as `spec.rules[0].http.paths[1]` or `metadata.annotations["…/app-root"]`. */
   readonly path: string
 }
 
-/** Place of a parsed node in its text; both count from 1. */
+/** The position of a parsed node in its source text. Lines and columns start at 1. */
 export interface ConfigPosition {
   readonly line: number
   readonly column: number
@@ -19,27 +23,33 @@ export interface ConfigPosition {
 /**
  * One argument of a directive.
  *
- * - `word`: a constant of ours: keyword, number, `$variable`. Never a user's text.
+ * - `word`: a constant from the generator, such as a keyword, a number or a `$variable`. Never user input.
  * - `literal`: text in which nothing expands, not even `$`.
- * - `interpolated`: text in which nginx variables expand and everything else is inert.
- * - `regex`: a pattern, in a place where nginx reads one; `$` is the end-of-text anchor.
- * - `list`: several parts that form one argument, with a separator between them (often the empty text).
+ * - `interpolated`: text in which nginx variables expand, and no other character is special.
+ * - `regex`: a pattern, in a position where nginx expects one; `$` is the end-of-text anchor.
+ * - `list`: several parts that form one argument, joined by a separator (often the empty string).
  */
 export type Argument = TextArgument | ListArgument
 
 export interface TextArgument {
   readonly kind: 'word' | 'literal' | 'interpolated' | 'regex'
   readonly text: string
-  /** Present where the text belongs to one route only: what stands here where routes are data. The printer ignores it. */
+  /**
+   * Set if the text is specific to one route. It says what replaces the text with dynamic routing, where routes share a
+   * location. The printer ignores it.
+   */
   readonly carrier?: Carrier
 }
 
-/** Stands for a text that travels with the route: a variable that the router fills, or a pattern that it has matched. */
+/**
+ * The replacement for a route-specific argument in a shared location. `variable` is a variable that the Lua router
+ * fills from the routing table. `matched` marks a regex that the router has already matched.
+ */
 export type Carrier =
   | {
       readonly kind: 'variable'
       readonly name: string
-      /** Pattern, searched in the URI, whose groups the text names by `$1`, … */
+      /** The regex, matched against the URI, whose capture groups the text refers to as `$1`, `$2` and so on. */
       readonly pattern: string | undefined
     }
   | { readonly kind: 'matched' }
@@ -50,7 +60,7 @@ export interface ListArgument {
   readonly items: readonly TextArgument[]
 }
 
-/** `name args;` */
+/** A simple directive: `name args;` */
 export interface Directive {
   readonly kind: 'directive'
   readonly name: string
@@ -59,7 +69,7 @@ export interface Directive {
   readonly position?: ConfigPosition
 }
 
-/** `name args { children }`. The condition of an `if` is held without its parentheses. */
+/** A block: `name args { children }`. The condition of an `if` is stored without its parentheses. */
 export interface Block {
   readonly kind: 'block'
   readonly name: string
@@ -69,24 +79,27 @@ export interface Block {
   readonly position?: ConfigPosition
 }
 
-/** `# text`. Constants only: a user's text never goes into a comment (CVE-2026-4342). */
+/** A comment: `# text`. The text must be a constant, never user input (CVE-2026-4342). */
 export interface Comment {
   readonly kind: 'comment'
   readonly text: string
   readonly position?: ConfigPosition
 }
 
-/** Text that is copied as it is: an administrator's snippet, or a tenant's where the risk level admits it. */
+/**
+ * Text that is printed without escaping: an administrator's snippet, or a tenant's if the configured annotation risk
+ * level allows it.
+ */
 export interface Raw {
   readonly kind: 'raw'
   readonly text: string
   readonly origin?: Origin
 }
 
-/** `name { lua code }`: the body is Lua, a constant of ours, and is never built from data. */
+/** A Lua block: `name { lua code }`. The code is a constant of the generator, and is never built from user input. */
 export interface LuaBlock {
   readonly kind: 'lua'
-  /** A directive that ends in `_by_lua_block`. */
+  /** The name of the directive, which ends in `_by_lua_block`. */
   readonly name: string
   readonly code: string
   readonly position?: ConfigPosition
@@ -94,63 +107,66 @@ export interface LuaBlock {
 
 export type ConfigNode = Directive | Block | Comment | Raw | LuaBlock
 
-/** A whole file, or the inside of a block. */
+/** The nodes of a whole file, or the contents of a block. */
 export type ConfigTree = readonly ConfigNode[]
 
-/** What the constructors take: a bare text or number is a `word`. */
+/** An argument as the constructors accept it. A plain string or number becomes a `word`. */
 export type ArgumentLike = Argument | string | number
 
-/** A constant of ours: keyword, number, variable. */
+/**
+ * Creates an argument from a trusted constant, such as a keyword, a number or a `$variable`. Use `literal` for user
+ * input.
+ */
 export function word(text: string | number): TextArgument {
   return { kind: 'word', text: String(text) }
 }
 
-/** Text in which nothing expands. */
+/** Creates an argument that nginx reads as exactly this text. Variables do not expand, so it is safe for user input. */
 export function literal(text: string): TextArgument {
   return { kind: 'literal', text }
 }
 
-/** Text in which nginx variables expand. */
+/** Creates an argument in which nginx variables expand. No other character is special. */
 export function interpolated(text: string): TextArgument {
   return { kind: 'interpolated', text }
 }
 
-/** A pattern in a place where nginx reads one. */
+/** Creates a regex argument, for a position where nginx expects a pattern. */
 export function regex(text: string): TextArgument {
   return { kind: 'regex', text }
 }
 
-/** Several parts that form one argument: `list('', word('X-Name: '), literal(value))`. */
+/** Joins several parts into one argument, as in `list('', word('X-Name: '), literal(value))`. */
 export function list(separator: string, ...items: readonly (TextArgument | string | number)[]): ListArgument {
   return { kind: 'list', separator, items: items.map((item) => (typeof item === 'object' ? item : word(item))) }
 }
 
-/** `name args;` */
+/** Creates the directive `name args;`. Plain strings and numbers become `word` arguments. */
 export function directive(name: string, ...args: readonly ArgumentLike[]): Directive {
   return { kind: 'directive', name, args: args.map(argumentOf) }
 }
 
-/** `name args { children }`; for `if` the arguments are the condition without parentheses. */
+/** Creates the block `name args { children }`. For `if`, pass the condition without parentheses. */
 export function block(name: string, args: readonly ArgumentLike[], children: ConfigTree): Block {
   return { kind: 'block', name, args: args.map(argumentOf), children }
 }
 
-/** `# text`, for constant text. */
+/** Creates the comment `# text`. The text must be a constant, never user input. */
 export function comment(text: string): Comment {
   return { kind: 'comment', text }
 }
 
-/** Text that is copied as it is. */
+/** Creates a node that is printed without escaping, such as a snippet. */
 export function raw(text: string, origin?: Origin): Raw {
   return origin === undefined ? { kind: 'raw', text } : { kind: 'raw', text, origin }
 }
 
-/** `name { code }` with constant Lua code. */
+/** Creates the Lua block `name { code }`. The code must not contain user input. */
 export function lua(name: `${string}_by_lua_block`, code: string): LuaBlock {
   return { kind: 'lua', name, code }
 }
 
-/** The same node, remembering where it comes from. */
+/** Returns a copy of the node that records the object and field it was generated from. */
 export function withOrigin<T extends Directive | Block>(node: T, origin: Origin): T {
   return { ...node, origin }
 }

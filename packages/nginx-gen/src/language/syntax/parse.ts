@@ -1,4 +1,5 @@
-// nginx text to tree. Never throws: a broken statement becomes a problem with its place, and reading goes on.
+// Parses nginx configuration text into a tree. Used for snippets, and for the nginx.conf of other programs. It never
+// throws: an invalid statement is reported as a problem with its position, and parsing continues.
 
 import type { Problem, WithProblems } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
@@ -7,11 +8,11 @@ import { endOfLua } from './lex-lua.ts'
 import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, interpolated } from './node.ts'
 
 /**
- * Reads a configuration as nginx would: quotes and escapes are gone from the arguments, conditions of `if` lose
- * their parentheses, Lua blocks keep their code. `include` is not followed.
+ * Parses a configuration as nginx would. Quotes and escapes are removed from arguments, `if` conditions lose their
+ * parentheses, and Lua blocks keep their code. `include` is not followed.
  *
- * @param fileName - shown in problems
- * @returns the tree, with `NGX_CONFIG_SYNTAX` for what could not be read
+ * @param fileName - the name to show in problems
+ * @returns the tree, with an `NGX_CONFIG_SYNTAX` problem for each syntax error
  */
 export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems<ConfigTree> {
   const reading: Reading = { text, fileName, problems: [], lines: lineStarts(text), at: 0, depth: 0 }
@@ -34,10 +35,10 @@ interface Reading {
   depth: number
 }
 
-/** Everything that reads a tree calls itself for each block. */
+/** The maximum nesting of blocks. Code that walks a tree is recursive, so deeper trees could overflow the stack. */
 const maxDepth = 1250
 
-// Reads up to the `}` of the block (which is taken) or the end of the text.
+// Parses nodes up to and including the block's closing `}`, or up to the end of the text.
 function parseChildren(reading: Reading): { readonly children: ConfigNode[]; readonly isClosed: boolean } {
   const children: ConfigNode[] = []
   for (;;) {
@@ -77,7 +78,8 @@ function parseLua(reading: Reading, name: string, position: ConfigPosition): Con
   return { kind: 'lua', name, code: dedent(code), position }
 }
 
-// `if ($a = b)` is read as `($a`, `=`, `b)`; a quoted last word leaves `)` alone.
+// Strips the parentheses from an `if` condition. `if ($a = b)` is lexed as `($a`, `=` and `b)`. If the last token is
+// quoted, `)` is a separate token.
 function conditionOf(reading: Reading, statement: Statement): Argument[] {
   const words = statement.words.slice(1)
   if (!words[0]?.startsWith('(') || !words.at(-1)?.endsWith(')')) {

@@ -1,24 +1,28 @@
-// A tree without spelling: what nginx holds after reading it. Two trees mean the same file when these are equal.
+// Normalizes a configuration tree to what nginx sees after parsing it, without quoting, comments or argument kinds. Two
+// trees mean the same if their plain forms are equal. Used to inspect snippets and to compare configurations.
 
 import type { ConfigNode, ConfigTree } from './node.ts'
 import { parseConfig } from './parse.ts'
 import { argumentText } from './quote.ts'
 
-/** A node as nginx reads it: unquoted texts, no comments, no places, no origins. */
+/** A node as nginx sees it: its arguments are unquoted strings, and it has no position or origin. */
 export interface PlainNode {
   readonly name: string
   readonly args: readonly string[]
   readonly children?: readonly PlainNode[]
-  /** Of a Lua block, white space at the ends of lines removed. */
+  /** The code of a Lua block, without trailing white space on its lines. */
   readonly code?: string
 }
 
-/** The tree as nginx reads it; raw text is parsed, as far as it parses. */
+/**
+ * Converts a tree to plain nodes. Comments are dropped, and raw snippets are parsed, skipping invalid statements.
+ * `parent` is the name of the enclosing block.
+ */
 export function plainTree(tree: ConfigTree, parent = ''): readonly PlainNode[] {
   return tree.flatMap((node) => plainNode(node, parent))
 }
 
-/** One canonical line for a plain node: name and arguments, joined by one space. */
+/** Formats a plain node's name and arguments as one line, separated by single spaces and without quotes or children. */
 export function plainLine(node: PlainNode): string {
   if (node.name === 'if') return `if (${node.args.join(' ')})`
   return [node.name, ...node.args].join(' ')

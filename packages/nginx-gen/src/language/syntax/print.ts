@@ -1,25 +1,34 @@
-// Tree to text, total and deterministic. Layout: two spaces a level, an empty line before each server.
+// Prints a configuration tree as the text of nginx.conf. Printing is deterministic and cannot fail. Each level is
+// indented by two spaces, and each server is preceded by an empty line.
 
 import type { Block, ConfigNode, ConfigTree, Directive } from './node.ts'
 import { quoteArgument, quoteText } from './quote.ts'
 
-/** The text of a configuration; the same tree always gives the same bytes. Ends with a newline unless empty. */
+/**
+ * Returns the text of a configuration tree, with all arguments quoted and escaped as needed. The same tree always gives
+ * the same text, which ends with a newline unless it is empty.
+ *
+ * This is a lower-level call. Most programs need `generateNginx`, which returns the finished files.
+ */
 export function printConfig(tree: ConfigTree): string {
   const out: string[] = []
   printNodes(tree, '', '', out, { nodes: [], indent: '', texts: [], text: '' })
   return out.join('')
 }
 
-/** The location printed last: neighbours have most of their nodes in common, each of which is printed once then. */
+/**
+ * A cache of the most recently printed location. Consecutive locations share most of their nodes, whose text can be
+ * reused.
+ */
 interface Neighbour {
   nodes: ConfigTree
   indent: string
   readonly texts: string[]
-  /** All of it. */
+  /** The text of the location's whole body. */
   text: string
 }
 
-// Servers are shared between one rendering and the next: each is printed once per place.
+// Caches the text of each server block, because successive renderings share unchanged servers.
 const servers = new WeakMap<Block, { readonly parent: string; readonly indent: string; readonly text: string }>()
 
 function printNodes(nodes: ConfigTree, parent: string, indent: string, out: string[], last: Neighbour): void {
@@ -38,7 +47,7 @@ function printServer(node: Block, parent: string, indent: string, last: Neighbou
   if (known !== undefined && known.parent === parent && known.indent === indent) return known.text
   const out: string[] = []
   printBlock(node, parent, indent, out, last)
-  // Joined, since a chain of many small texts is dear to keep.
+  // `join` gives one flat string. A string built by many concatenations uses much more memory in the cache.
   const text = out.join('')
   servers.set(node, { parent, indent, text })
   return text
@@ -53,7 +62,7 @@ function printBlock(node: Block, parent: string, indent: string, out: string[], 
   out.push(`${indent}}\n`)
 }
 
-/** The inside of a location, as far as it can be taken from its neighbour. */
+/** Prints the body of a location, reusing the text of the nodes that it shares with the previous location. */
 function printLike(last: Neighbour, nodes: ConfigTree, indent: string): string {
   const isAlike = last.indent === indent
   if (isAlike && last.nodes === nodes) return last.text
@@ -76,7 +85,7 @@ function printNode(node: Exclude<ConfigNode, Block>, parent: string, indent: str
     case 'directive':
       return `${indent}${printHead(node, parent)};\n`
     case 'comment':
-      // A line break would end the comment; comments are constants, so this only keeps the printer total.
+      // A line break would end the comment. Comments are constants, so this replacement is only a safeguard.
       return `${indent}# ${node.text.replaceAll(/[\r\n]+/g, ' ')}\n`
     case 'raw':
       return printLines(node.text, indent)
@@ -96,10 +105,10 @@ function printHead(node: Directive | Block, parent: string): string {
   const { name, args } = node
   if (name === 'if' && node.kind === 'block') {
     const condition = printArguments(node, parent, '')
-    // Quotes count only at the start of a word, so the parenthesis is a word of its own then.
+    // nginx recognizes a quote only at the start of a token, so a space must separate it from the parenthesis.
     return `if (${/^["'()]/.test(condition) ? ' ' : ''}${condition}${/[()]$/.test(condition) ? ' ' : ''})`
   }
-  // Names are quoted too: inside `map` and `geo` a name is a key, which may hold anything.
+  // Names are quoted too, because inside `map` and `geo` the name is a key, which may contain any character.
   return args.length === 0 ? quoteText(name) : printArguments(node, parent, quoteText(name))
 }
 

@@ -1,17 +1,24 @@
-// The only place that escapes. Spells arguments so that nginx reads back exactly their text, whatever it holds.
+// Quotes and escapes arguments for the printer, so that nginx reads back exactly their text, whatever it contains. This
+// is the only file that escapes nginx syntax, which ensures that user input cannot break out of its argument.
 // Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token (quotes, `\`, `{`, `;`, `#`).
 
 import type { ArgumentPlace } from './argument-place.ts'
 import { expandsVariables } from './directives.ts'
 import { type Argument, type Block, block, directive, type TextArgument, word } from './node.ts'
 
-// nginx has no escape for `$`; a variable that holds one is the usual answer.
+// nginx has no escape for `$`. The usual workaround is a variable that contains one.
 const dollarVariable = 'literal_dollar'
 
-/** Defines the variable that stands for a literal `$`; every `http` block that holds literals needs it once. */
+/**
+ * The `geo` block that defines `$literal_dollar`, which the printer substitutes for `$` in `literal` arguments. An
+ * `http` block with such arguments must contain it once.
+ */
 export const literalDollar: Block = block('geo', [word(`$${dollarVariable}`)], [directive('default', word('$'))])
 
-/** The text that nginx holds after reading the argument: unquoted, with literal `$` replaced by its variable. */
+/**
+ * Returns an argument's text before quoting. A `$` in a `literal` becomes `${literal_dollar}` where nginx would expand
+ * variables.
+ */
 export function argumentText(argument: Argument, place: ArgumentPlace): string {
   if (argument.kind === 'list') {
     return argument.items.map((item) => partText(item, place)).join(argument.separator)
@@ -19,14 +26,14 @@ export function argumentText(argument: Argument, place: ArgumentPlace): string {
   return partText(argument, place)
 }
 
-/** An argument as it stands in the file. */
+/** Returns an argument as it is written in nginx.conf. */
 export function quoteArgument(argument: Argument, place: ArgumentPlace): string {
   return quoteText(argumentText(argument, place))
 }
 
 /**
- * Quotes a text where it needs quotes. A NUL is left out: no nginx argument can hold one.
- * Line breaks and tabs are written as escapes so that one directive stays one line.
+ * Quotes and escapes a text if necessary. NUL characters are dropped, because an nginx argument cannot contain one.
+ * Line breaks and tabs are escaped, so that a directive stays on one line.
  */
 export function quoteText(text: string): string {
   if (plainWord.test(text) || safeBare.test(text)) return text
@@ -34,10 +41,11 @@ export function quoteText(text: string): string {
   return `"${escaped}"`
 }
 
-// What most arguments are; only here to be quick.
+// A fast path that matches most arguments. It is a subset of `safeBare`.
 const plainWord = /^\$?[A-Za-z0-9_./=:~*-]+$/
 
-// Bare words: no space, no quote, no `;{}\\`, no `#` at the start. `${name}` is read as one piece by nginx.
+// Matches text that needs no quotes: no white space, quote, `;`, brace or backslash, and no leading `#`. `${name}` is
+// allowed, because nginx reads it as part of the token.
 const safeBare = /^(?:[^\s"'\\;{}#$\p{C}]|\$\{\w+\}|\$(?!\{))(?:[^\s"'\\;{}$\p{C}]|\$\{\w+\}|\$(?!\{))*$/u
 
 const escapes: { readonly [character: string]: string } = {

@@ -1,4 +1,5 @@
-// The http directives of nginx 1.22 and its Lua module that only snippets use, grouped by rule (see directives.ts).
+// The `http` directives of nginx 1.22 and its Lua module that only snippets use. They extend the table in
+// directives.ts, which explains the format of the keys.
 
 const namesByRule: { readonly [rule: string]: string } = {
   'H 0 {': 'ssl_session_fetch_by_lua_block ssl_session_store_by_lua_block',
@@ -80,7 +81,7 @@ const namesByRule: { readonly [rule: string]: string } = {
   'U 1': 'balancer_by_lua_file',
 }
 
-/** Directive name → rule. */
+/** Maps each directive's name to its row in the format of directives.ts. */
 export const rareDirectives: ReadonlyMap<string, string> = new Map(
   Object.entries(namesByRule).flatMap(([rule, names]) => names.split(/\s+/).map((name) => [name, rule] as const)),
 )

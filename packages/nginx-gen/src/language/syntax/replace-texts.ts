@@ -1,8 +1,12 @@
-// Changes the arguments of a tree.
+// Maps a function over the arguments of a configuration tree, for example to rename a variable or to move values into
+// the routing table.
 
 import type { Argument, ConfigNode, TextArgument } from './node.ts'
 
-/** The node with other texts in its arguments; the same object where none changed. */
+/**
+ * Applies `replace` to every argument of a node and its children. Returns the same object if nothing changed, so that
+ * caches stay valid.
+ */
 export function replaceTexts(node: ConfigNode, replace: (text: TextArgument) => TextArgument): ConfigNode {
   if (node.kind !== 'directive' && node.kind !== 'block') return node
   const args = node.args.map((arg) => replaceArgument(arg, replace))

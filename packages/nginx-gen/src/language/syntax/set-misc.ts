@@ -1,5 +1,5 @@
-// Directives of the set-misc module, which ingress-nginx has and snippets use, rewritten as `set_by_lua`. The Lua code is
-// constant; the user's value reaches it as an argument.
+// Rewrites directives of the set-misc module in snippets as `set_by_lua`. ingress-nginx includes that module, but the
+// nginx used here does not. The Lua code is constant, and the user's value is passed to it as an argument.
 
 import { lexStatement } from './lex.ts'
 import { endOfLua } from './lex-lua.ts'
@@ -15,7 +15,7 @@ const expressions: ReadonlyMap<string, string> = new Map([
   ['set_if_empty', "ngx.arg[2] == '' and ngx.arg[1] or ngx.arg[2]"],
 ])
 
-/** A snippet as a node of the configuration, with set-misc directives rewritten. */
+/** Wraps a snippet in a raw node, after rewriting its set-misc directives. */
 export function snippetNode(text: string): Raw {
   let rewritten = ''
   let copied = 0

@@ -1,4 +1,4 @@
-// Reading raw snippets: their directives, and the variables they define.
+// Inspects snippets, for code that must know which directives a snippet contains or which variables it defines.
 
 import { hasKeys } from './directives.ts'
 import { raw } from './node.ts'
@@ -6,7 +6,7 @@ import { type PlainNode, plainTree } from './plain.ts'
 
 const parsed = new Map<string, readonly PlainNode[]>()
 
-/** The top-level directives of a snippet. */
+/** Parses a snippet and returns its top-level directives. Results are cached. */
 export function snippetDirectives(text: string | undefined): readonly PlainNode[] {
   if (!text) return []
   const nodes = parsed.get(text) ?? plainTree([raw(text)])
@@ -15,24 +15,24 @@ export function snippetDirectives(text: string | undefined): readonly PlainNode[
   return nodes
 }
 
-/** The directives at every depth, without the entries of `map` and similar blocks. */
+/** Flattens the nodes and all their descendants into one list. The entries of `map` and similar blocks are skipped. */
 export function nestedDirectives(nodes: readonly PlainNode[]): readonly PlainNode[] {
   return nodes.flatMap((node) => [node, ...(hasKeys(node.name) ? [] : nestedDirectives(node.children ?? []))])
 }
 
-/** Lower-case names of the variables that a snippet defines. */
+/** Returns the names of the variables that a snippet defines, in lower case and without `$`. */
 export function definedVariables(text: string): readonly string[] {
   const targets = nestedDirectives(snippetDirectives(text)).flatMap(({ name, args, children = [] }) => {
     if (name === 'geoip2') return children.map((child) => child.name)
     if (hasKeys(name)) return args.slice(-1)
     return /^set$|^set_|_set$/.test(name) ? args.slice(0, 1) : []
   })
-  // The parser keeps no arguments of a Lua block.
+  // The parser drops the arguments of a Lua block, so the variable of `set_by_lua_block` is found by a regex.
   const byLua = [...text.matchAll(/set_by_lua_block\s+(\$\w+)/g)].map(([, name = '']) => name)
   return [...[...targets, ...byLua].map((name) => name.slice(1).toLowerCase()), ...namedGroups(text)]
 }
 
-/** Lower-case names of the named groups in regular expressions; nginx makes each a variable. */
+/** Returns the lower-case names of the named capture groups in a text. nginx defines a variable for each. */
 export function namedGroups(text: string): readonly string[] {
   return [...text.matchAll(/\(\?(?:P?<|')(\w+)/g)].map(([, name = '']) => name.toLowerCase())
 }

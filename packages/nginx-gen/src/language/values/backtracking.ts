@@ -1,17 +1,24 @@
-// An upper bound on the work of a backtracking regex engine, from the pattern and the length of the subject alone.
-// A choice costs nothing where the next character decides it, as in `([a-z]+\.)*`; every other choice multiplies the work.
+// Computes an upper bound on the work of a backtracking regex engine, from the pattern and the length of the subject
+// alone. native-pattern.ts uses it so that a user's regex cannot hang the process.
+//
+// A choice between alternatives or repetitions is free if the next character decides it, as in `([a-z]+\.)*`. Every
+// other choice multiplies the work.
 
-/** Characters as bits: ASCII, one for all others, one for the end of the subject, and one for the end of the pattern. */
+/**
+ * A set of characters as a bit mask: 128 bits for ASCII, one for all other characters, one for the end of the subject,
+ * and one for the end of the pattern.
+ */
 type Characters = bigint
 const endOfSubject = 1n << 129n
 const endOfPattern = 1n << 130n
 const anyCharacter = (1n << 130n) - 1n
 
+/** The analysis of one part of a pattern. */
 interface Part {
-  /** What a match can start with. */
+  /** The characters that a match of this part can start with. */
   readonly first: Characters
   readonly mayBeEmpty: boolean
-  /** In how many ways it can match, given what may follow it. */
+  /** Returns a bound on the number of ways in which this part can match, given the characters that may follow it. */
   readonly ways: (follow: Characters) => Ways
 }
 
@@ -23,7 +30,10 @@ const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => oneWay }
 const token =
   /\\k<\w+>|\\[1-9]\d*|\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\c[a-z]|\\.|\[(?:\\.|[^\]\\])*\]|\(\?(?:<?[=!]|<\w+>|:)|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gis
 
-/** The bound for a valid pattern in JavaScript syntax, as a function of the subject's length. It may be `Infinity`. */
+/**
+ * Returns a function that bounds the steps needed to match a subject of a given length. `source` must be a valid
+ * JavaScript pattern. The bound may be `Infinity`.
+ */
 export function backtrackingSteps(source: string): (length: number) => number {
   const tokens = source.match(token) ?? []
   let at = 0
@@ -59,7 +69,10 @@ function atom(text: string): Part {
   return { first, mayBeEmpty: false, ways: () => oneWay }
 }
 
-/** Both cases of a letter count, so the bound holds with and without the flag `i`. */
+/**
+ * Returns the characters that a literal, escape or class matches. Both cases of a letter are included, so the bound is
+ * valid with and without the `i` flag.
+ */
 function charactersOf(text: string): Characters {
   if (text.length === 1 && text !== '.')
     return bitOf(text.toLowerCase().charCodeAt(0)) | bitOf(text.toUpperCase().charCodeAt(0))
@@ -101,7 +114,7 @@ function choice(options: readonly Part[]): Part {
     mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
     ways: (follow) => {
       const all = options.map((option) => ({ start: startOf(option, follow), ways: option.ways(follow) }))
-      // Only options that can start with the same character are tried one after the other.
+      // Only alternatives that can start with the same character are tried one after another.
       const rivals = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
       return (length) => Math.max(1, ...sums(rivals, all, length))
     },

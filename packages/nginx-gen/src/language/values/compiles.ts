@@ -1,20 +1,22 @@
-// Whether nginx's regular expression library will take a pattern. A pattern that it refuses stops every later change
-// of the configuration, so what is not surely good is refused here: JavaScript's compiler decides, and the places
-// where it is more lenient than PCRE2 are checked by hand. Source: pcre2pattern(3).
+// Predicts whether PCRE2, nginx's regex library, accepts a pattern. Used to validate annotations and routes. Source:
+// pcre2pattern(3).
+//
+// One invalid pattern would make every later reload fail, so doubtful patterns are rejected. The pattern is compiled
+// with JavaScript's engine, with extra checks for the syntax where JavaScript is more lenient than PCRE2.
 
 import { pcreSource } from './pcre-source.ts'
 
-/** nginx copies a pattern into a fixed argument; longer ones are no use to anybody. */
+/** nginx limits the length of an argument, and real patterns are far shorter than this. */
 const maxPatternLength = 1024
 
-/** Whether PCRE2 compiles `pattern` (without nginx's `~`). */
+/** Reports whether PCRE2 will compile `pattern`, which is given without nginx's `~` prefix. */
 export function compiles(pattern: string): boolean {
   if (pattern.length > maxPatternLength) return false
   const plain = pcreSource(pattern)?.source
   if (plain === undefined || lenientInJavaScript.some((trap) => trap.test(plain))) return false
   try {
     new RegExp(plain)
-    // The empty alternative comes first, so the pattern itself never runs.
+    // Counts the capture groups. The empty alternative matches first, so the pattern itself never runs.
     const groups = new RegExp(`|${plain}`).exec('')?.length ?? 1
     return backReferences(plain).every((number) => number < groups)
   } catch {
@@ -23,7 +25,7 @@ export function compiles(pattern: string): boolean {
 }
 
 const lenientInJavaScript: readonly RegExp[] = [
-  /\(\?<[=!][^)]*[*+{?]/, // a look-behind of no fixed length
+  /\(\?<[=!][^)]*[*+{?]/, // a look-behind of variable length
 
   /\\x(?![0-9A-Fa-f])/,
   /\\c(?![A-Za-z])/,

@@ -1,10 +1,12 @@
-// The versions of the OWASP core rule set. Debian packages version 3, and ingress-nginx 1.15 builds version 4.
+// Detects version mismatches of the OWASP core rule set (CRS) for ModSecurity, and provides the messages about them.
+// Debian packages version 3, whereas ingress-nginx 1.15 ships version 4. Used when annotations and the ConfigMap are
+// read, and by `kubewire audit`.
 // Source: crs-setup.conf.example and rules/ of 3.3.7 and 4.22.0.
 
-/** The version in the ingress-ts image. */
+/** The CRS version in the ingress-ts image. */
 export const imageCoreRulesVersion = '3.3'
 
-/** For `kubewire audit`. */
+/** The message with which `kubewire audit` describes the difference from ingress-nginx. */
 export const coreRulesDifference: string = `the image has core rule set ${imageCoreRulesVersion}, which gets no more fixes and blocks less than ingress-nginx's 4.22; the chart value controller.coreRuleSet mounts version 4`
 
 const version4Variable =
@@ -15,20 +17,23 @@ const version3Variable =
 
 const withoutComments = (rules: string): string => rules.replaceAll(/^\s*#.*/gm, '')
 
-/** Whether a `modsecurity-snippet` includes files of the core rule set. */
+/** Reports whether a `modsecurity-snippet` includes files of the core rule set. */
 export function includesCoreRules(rules: string): boolean {
   return /\bInclude\s+\S*modsecurity-crs\//i.test(withoutComments(rules))
 }
 
-/** `coreRulesDifference`, for such a snippet. */
+/** Returns `coreRulesDifference` if the snippet includes the core rule set, and otherwise `undefined`. */
 export function differenceOfRules(rules: string): string | undefined {
   return includesCoreRules(rules) ? coreRulesDifference : undefined
 }
 
-/** Why the core rules cannot be added. */
+/** The message for a configuration that enables the core rule set when it is not installed. */
 export const missingCoreRules = 'the OWASP core rule set is not installed (modsecurity-crs)'
 
-/** Why some of these ModSecurity rules have no effect under this version; `undefined` if none is known to. */
+/**
+ * Returns a message if the rules use variables that only the other major CRS version reads, and that therefore have no
+ * effect. Otherwise returns `undefined`.
+ */
 export function whyUnread(rules: string, version: string | undefined): string | undefined {
   if (version === undefined) return undefined
   const [other, variable] = version.startsWith('3.')
@@ -39,12 +44,13 @@ export function whyUnread(rules: string, version: string | undefined): string | 
   return `only core rule set ${other} reads ${[...names].join(', ')}, and version ${version} is installed`
 }
 
-/** What the controller does about it. */
+/** The `fallback` text for the problem that `whyUnread` describes. */
 export const unreadFallback = 'those settings have no effect; the other rules apply'
 
 /**
- * Why an installed version should be replaced. Source: the project's SECURITY.md, by which 4.25 is the oldest line with
- * fixes. The offline tools only assume `imageCoreRulesVersion`, which has no patch number, and so they never warn.
+ * Returns a message if the installed version no longer gets security fixes. According to the CRS project's SECURITY.md,
+ * 4.25 is the oldest supported line. The offline tools assume `imageCoreRulesVersion`, which has no patch number, so
+ * they never warn.
  */
 export function whyOutdated(version: string | undefined): string | undefined {
   const [, major, minor] = /^(\d+)\.(\d+)\.\d/.exec(version ?? '') ?? []

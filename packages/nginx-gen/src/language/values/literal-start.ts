@@ -1,6 +1,10 @@
-// The constant start and end of a regex, which tell without running it what it cannot match.
+// Extracts the constant prefix and suffix of a regex. Callers use them to rule out a path or host without running the
+// regex.
 
-/** Lower-case text that every match of `^pattern` starts with; empty where the pattern says nothing for sure. */
+/**
+ * Returns the lower-case text that every match of `^pattern` starts with: `/api/(.*)` gives `/api/`. Returns the empty
+ * string if no prefix is certain.
+ */
 export function literalStart(pattern: string): string {
   if (hasTopLevelChoice(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
   const [plain = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
@@ -9,12 +13,15 @@ export function literalStart(pattern: string): string {
   return (isOptional ? plain.slice(0, -1) : plain).toLowerCase()
 }
 
-/** Lower-case text that every match ends with; empty where the pattern says nothing for sure. */
+/**
+ * Returns the lower-case text that every match ends with, for a pattern that ends in `$`. Returns the empty string if
+ * no suffix is certain.
+ */
 export function literalEnd(pattern: string): string {
-  // Options, comments, verbs, quoting and odd classes could hide a choice from `hasTopLevelChoice`.
+  // Inline options, comments, verbs, quoting and unusual character classes could hide a `|` from `hasTopLevelChoice`.
   if (hasTopLevelChoice(pattern) || /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/.test(pattern)) return ''
   const [, backslash, plain = ''] = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/.exec(pattern.slice(-256)) ?? []
-  // After a backslash, the first label may be the rest of an escape.
+  // After a backslash, or if the pattern was truncated, the first label may be the rest of an escape sequence.
   const whole = backslash === '' && pattern.length <= 256 ? plain : plain.replace(/^[\w-]*/, '')
   return whole.replaceAll('\\', '').toLowerCase()
 }

@@ -1,13 +1,17 @@
-// ModSecurity rules as annotations and the ConfigMap hold them.
+// Helpers for reading the ModSecurity rules in `modsecurity-snippet`, both as an annotation and as a ConfigMap key.
 
 import { lexStatement } from '../syntax/lex.ts'
 
-/** Whether the rules make ModSecurity block requests instead of only logging them. */
+/** Reports whether the rules make ModSecurity block requests instead of only logging them. */
 export function enforcesRules(rules: string): boolean {
   return /^[ \t]*SecRuleEngine[ \t]+"?On\b/im.test(rules)
 }
 
-/** COMPAT: ingress-nginx writes the text between single quotes, and nginx reads its escapes; `null` if the quotes end early. */
+/**
+ * Returns the text as nginx would read it between single quotes, or `null` if an unescaped quote would end it early.
+ *
+ * COMPAT: ingress-nginx writes the rules between single quotes, so users write nginx's escapes in them.
+ */
 export function quotedText(text: string): string | null {
   const { words, next, kind } = lexStatement(`'${text}';`, 0)
   return kind === 'simple' && words.length === 1 && next === text.length + 3 ? (words[0] ?? '') : null

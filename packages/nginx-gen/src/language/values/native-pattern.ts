@@ -1,14 +1,14 @@
-// PCRE patterns of a configuration on JavaScript's engine. That engine backtracks without a limit, so every pattern comes
-// with a bound that callers check before they run it.
+// Compiles a PCRE pattern for JavaScript's native regex engine, mainly for pattern.ts. That engine backtracks without a
+// limit, so each pattern comes with a bound on its work, which callers must check before they run it.
 
 import { backtrackingSteps } from './backtracking.ts'
 import { pcreSource } from './pcre-source.ts'
 
-/** A compiled pattern. */
+/** A PCRE pattern compiled as a JavaScript `RegExp`, with a bound on its cost. */
 export interface NativePattern {
-  /** `undefined` where JavaScript has no equivalent. */
+  /** `undefined` if the pattern has no JavaScript equivalent. */
   readonly regex: RegExp | undefined
-  /** The most steps that a match takes on a subject of this length, here and in PCRE. */
+  /** Returns the maximum number of steps for a subject of this length, in both JavaScript and PCRE. */
   readonly steps: (length: number) => number
 }
 
@@ -16,7 +16,7 @@ const cache = new Map<string, NativePattern>()
 const maxCached = 2000
 const unknown: NativePattern = { regex: undefined, steps: () => Infinity }
 
-/** Compiles a pattern. `ignoresCase` is for `~*`. */
+/** Compiles and caches a PCRE pattern. `ignoresCase` corresponds to nginx's `~*`. */
 export function nativePattern(pattern: string, ignoresCase: boolean): NativePattern {
   const key = `${ignoresCase ? 'i' : ''}/${pattern}`
   const found = cache.get(key) ?? compile(pattern, ignoresCase)

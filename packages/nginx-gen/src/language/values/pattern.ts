@@ -1,36 +1,42 @@
-// PCRE patterns for the simulators. A match runs on JavaScript's engine where its work is known to be small, and else on
-// RE2, which takes linear time. What neither can do is reported, not guessed.
+// Evaluates nginx's PCRE patterns in bounded time, for the simulators and the controller. A match runs on JavaScript's
+// engine if its work is known to be small, and otherwise on RE2, which takes linear time. If neither engine can give a
+// reliable result, callers are told so through `mayHitMatchLimit` or an `undefined` pattern.
 
 import { RE2JS } from 're2js'
 import { type NativePattern, nativePattern } from './native-pattern.ts'
 
-/** The whole match and its groups. */
+/** The matched text, followed by the capture groups, as from `RegExp.exec`. */
 export type PatternMatch = readonly (string | undefined)[] & {
   readonly groups?: { readonly [name: string]: string | undefined } | undefined
 }
 
-/** A pattern that never takes long. It matches nothing where `mayHitMatchLimit` says so. */
+/**
+ * A compiled pattern that runs in bounded time. It reports no match for a subject for which `mayHitMatchLimit` is true.
+ */
 export interface Pattern {
   exec(subject: string): PatternMatch | null
   test(subject: string): boolean
 }
 
 const maxNativeSteps = 1e8
-/** Above this the work is probably exponential, and PCRE would stop at its match limit. */
+/** Above this bound the work is probably exponential, and PCRE would stop at its match limit. */
 const maxPcreSteps = 1e13
-/** Even exponential work stays below that limit on a subject of this length. */
+/** On a subject up to this length, even exponential work stays below PCRE's match limit. */
 const shortSubject = 20
 
-/** Whether the result for this subject is unknown, because PCRE may give up or no engine here can tell in bounded time. */
+/**
+ * Reports whether the result for this subject is unknown, because PCRE may stop at its match limit or because neither
+ * engine can compute it in bounded time.
+ */
 export function mayHitMatchLimit(pattern: string, subject: string): boolean {
   const native = nativePattern(pattern, false)
   return native.regex !== undefined && engineOf(native, subject) === undefined
 }
 
 /**
- * Compiles a pattern; `undefined` where JavaScript has no equivalent.
+ * Compiles a PCRE pattern. Returns `undefined` if it has no JavaScript equivalent.
  *
- * @param ignoresCase - for `~*`
+ * @param ignoresCase - true for nginx's `~*`
  */
 export function compilePattern(pattern: string, ignoresCase: boolean): Pattern | undefined {
   const native = nativePattern(pattern, ignoresCase)
@@ -38,7 +44,10 @@ export function compilePattern(pattern: string, ignoresCase: boolean): Pattern |
   return native.regex && { exec, test: (subject) => exec(subject) !== null }
 }
 
-/** Groups of a match as nginx variables: `1`, `2`, … and names. */
+/**
+ * Returns the capture groups of a match by their nginx variable names: `1`, `2` and so on, and the names of named
+ * groups.
+ */
 export function capturesOf(match: PatternMatch): ReadonlyMap<string, string> {
   const captures = new Map<string, string>()
   match.slice(1).forEach((text, index) => {
@@ -73,7 +82,7 @@ function compileLinear({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undef
       },
     }
   } catch {
-    // RE2 has no look-around and no back references.
+    // RE2 supports neither look-around nor back references.
     return undefined
   }
 }

@@ -1,10 +1,11 @@
-// PCRE2 syntax rewritten for JavaScript's RegExp. Source: pcre2pattern(3).
+// Translates PCRE2 patterns into the syntax of JavaScript's `RegExp`, so that nginx's regexes can be validated
+// (compiles.ts) and evaluated (native-pattern.ts). Source: pcre2pattern(3).
 
-/** A pattern in JavaScript syntax. */
+/** A pattern and its flags in JavaScript syntax. */
 export interface PcreSource {
   readonly source: string
   readonly flags: string
-  /** False where JavaScript has no equivalent: `source` then serves to check the syntax only. */
+  /** False if the pattern uses a feature that JavaScript lacks. `source` is then good only for checking the syntax. */
   readonly isExact: boolean
 }
 
@@ -38,11 +39,12 @@ const escapes: { readonly [text: string]: string } = {
   '\\N': '.',
 }
 
-// A quoted run, an escape, a character class, the opening of a special group, or a possessive quantifier.
+// Matches the tokens that may need rewriting: a `\Q…\E` run, an escape, a character class, the start of a special
+// group, or a possessive quantifier.
 const token =
   /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\(\?(?:[imsxJU-]+[):]|P<|>|'\w+'|#[^)]*\))|[*+?}]\+/gs
 
-/** Rewrites a pattern; `undefined` where PCRE2 rejects syntax that JavaScript would accept. */
+/** Translates a PCRE2 pattern. Returns `undefined` for syntax that PCRE2 rejects but JavaScript would accept. */
 export function pcreSource(pattern: string): PcreSource | undefined {
   let flags = ''
   let isExact = true
@@ -57,7 +59,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     return escapes[text] ?? (/^\\(?:[pPKRXGvVE]|x\{)/.test(text) ? inexact('.') : text)
   }
   const rewriteClass = (text: string): string => {
-    // A POSIX name outside a class, a collating element, or a class that never ends.
+    // PCRE2 rejects a POSIX class name outside a class, a collating element, and an unterminated class.
     if (/^\[([:.=]).*\1\]$|\[([.=])[^\]]*\2\]|^\[\^?\]$/s.test(text)) isValid = false
     return text
       .replace(/^(\[\^?)\]/, '$1\\]')
@@ -73,7 +75,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     if (text[2] === "'") return `(?<${text.slice(3, -1)}>`
     if (text[2] === '#') return ''
     if (!text.endsWith(')')) return inexact('(?:')
-    // A flag applies from its position on; JavaScript has flags for the whole pattern only.
+    // An inline flag applies from its position onwards, but JavaScript's flags apply to the whole pattern.
     if (!/^\(\?[ims]+\)$/.test(text) || !/^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, at))) return inexact('')
     flags += text.slice(2, -1)
     return ''

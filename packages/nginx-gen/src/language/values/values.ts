@@ -1,25 +1,34 @@
-// Value parsers of annotations and ConfigMap keys. Each checks exactly the text that is used afterwards, anchored at
-// both ends (the original drops spaces before it checks and uses the value with them).
-// Source: ingress-nginx 1.15 internal/ingress/annotations/parser/validators.go, the classes of characters.
+// The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. Each parser
+// validates the whole of exactly the text that is used afterwards. ingress-nginx differs: it removes spaces before
+// validating, but then uses the value with them.
+// Source: ingress-nginx 1.15 internal/ingress/annotations/parser/validators.go, the character classes.
 
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../syntax/lex.ts'
 import { compiles } from './compiles.ts'
 
-/** Reads one text. `parse` gets it trimmed and free of control characters, unless `multiline`. */
+/**
+ * Parses and validates one kind of value. Unless `multiline` is set, `parse` receives trimmed text without control
+ * characters.
+ */
 export interface ValueParser<T> {
-  /** Completes "expected …" in a problem. */
+  /** A description of valid values, which completes "expected …" in a problem's message. */
   readonly expected: string
   readonly multiline?: boolean
-  /** `undefined`: the text is none of these. */
+  /** Returns the parsed value, or `undefined` if the text is invalid. */
   readonly parse: (text: string) => T | undefined
-  /** Takes the place of this parser with `--enable-annotation-validation=false`, and for ConfigMap keys. */
+  /**
+   * A more lenient parser that replaces this one for ConfigMap keys, and with `--enable-annotation-validation=false`.
+   */
   readonly unvalidated?: ValueParser<T>
-  /** Whether line breaks and tabs count as spaces, as between the items of a list. */
+  /** Whether line breaks and tabs count as spaces, for example between the items of a list. */
   readonly foldsLines?: boolean
 }
 
-/** Parses the text of an annotation or a ConfigMap key. */
+/**
+ * Parses the text of an annotation or a ConfigMap key. Returns `undefined` if it is invalid. If `validates` is false,
+ * the parser's `unvalidated` variant is used.
+ */
 export function parseValue<T>(parser: ValueParser<T>, text: string, validates: boolean): T | undefined {
   if (parser.multiline) return parser.parse(text)
   const used = validates ? parser : (parser.unvalidated ?? parser)
@@ -34,13 +43,16 @@ export function parseValue<T>(parser: ValueParser<T>, text: string, validates: b
   return controlCharacters.test(line) ? undefined : used.parse(line)
 }
 
-/** Characters that no value may hold: C0, DEL, C1 and the Unicode line ends. */
+/**
+ * The characters that no single-line value may contain: C0 and C1 controls, DEL, and the Unicode line and paragraph
+ * separators.
+ */
 export const controlCharacters: RegExp = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/
 
-/** nginx refuses an argument longer than its 4 KiB buffer; what we let in stays well below. */
+/** nginx rejects an argument that exceeds its 4 KiB buffer, so values are limited to well below that. */
 const maxValueLength = 3000
 
-/** A text that a pattern admits as a whole. */
+/** Creates a parser that accepts text that matches `pattern` and does not exceed `maxValueLength`. */
 export function textOf(pattern: RegExp, expected: string): ValueParser<string> {
   return {
     expected,
@@ -48,17 +60,22 @@ export function textOf(pattern: RegExp, expected: string): ValueParser<string> {
   }
 }
 
-/** Any text; the printer keeps it inside one argument. */
+/** Accepts any text on one line. That is safe, because the printer keeps it inside one argument. */
 export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
 
-/** The arguments that nginx reads from a text; `undefined` if the text would end the directive or open a block. */
+/**
+ * Splits a text into arguments as nginx would. Returns `undefined` if the text would end the directive or open a block.
+ */
 export function argumentsOf(text: string): readonly string[] | undefined {
   const { kind, words, next } = lexStatement(`${text};`, 0)
   const isWhole = kind === 'simple' && next > text.length && text.length <= maxValueLength
   return isWhole && !words.some((one) => controlCharacters.test(one)) ? words : undefined
 }
 
-/** One argument. ingress-nginx writes such values without quotes, so users may have added their own. */
+/**
+ * Accepts one nginx argument, and removes its quotes. ingress-nginx writes such values unquoted, so users may have
+ * added their own quotes.
+ */
 export const argument: ValueParser<string> = {
   expected: 'one nginx argument',
   parse: (text) => {
@@ -67,13 +84,15 @@ export const argument: ValueParser<string> = {
   },
 }
 
-/** `off`, or the two arguments of a cookie rewrite. */
+/** Accepts `off`, or the two arguments of a cookie rewrite such as `proxy-cookie-path`. */
 export const argumentPair: ValueParser<string> = {
   expected: 'off, or two arguments',
   parse: (text) => (text === 'off' || argumentsOf(text)?.length === 2 ? text : undefined),
 }
 
-/** A text whose character set is only checked while annotation validation is on. */
+/**
+ * Creates a parser that checks `pattern` only while annotation validation is enabled, and otherwise uses `unvalidated`.
+ */
 export function validatedText(
   pattern: RegExp,
   expected: string,
@@ -82,7 +101,7 @@ export function validatedText(
   return { ...textOf(pattern, expected), unvalidated }
 }
 
-/** Go's `strconv.ParseBool`. */
+/** Accepts the booleans that Go's `strconv.ParseBool` accepts. */
 export const flag: ValueParser<boolean> = {
   expected: 'true or false',
   parse: (text) => {
@@ -91,7 +110,7 @@ export const flag: ValueParser<boolean> = {
   },
 }
 
-/** A whole number with an optional sign. */
+/** Accepts a 32-bit integer with an optional sign. */
 export const integer: ValueParser<number> = {
   expected: 'a whole number',
   parse: (text) => {
@@ -100,7 +119,7 @@ export const integer: ValueParser<number> = {
   },
 }
 
-/** A whole number of at least `min`, and at most `max`. */
+/** Creates a parser for an integer from `min` to `max`, inclusive. */
 export function integerFrom(min: number, max = 0x7fffffff): ValueParser<number> {
   return {
     expected: max === 0x7fffffff ? `a whole number of at least ${min}` : `a whole number from ${min} to ${max}`,
@@ -111,37 +130,42 @@ export function integerFrom(min: number, max = 0x7fffffff): ValueParser<number> 
   }
 }
 
-/** A size as nginx reads it: digits and `k`, `m` or `g`; a `b` at the end is dropped. */
+/** Accepts an nginx size: digits with an optional `k`, `m` or `g`. The suffix `b` is also accepted, and removed. */
 export const size: ValueParser<string> = {
   expected: 'a size such as 8k or 1m',
   parse: (text) => (/^[0-9]{1,9}[bkmg]?$/i.test(text) ? text.replace(/b$/i, '') : undefined),
 }
 
-/** COMPAT: a body size in `b` passes the check and is not written: nginx's own limit holds (template isValidByteSize). */
+/**
+ * Accepts a body size.
+ *
+ * COMPAT: ingress-nginx accepts a size that ends in `b` but does not write it, so nginx's default of `1m` applies
+ * (template isValidByteSize).
+ */
 export const bodySize: ValueParser<string> = {
   expected: size.expected,
   parse: (text) => (size.parse(text) !== undefined && /b$/i.test(text) ? '1m' : size.parse(text)),
 }
 
-/** A size of something in memory: nginx knows no `g` there, so gibibytes are written as mebibytes. */
+/** Accepts the size of a buffer or zone. nginx does not accept `g` for those, so `1g` is converted to `1024m`. */
 export const memorySize: ValueParser<string> = {
   expected: size.expected,
   parse: (text) => size.parse(text)?.replace(/^([0-9]+)g$/i, (_, digits: string) => `${Number(digits) * 1024}m`),
 }
 
-/** Bytes of a size in nginx's spelling. */
+/** Converts an nginx size to bytes: `8k` gives 8192. */
 export function bytesOf(text: string): number {
   const factor = { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }[text.slice(-1).toLowerCase()] ?? 1
   return Number.parseInt(text, 10) * factor
 }
 
-/** A time as nginx reads it: `240s`, `1h30m`, or seconds. */
+/** Accepts an nginx time, such as `240s`, `1h30m` or a plain number of seconds. */
 export const nginxTime: ValueParser<string> = textOf(
   /^(?:[0-9]{1,9}(?:ms|s|m|h|d|w|M|y)?)(?:[0-9]{1,9}(?:ms|s|m|h|d|w|M|y))*$/,
   'a time such as 60s or 1h',
 )
 
-/** One of these words. `ignoreCase` returns the listed spelling. */
+/** Creates a parser that accepts one of `options`. With `ignoreCase`, it returns the spelling from `options`. */
 export function oneOf<const T extends string>(
   options: readonly T[],
   settings: { readonly ignoreCase?: boolean } = {},
@@ -153,10 +177,12 @@ export function oneOf<const T extends string>(
   }
 }
 
-/** nginx's `on` and `off`. */
 export const onOff: ValueParser<'on' | 'off'> = oneOf(['on', 'off'])
 
-/** Items between commas, trimmed, empty ones dropped. */
+/**
+ * Creates a parser for a comma-separated list. Items are trimmed, empty ones are dropped, and one invalid item makes
+ * the whole list invalid.
+ */
 export function listOf<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
   return {
     expected: `a comma-separated list, each item ${item.expected}`,
@@ -168,7 +194,7 @@ export function listOf<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
   }
 }
 
-/** Items between commas, trimmed, empty ones dropped. */
+/** Splits a text at commas, trims the items and drops empty ones. */
 export function splitList(text: string): string[] {
   return text
     .split(',')
@@ -176,76 +202,79 @@ export function splitList(text: string): string[] {
     .filter((part) => part !== '')
 }
 
-/** An address or a prefix, in the spelling nginx takes. */
+/** Accepts an IP address or a CIDR, and normalizes it to a form that nginx accepts. */
 export const cidr: ValueParser<string> = {
   expected: 'an IP address or CIDR',
   parse: (text) => parseCidr(text)?.text ?? parseIp(text)?.text,
 }
 
-/** A list of addresses and prefixes. */
+/** Accepts a comma-separated list of IP addresses and CIDRs. */
 export const cidrList: ValueParser<readonly string[]> = listOf(cidr)
 
-/** Letters, digits and `/-._~:`. */
+/** Accepts letters, digits and `/-._~:`. */
 export const basic: ValueParser<string> = textOf(/^[/\-._~a-zA-Z0-9:]*$/, 'letters, digits and / - . _ ~ :')
 
-/** `basic` and spaces. */
+/** Accepts the characters of `basic`, and spaces. */
 export const basicWithSpace: ValueParser<string> = validatedText(
   /^[/\-._~a-zA-Z0-9: ]*$/,
   'letters, digits, spaces and / - . _ ~ :',
 )
 
-/** A URL without variables. */
+/** Accepts a URL without nginx variables. */
 export const url: ValueParser<string> = validatedText(/^[/\-._~a-zA-Z0-9:,?&=]*$/, 'a URL', argument)
 
-/** A URL in which nginx variables may stand. */
+/** Accepts a URL that may contain nginx variables. */
 export const urlWithVariables: ValueParser<string> = validatedText(
   /^[/\-._~a-zA-Z0-9:, ?&=$]*$/,
   'a URL, nginx variables allowed',
 )
 
-/** A path in which capture groups may stand. */
+/** Accepts a path that may refer to capture groups, such as `/$2`. */
 export const pathWithCaptures: ValueParser<string> = validatedText(
   /^\/?[-._~a-zA-Z0-9:/$]*$/,
   'a path of letters, digits and - . _ ~ : / $',
   argument,
 )
 
-/** A host name in which nginx variables may stand, `$name` or `${name}`.  */
+/** Accepts a host name that may contain nginx variables, as `$name` or `${name}`. */
 export const hostWithVariables: ValueParser<string> = validatedText(
   /^[-._~a-zA-Z0-9:/^$[\](){}*+?|&=\\]+$/,
   'a host name, nginx variables allowed',
 )
 
-/** Text with nginx variables and nothing else special. */
+/** Accepts nginx variables mixed with letters, digits, `-` and `_`. */
 export const variables: ValueParser<string> = validatedText(
   /^[A-Za-z0-9\-_${}]*$/,
   'letters, digits, - _ and nginx variables',
 )
 
-/** The same with spaces: they are part of the text. */
+/** Like `variables`, but also accepts spaces, which stay part of the value. */
 export const variablesWithSpaces: ValueParser<string> = validatedText(
   /^[A-Za-z0-9\-_${} ]*$/,
   'letters, digits, spaces, - _ and nginx variables',
 )
 
-/** Whether a text is a header name, of a length that nginx's tables take. */
+/** Reports whether a text is a valid header name that is short enough for nginx's hash tables. */
 export function isHeaderName(text: string): boolean {
   return /^[A-Za-z0-9_-]{1,128}$/.test(text)
 }
 
-/** Header names between commas. */
+/** Accepts a comma-separated list of header names. */
 export const headerList: ValueParser<readonly string[]> = listOf({
   expected: 'a header name',
   parse: (text) => (isHeaderName(text) ? text : undefined),
 })
 
-/** A regular expression of the original's safe characters. Not compiled here. */
+/**
+ * Accepts a regex that uses only the characters that ingress-nginx considers safe. It does not check that the regex
+ * compiles.
+ */
 export const regexText: ValueParser<string> = validatedText(
   /^[/\-._~a-zA-Z0-9:^$[\](){}*+?|&=\\]*$/,
   'a regular expression of letters, digits and / - . _ ~ : ^ $ [ ] ( ) { } * + ? | & = \\',
 )
 
-/** A host name, or `~` and a regular expression that compiles. */
+/** Accepts a host name, or `~` followed by a regex that compiles. */
 export const serverName: ValueParser<string> = {
   expected: 'a server name',
   parse: (text) => {
@@ -255,18 +284,18 @@ export const serverName: ValueParser<string> = {
   },
 }
 
-/** `name` or `namespace/name`. */
+/** Accepts a reference to a Kubernetes object, as `name` or `namespace/name`. */
 export const objectName: ValueParser<string> = textOf(
   /^(?:[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?\/)?[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/,
   'a name or namespace/name',
 )
 
-/** Whether a text is `namespace/name`, the namespace not left out. */
+/** Reports whether a text is a valid `namespace/name`. A name without a namespace is not. */
 export function isQualifiedName(text: string): boolean {
   return text.includes('/') && objectName.parse(text) !== undefined
 }
 
-/** Anything, over several lines; each line trimmed as the original does. */
+/** Accepts any multi-line text, and trims each line as ingress-nginx does. */
 export const snippet: ValueParser<string> = {
   expected: 'nginx configuration',
   multiline: true,
@@ -277,7 +306,10 @@ export const snippet: ValueParser<string> = {
       .join('\n'),
 }
 
-/** Host of an http or https URL; `undefined` for any other text and for a host with an empty label. */
+/**
+ * Returns the host of an http or https URL. Returns `undefined` for any other text, and for a host that has an empty
+ * label or is `unix`.
+ */
 export function hostOfUrl(text: string): string | undefined {
   const match =
     /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:?#@[\] ]+)(?::(?:[0-9]{1,5}(?:\$[a-z_]+)?|\$[a-z_]+))?(?:[/?].*)?$/i.exec(text)
