@@ -1,5 +1,6 @@
-// The daemon's builder and planners for one set of options. The daemon keeps no rules, because it prints only what
-// differs. `generateRules` may have to print everything, so here the rules of a Service live as long as its facts.
+// Combines the daemon's ruleset builder and planners for `generateRules`, and adds caches. The daemon prints only
+// differences and so does not keep generated rules. `generateRules` may have to print everything in each call, so here
+// a Service's rules and their text are cached until the Service changes.
 
 import type { WithProblems } from '@kubewire/kube-model'
 import { keepingNftTables } from './nftables/build-table.ts'
@@ -16,7 +17,7 @@ import { parseSave } from './text/parse-save.ts'
 import { restoreWords } from './text/print-rule.ts'
 import { unprintedTables } from './text/unprinted-tables.ts'
 
-/** Its results do not depend on what it has built before. */
+/** Builds and prints rules for one set of options. Earlier calls affect only its speed, never its results. */
 export interface RulesEngine {
   readonly options: NftOptions
   build(snapshot: ProxySnapshot): BuiltRuleset
@@ -24,12 +25,12 @@ export interface RulesEngine {
   printNftables(built: BuiltRuleset, installed: string): string
 }
 
-/** Creates one with an empty memory. */
+/** Creates an engine with empty caches. */
 export function createRulesEngine(options: NftOptions): RulesEngine {
   const { family } = options
   const builder = createRulesetBuilder()
   const [tableOf, printLoad] = [keepingNftTables(options), keepingNftLoads(family)]
-  // Joined, because a string that was added to keeps all its pieces.
+  // Use `join`, because a string built by appending retains all its pieces in memory.
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${restoreWords(rule, family)}`), ''].join('\n'),
   )
@@ -43,7 +44,8 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
     options,
     build(snapshot) {
       const built = builder.build(snapshot, options)
-      // Unchanged Services would keep the comments of the other size.
+      // Rebuild everything when the cluster crosses the large-cluster threshold. Otherwise unchanged Services would
+      // keep or omit their comments as before.
       const rewritesAll = wasLarge === !built.isLargeCluster
       wasLarge = built.isLargeCluster
       return rewritesAll ? builder.build(snapshot, options, { rewritesAll }) : built
@@ -57,12 +59,12 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
         name,
         table instanceof PartTable ? new PartTable(keeping(table.maker), table.frame, table.parts) : table,
       ])
-      // The plan for iptables-legacy is a single transaction, which iptables-nft loads too.
+      // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
       const [step] = planRestore(saved.value, { family, tables: Object.fromEntries(tables) }, { backend: 'legacy' })
       const texts = (step?.edits ?? []).map((edit) => {
         let text = ''
         for (const part of printEdit(edit, family, Number.POSITIVE_INFINITY, printChain)) text += part.text
-        // New chains are planned by estimate, so a table may turn out to need nothing.
+        // The planner only estimates the size of new chains, so a table's edit may turn out to be empty.
         return text === `*${edit.table}\nCOMMIT\n` ? '' : text
       })
       return { value: texts.join(''), problems: saved.problems }

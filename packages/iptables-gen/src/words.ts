@@ -1,7 +1,8 @@
-// Splits and quotes the words of a rule line as iptables-restore and iptables-save do: blanks separate, double quotes
-// hold a word together, a backslash inside quotes takes the next character as it is (xtables xs_save_string).
+// Splits and quotes the arguments of an iptables rule as iptables-restore and iptables-save do (xtables
+// xs_save_string). Spaces separate arguments, double quotes group them, and inside quotes a backslash escapes the next
+// character. Used by the rule parser and printers.
 
-/** The words of a line; a missing closing quote ends with the line. */
+/** Splits a rule line into arguments. An unclosed quote extends to the end of the line. */
 export function splitWords(line: string): string[] {
   const words: string[] = []
   let word = ''
@@ -30,21 +31,21 @@ export function splitWords(line: string): string[] {
 
 const plainWord = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
-/** A word as it may stand in a line: plain if possible, else in quotes; control characters become blanks. */
+/** Quotes an argument if it contains special characters. Control characters become spaces. */
 export function quoteWord(word: string): string {
   return plainWord.test(word) ? word : forceQuotes(word)
 }
 
 const special = /[\u0000-\u001f\u007f"'\\]/
 
-/** A word in double quotes, as iptables-save prints every comment. */
+/** Always double-quotes an argument, as iptables-save does for comments. */
 export function forceQuotes(word: string): string {
   return special.test(word)
     ? `"${word.replaceAll(/[\u0000-\u001f\u007f]/g, ' ').replaceAll(/["'\\]/g, '\\$&')}"`
     : `"${word}"`
 }
 
-/** The word that follows an option, if the option is there. */
+/** Returns the argument that follows an option, or `undefined` if the option is absent. */
 export function valueAfter(words: readonly string[], option: string): string | undefined {
   return words.includes(option) ? words[words.indexOf(option) + 1] : undefined
 }

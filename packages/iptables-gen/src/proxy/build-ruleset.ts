@@ -1,5 +1,8 @@
-// Services and slices in, the wanted ruleset of one address family out. `buildRuleset` is a function of its arguments;
-// a builder gives the same results (a property test holds it to that) at the cost of what changed since its last build.
+// Builds the desired iptables ruleset of one IP family from Services and EndpointSlices. The daemon and `generateRules`
+// use the incremental builder, which recomputes only the Services that changed since its last build. A property test
+// checks that it gives the same result as a fresh build.
+//
+// The ruleset's tables are `PartTable`s, which store the resolved ports of each Service and generate rules on demand.
 
 import {
   type ClusterSnapshot,
@@ -20,44 +23,47 @@ import { isProxiedService } from './service-port.ts'
 import { haveSameSlices, readService, type ServiceReading, type ServiceRules, serviceMaker } from './service-rules.ts'
 import { changedTally, emptyTally, type Tally } from './tally.ts'
 
-/** Objects that rules are made of. */
+/** The cluster objects from which rules are generated. */
 export type ProxySnapshot = Pick<ClusterSnapshot, 'services' | 'endpointSlices'>
 
-/** A ruleset and what was seen while making it. */
+/** The result of a build: the ruleset, the resolved Service ports, and statistics about them. */
 export interface BuiltRuleset extends Tally {
-  /** Everything kube-proxy owns, and the built-in chains with its jumps. */
+  /** All of kube-proxy's chains, and the built-in chains with its jumps. */
   readonly ruleset: Ruleset
-  /** Objects that rules were not made of, and why. */
+  /** The invalid objects and values that were skipped, and why. */
   readonly problems: readonly Problem[]
-  /** Service ports in the order of rules. */
+  /** All Service ports, in the order of their rules. */
   readonly ports: readonly PortView[]
-  /** Endpoint entries of all service ports, used or not. */
+  /** The number of endpoints over all Service ports, including unused ones. */
   readonly endpointCount: number
-  /** Comments below the dispatch chains were left out. */
+  /**
+   * True if `endpointCount` exceeds `largeClusterEndpoints`. Per-endpoint rules are then generated without comments.
+   */
   readonly isLargeCluster: boolean
 }
 
-/** The ports of one Service as they were and as they are; empty when it was or is not there. */
+/** The ports of one Service before and after a change. A list is empty if the Service did not exist on that side. */
 export interface PortsChange {
   readonly before: readonly PortView[]
   readonly after: readonly PortView[]
 }
 
-/** What changed since a builder's last build. */
+/** Tells a builder which Services changed since its last build, so that it need not scan all of them. */
 export interface ServicesChanged {
-  /** `namespace/name` of every Service that changed itself or in its slices. */
+  /** The `namespace/name` of every Service that changed, or whose EndpointSlices changed. */
   readonly services: Iterable<string>
-  /** The slices of one of them as they are now, of the builder's family. */
+  /** Returns the current EndpointSlices of one of those Services, in the builder's IP family. */
   slicesOf(service: string): readonly EndpointSlice[]
 }
 
-/** Makes rulesets again and again, reusing the facts of services that did not change. */
+/** Builds successive rulesets, reusing the work for Services that did not change. */
 export interface RulesetBuilder {
   /**
-   * The ruleset of these objects.
+   * Builds the ruleset for the current objects.
    *
-   * @param how.rewritesAll - chains of unchanged services are made anew too, as on a full sync
-   * @param how.changed - only these services are looked at; without it, or when the options changed, all are
+   * @param how.rewritesAll - also recomputes unchanged Services, as in a full sync
+   * @param how.changed - limits the work to these Services. If it is absent or the options changed, all Services are
+   * examined.
    */
   build(
     snapshot: ProxySnapshot,
@@ -67,9 +73,8 @@ export interface RulesetBuilder {
 }
 
 /**
- * The rules that kube-proxy wants for these objects, in one address family.
- *
- * Problems name what was left out: `IPT_SERVICE_*`, `IPT_SOURCE_RANGE`, `IPT_ENDPOINT_*`; nothing throws.
+ * Builds kube-proxy's rules for these objects in one IP family, with a new builder. Invalid values do not throw. They
+ * are skipped and reported as `IPT_SERVICE_*`, `IPT_SOURCE_RANGE` or `IPT_ENDPOINT_*` problems.
  *
  * @see kube-proxy 1.37 pkg/proxy/iptables/proxier.go
  * @example
@@ -79,7 +84,7 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
   return createRulesetBuilder().build(snapshot, options)
 }
 
-/** Service ports that are not the same values in two rulesets of one builder; those of one Service together. */
+/** Returns the old and new ports of each Service that changed between two results of one builder. */
 export function changedPorts(before: BuiltRuleset, after: BuiltRuleset): readonly PortsChange[] {
   return changedServices(before, after).map((change) => ({
     before: change.before?.ports ?? [],
@@ -87,13 +92,13 @@ export function changedPorts(before: BuiltRuleset, after: BuiltRuleset): readonl
   }))
 }
 
-/** The Services whose rules differ between two results of one builder. */
+/** Returns the Services that were added, removed or recomputed between two results of one builder. */
 export function changedServices(before: BuiltRuleset, after: BuiltRuleset): readonly PartChange<ServiceRules>[] {
   const [old, now] = [before, after].map(({ ruleset }) => ruleset.tables.nat as PartTable<ServiceRules>)
   return now === undefined || old === undefined ? [] : now.changesSince(old)
 }
 
-/** A builder with an empty memory. */
+/** Creates an incremental ruleset builder with empty caches. Most programs should call `generateRules`. */
 export function createRulesetBuilder(): RulesetBuilder {
   let known: Known | undefined
   return {
@@ -109,10 +114,10 @@ export function createRulesetBuilder(): RulesetBuilder {
   }
 }
 
-// What a builder remembers; replaced as a whole by every build.
+// The builder's state. Each build replaces it as a whole.
 interface Known {
   readonly options: ProxyOptions
-  /** In the order of rules. */
+  /** Sorted by `namespace/name`, which is the order of their rules. */
   readonly services: readonly ServiceRules[]
   readonly endpointCount: number
   readonly isLargeCluster: boolean
@@ -123,7 +128,8 @@ interface Known {
 
 type ServiceChange = PartChange<ServiceRules>
 
-// nodePortAddresses and the large-cluster limit do not change a service's own chains.
+// Reports whether two sets of options give each Service the same chains. `nodePortAddresses` and the large-cluster
+// threshold do not affect those.
 function affectSameChains(a: ProxyOptions, b: ProxyOptions): boolean {
   return deepEqual(
     { ...a, nodePortAddresses: undefined, largeClusterEndpoints: 0 },
@@ -131,7 +137,7 @@ function affectSameChains(a: ProxyOptions, b: ProxyOptions): boolean {
   )
 }
 
-/** A Service that may have changed; without `service` it is gone. */
+/** A Service that may have changed. `service` is absent if it was deleted or is not proxied. */
 interface Changed {
   readonly key: string
   readonly service?: Service
@@ -149,7 +155,7 @@ function namedChanges(changed: ServicesChanged, { services }: ProxySnapshot): re
   })
 }
 
-// Objects that are the same values as last time did not change.
+// Finds the changed Services by comparing the identity of their objects with the previous build.
 function findChanges(snapshot: ProxySnapshot, options: ProxyOptions, before: Known | undefined): readonly Changed[] {
   const groups = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
@@ -176,6 +182,7 @@ function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
   else group.push(item)
 }
 
+/** Applies the changed Services to the previous state, and returns the new state. */
 function advance(before: Known | undefined, changed: readonly Changed[], options: ProxyOptions): Known {
   const old = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
@@ -205,17 +212,19 @@ function advance(before: Known | undefined, changed: readonly Changed[], options
   return { options, services, endpointCount, isLargeCluster, frames, tables, tally }
 }
 
-// Crossing the limit of a large cluster rewrites nothing: a Service that means the same keeps the comments it has.
+// Decides whether a Service's rules get comments. A Service whose ports and slices are unchanged keeps its previous
+// setting, so crossing the large-cluster threshold rewrites no rules.
 function takeOver(before: ServiceRules | undefined, now: ServiceReading, isLargeCluster: boolean): ServiceRules {
   const isSame = before !== undefined && haveSameSlices(before.slices, now.slices) && deepEqual(before.ports, now.ports)
   now.isLargeCluster = isSame ? before.isLargeCluster : isLargeCluster
   return now
 }
 
+/** Applies the changes to the sorted list of Services, and returns a new list. */
 function mergeServices(before: readonly ServiceRules[], changes: readonly ServiceChange[]): readonly ServiceRules[] {
   if (changes.length === 0) return before
   const [first] = changes
-  // Growing a copy would copy the list a second time.
+  // Fast path for one new Service. Inserting into a copy would copy the list a second time.
   if (changes.length === 1 && first?.after !== undefined && first.before === undefined)
     return before.toSpliced(placeOf(before, first.after.key), 0, first.after)
   const merged = [...before]
@@ -224,7 +233,7 @@ function mergeServices(before: readonly ServiceRules[], changes: readonly Servic
     if (was === undefined) added.push(...(after === undefined ? [] : [after]))
     else merged.splice(placeOf(merged, was.key), 1, ...(after === undefined ? [] : [after]))
   }
-  // A few are put in their places; many, as at the start, are sorted in.
+  // Insert a few new Services one by one. For many, as at startup, sorting is faster.
   if (added.length > 32) return merged.concat(added).sort((a, b) => compareText(a.key, b.key))
   for (const service of added) merged.splice(placeOf(merged, service.key), 0, service)
   return merged
@@ -235,7 +244,7 @@ function findService(services: readonly ServiceRules[], key: string): ServiceRul
   return found?.key === key ? found : undefined
 }
 
-/** Where a key stands, or would stand, in a sorted list. */
+/** Returns the index at which a key is, or would be inserted, in the sorted list. */
 function placeOf(services: readonly ServiceRules[], key: string): number {
   let low = 0
   let high = services.length
@@ -247,7 +256,8 @@ function placeOf(services: readonly ServiceRules[], key: string): number {
   return low
 }
 
-// Flat lists are made when somebody asks for them: ten thousand cold objects cost milliseconds, a change needs none.
+// `ports` and `problems` are computed on access. That takes milliseconds for ten thousand Services, and an incremental
+// sync needs neither.
 function resultOf({ options, services, tables, endpointCount, isLargeCluster, tally }: Known): BuiltRuleset {
   const ruleset: Ruleset = { family: options.family, tables }
   let ports: readonly PortView[] | undefined

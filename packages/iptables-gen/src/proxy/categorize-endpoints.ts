@@ -1,43 +1,44 @@
-// Which endpoints of a service port are used: topology hints, traffic policies, terminating fallback.
-// Source: kube-proxy 1.36 pkg/proxy/topology.go; KEP-1669 (terminating), KEP-2433 and KEP-3015 (hints).
+// Selects the endpoints that a node uses for a Service port, according to topology hints, traffic policies and the
+// fallback to terminating endpoints. Both proxy modes use the result. Source: kube-proxy 1.36 pkg/proxy/topology.go;
+// KEP-1669 (terminating), KEP-2433 and KEP-3015 (hints).
 
 import type { EndpointFacts } from './endpoint.ts'
 import type { ServicePortFacts } from './service-port.ts'
 
-/** The endpoints of one service port by use. */
+/** The endpoints of one Service port, grouped by the traffic that they receive. */
 export interface CategorizedEndpoints {
-  /** For policy Cluster; empty when no front end has that policy. */
+  /** The endpoints for the Cluster traffic policy. Empty if no traffic uses that policy. */
   readonly cluster: readonly EndpointFacts[]
-  /** For policy Local; empty when no front end has that policy. */
+  /** The endpoints for the Local traffic policy. Empty if no traffic uses that policy. */
   readonly local: readonly EndpointFacts[]
-  /** Everything that gets a chain. */
+  /** The union of `cluster` and `local`. Each gets an endpoint chain. */
   readonly reachable: readonly EndpointFacts[]
-  /** Some endpoint exists somewhere: external front ends have rules. */
+  /** True if the port has a usable endpoint on any node. External addresses get NAT rules only then. */
   readonly hasEndpoints: boolean
-  /** Traffic to the cluster IP can be served here. */
+  /** True if this node has an endpoint to which it can send traffic for the cluster IP. */
   readonly hasInternal: boolean
-  /** Traffic to the other front ends can be served here. */
+  /** True if this node has an endpoint to which it can send external traffic. */
   readonly hasExternal: boolean
 }
 
-/** Whether the service port has a front end other than its cluster IP, in its family. */
+/** Reports whether the port has a NodePort, load balancer IP or external IP in its family. */
 export function isExternallyAccessible(port: ServicePortFacts): boolean {
   return port.nodePort !== undefined || port.vips.length > 0 || port.externalIps.length > 0
 }
 
-/** Whether some front end spreads over all endpoints. */
+/** Reports whether any traffic to the port may go to endpoints on all nodes. */
 export function usesClusterEndpoints(port: ServicePortFacts): boolean {
   return !port.isInternalLocal || isExternallyAccessible(port)
 }
 
-/** Whether some front end uses only endpoints of this node. */
+/** Reports whether any traffic to the port is restricted to endpoints on this node. */
 export function usesLocalEndpoints(port: ServicePortFacts): boolean {
   return port.isInternalLocal || (port.isExternalLocal && isExternallyAccessible(port))
 }
 
 const none: readonly EndpointFacts[] = []
 
-/** Sorts the endpoints of a service port by use, as seen from a node in a zone. */
+/** Groups the endpoints of a Service port for the given node and zone. */
 export function categorizeEndpoints(
   endpoints: readonly EndpointFacts[],
   port: ServicePortFacts,
@@ -64,7 +65,7 @@ export function categorizeEndpoints(
 
 type TopologyMode = 'node' | 'zone' | 'none'
 
-// Hints count only if every ready endpoint has them, and only if some of them name us.
+// Hints are used only if every ready endpoint has them, and at least one names this node or its zone.
 function topologyMode(
   endpoints: readonly EndpointFacts[],
   { nodeName, zone }: { readonly nodeName: string; readonly zone?: string | undefined },
@@ -87,12 +88,16 @@ function isAdmitted(
   return mode === 'none' || (zone !== undefined && endpoint.zoneHints.includes(zone))
 }
 
+/**
+ * Returns the ready endpoints that the hints allow. If there are none, falls back to those that are terminating but
+ * still serving.
+ */
 function readyOrTerminating(
   endpoints: readonly EndpointFacts[],
   isAdmittedHere: (endpoint: EndpointFacts) => boolean,
 ): readonly EndpointFacts[] {
   const isUsed = (endpoint: EndpointFacts): boolean => endpoint.isReady && isAdmittedHere(endpoint)
-  // Most often all are: then the list itself serves.
+  // Usually all endpoints qualify, and the list can be reused without copying.
   const ready = endpoints.every(isUsed) ? endpoints : endpoints.filter(isUsed)
   return ready.length > 0 ? ready : endpoints.filter((endpoint) => endpoint.isServing && endpoint.isTerminating)
 }

@@ -1,8 +1,9 @@
-// Names of kube-proxy's chains. The hashed ones are stable across restarts and nodes; no other file makes them.
+// The names of kube-proxy's iptables chains. Per-Service chains are named after a hash, which is the same on every node
+// and after a restart. All such names are built here.
 
 import { hashName, type TextDigest } from './hash.ts'
 
-/** Chains that exist once; the same name may occur in two tables. */
+/** The chains with fixed names. Some of them exist in both the filter and the nat table. */
 export const chainNames = {
   services: 'KUBE-SERVICES',
   externalServices: 'KUBE-EXTERNAL-SERVICES',
@@ -15,23 +16,23 @@ export const chainNames = {
   canary: 'KUBE-PROXY-CANARY',
 } as const
 
-/** The four chains of a service port; they share one hash. */
+/** The names of the four chains that a Service port can have. They end in the same hash. */
 export interface ServiceChains {
-  /** KUBE-SVC-…: dispatch over the endpoints of policy Cluster. */
+  /** KUBE-SVC-…, which picks an endpoint under the Cluster traffic policy. */
   readonly cluster: string
-  /** KUBE-SVL-…: dispatch over local endpoints. */
+  /** KUBE-SVL-…, which picks an endpoint on this node. */
   readonly local: string
-  /** KUBE-EXT-…: what external front ends do first. */
+  /** KUBE-EXT-…, which applies the external traffic policy. */
   readonly external: string
-  /** KUBE-FW-…: source ranges. */
+  /** KUBE-FW-…, which checks `loadBalancerSourceRanges`. */
   readonly firewall: string
 }
 
 /**
- * Chains of a service port.
+ * Returns the chain names of a Service port.
  *
- * @param servicePort - `namespace/name`, with `:port` when the port has a name
- * @param protocol - any case; lower case is hashed
+ * @param servicePort - `namespace/name`, followed by `:portName` if the port has a name
+ * @param protocol - in upper or lower case
  * @see kube-proxy pkg/proxy/iptables/proxier.go, portProtoHash
  */
 export function serviceChains(servicePort: string, protocol: string): ServiceChains {
@@ -44,37 +45,37 @@ export function serviceChains(servicePort: string, protocol: string): ServiceCha
   }
 }
 
-/** What the names of a service port's chains end with. */
+/** Returns the 16-character hash that ends the names of a Service port's chains. */
 export function servicePortHash(servicePort: string, protocol: string, digest?: TextDigest): string {
   return hashName(servicePort + protocol.toLowerCase(), 16, digest)
 }
 
-/** KUBE-SVC of a service port's hash. */
+/** Returns the name of the chain that picks among all endpoints. */
 export function clusterChain(hash: string): string {
   return `KUBE-SVC-${hash}`
 }
 
-/** KUBE-SVL of a service port's hash. */
+/** Returns the name of the chain that picks among this node's endpoints. */
 export function localChain(hash: string): string {
   return `KUBE-SVL-${hash}`
 }
 
-/** KUBE-EXT of a service port's hash. */
+/** Returns the name of the chain that handles external traffic. */
 export function externalChain(hash: string): string {
   return `KUBE-EXT-${hash}`
 }
 
-/** KUBE-FW of a service port's hash. */
+/** Returns the name of the chain that checks source ranges. */
 export function firewallChain(hash: string): string {
   return `KUBE-FW-${hash}`
 }
 
-/** The chain of one endpoint of a service port; `endpoint` is `ip:port`, `[ip]:port` for IPv6. */
+/** Returns the name of an endpoint's KUBE-SEP chain. `endpoint` is `ip:port`, or `[ip]:port` for IPv6. */
 export function endpointChain(servicePort: string, protocol: string, endpoint: string, digest?: TextDigest): string {
   return endpointNamer(servicePort, protocol, digest)(endpoint)
 }
 
-/** The same for many endpoints of one service port. */
+/** Returns a function that names the KUBE-SEP chains of one Service port's endpoints. */
 export function endpointNamer(
   servicePort: string,
   protocol: string,
@@ -87,14 +88,14 @@ export function endpointNamer(
 // kube-proxy wrote KUBE-XLB chains before 1.24.
 const hashed = /^KUBE-(?:SVC|SVL|EXT|FW|SEP|XLB)-/
 
-/** Whether a nat chain is one of those that belong to a service port. */
+/** Reports whether a name is that of a per-Service or per-endpoint chain, such as KUBE-SVC-… or KUBE-SEP-…. */
 export function isHashedChain(name: string): boolean {
   return hashed.test(name)
 }
 
 const single: ReadonlySet<string> = new Set(Object.values(chainNames))
 
-/** Whether a chain is written by kube-proxy; KUBE-FIREWALL and everything of the kubelet is not counted. */
+/** Reports whether kube-proxy owns a chain. The kubelet's chains, including the shared KUBE-FIREWALL, are excluded. */
 export function isProxyChain(name: string): boolean {
   return isHashedChain(name) || (single.has(name) && name !== chainNames.firewall)
 }
@@ -108,7 +109,10 @@ const dispatch: ReadonlySet<string> = new Set([
   `filter ${chainNames.proxyFirewall}`,
 ])
 
-/** Whether a chain holds rules of all services, whose order among each other is free. */
+/**
+ * Reports whether a chain is a dispatch chain: one to which every Service adds rules, and in which the order of
+ * Services does not matter.
+ */
 export function isDispatchChain(table: string, name: string): boolean {
   return dispatch.has(`${table} ${name}`)
 }

@@ -1,18 +1,20 @@
-// One endpoint of a service port, with the conditions that decide whether it is used.
+// The rule generator's view of one endpoint, extracted from an EndpointSlice by merge-slices.ts.
 
 import { type Endpoint, type Ip, joinHostPort } from '@kubewire/kube-model'
 
-/** An address and port behind a service port. */
+/** One backend address and port of a Service port, with the conditions and hints that decide whether it is used. */
 export interface EndpointFacts {
-  /** `ip:port`, `[ip]:port` for IPv6: identity, order and hash. */
+  /**
+   * `ip:port`, or `[ip]:port` for IPv6. It identifies the endpoint, and is used for sorting and in chain name hashes.
+   */
   readonly text: string
   readonly ip: Ip
   readonly port: number
-  /** On this node. */
+  /** True if the endpoint is on this node. */
   readonly isLocal: boolean
-  /** Absent conditions count as ready. */
+  /** True if the `ready` condition is true or absent. */
   readonly isReady: boolean
-  /** Absent conditions count as serving. */
+  /** True if the `serving` condition is true or absent. */
   readonly isServing: boolean
   readonly isTerminating: boolean
   readonly zoneHints: readonly string[]
@@ -21,7 +23,7 @@ export interface EndpointFacts {
 
 const noHints: readonly string[] = []
 
-/** The facts of an endpoint at one port, as seen from a node. */
+/** Converts an EndpointSlice endpoint for one port. `nodeName` is this node, and decides `isLocal`. */
 export function endpointFacts(endpoint: Endpoint, ip: Ip, port: number, nodeName: string): EndpointFacts {
   const { conditions, hints } = endpoint
   return {

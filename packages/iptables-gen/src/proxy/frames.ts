@@ -1,4 +1,5 @@
-// The chains that exist once: built-in ones with their jumps, and those that all services share, with their static rules.
+// Builds the static part of the filter and nat tables, called a "frame": the built-in chains with kube-proxy's jumps,
+// and the shared chains with the rules that do not depend on any Service. Called by the ruleset builder.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { Frame, FrameChain } from '../ruleset/part-table.ts'
@@ -8,13 +9,13 @@ import { jumpHooks } from './sections/jump-hooks.ts'
 import { firstSections, lastSections } from './sections/registry.ts'
 import type { SectionContext, StaticSection } from './sections/section.ts'
 
-/** One frame a table. */
+/** The static chains of each table. */
 export interface Frames {
   readonly filter: Frame
   readonly nat: Frame
 }
 
-// Chains that exist even without a rule (kube-proxy declares them in every restore).
+// The chains that exist even without rules, because kube-proxy declares them in every restore.
 const declaredChains = {
   filter: [
     chainNames.services,
@@ -26,7 +27,7 @@ const declaredChains = {
   nat: [chainNames.services, chainNames.nodePorts, chainNames.postrouting, chainNames.markMasq],
 } as const
 
-/** Makes the frames; those of `before` when nothing in them changed. */
+/** Builds the static chains. Returns `before` itself if nothing changed, so that callers can compare by identity. */
 export function makeFrames(context: SectionContext, before: Frames | undefined): Frames {
   const first = runSections(firstSections, context)
   const last = runSections(lastSections, context)
@@ -46,6 +47,7 @@ function makeFrame(table: 'filter' | 'nat', first: RulesByPlace, last: RulesByPl
   return chains
 }
 
+/** Calls the rule generators in order, and groups their rules by `table chain`. */
 function runSections(sections: readonly StaticSection[], context: SectionContext): RulesByPlace {
   const lists = new Map<string, Rule[]>()
   for (const section of sections) {
@@ -57,7 +59,7 @@ function runSections(sections: readonly StaticSection[], context: SectionContext
   return lists
 }
 
-// Each jump is inserted at the head, so the last of the list stands first.
+// Each jump is inserted at the head of its chain, so the chain has them in the reverse order of `jumpHooks`.
 function hookChains(table: 'filter' | 'nat'): Frame {
   const chains = new Map<string, FrameChain>()
   for (const { from, rule } of jumpHooks.filter((hook) => hook.table === table))

@@ -1,4 +1,4 @@
-// The hashed part of chain names.
+// Computes the hash in kube-proxy's chain names, such as KUBE-SVC-<hash>, for both proxy modes.
 
 import { sha256 } from '@noble/hashes/sha2.js'
 
@@ -6,21 +6,22 @@ const alphabet = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'].map((letter) => letter.
 const encoder = new TextEncoder()
 
 /**
- * The SHA-256 of a text's UTF-8, one character a byte. Node's `hash('sha256', text, 'binary')` is one, and is faster
- * than the portable default.
+ * A function that returns the SHA-256 of a text's UTF-8 encoding, with one character per byte. Node's `hash('sha256',
+ * text, 'binary')` does that, and is faster than the portable default.
  */
 export type TextDigest = (text: string) => string
 
-/** The first `length` characters of the base32 (RFC 4648, upper case) of the text's SHA-256; at most 16. */
+/** Returns the first `length` characters (at most 16) of the text's SHA-256 in upper-case base32 (RFC 4648). */
 export function hashName(text: string, length: number, digestOf: TextDigest = portableDigest): string {
   const name = base32(digestOf(text))
   return length === 16 ? name : name.slice(0, length)
 }
 
-// Sixteen letters of five bits each out of ten bytes, without a loop: names are made before anything is compiled.
+// Encodes the first ten bytes as sixteen base32 characters. The loop is unrolled because most names are computed at
+// startup, before the JIT compiler has optimized this code.
 function base32(bytes: string): string {
   const at = (i: number): number => bytes.charCodeAt(i)
-  // Twenty bits at a time: more than 32 do not fit an integer.
+  // Work on twenty bits at a time, because bitwise operators are limited to 32 bits.
   const a = (at(0) << 12) | (at(1) << 4) | (at(2) >> 4)
   const b = ((at(2) & 15) << 16) | (at(3) << 8) | at(4)
   const c = (at(5) << 12) | (at(6) << 4) | (at(7) >> 4)

@@ -1,25 +1,31 @@
-// Health check node ports: which ports are open, and what is answered there.
-// Source: kube-proxy 1.36 pkg/proxy/healthcheck/service_health.go.
+// Determines which health check node ports are open and what they respond. External load balancers probe these ports
+// for Services with `externalTrafficPolicy: Local`; the daemon serves them. Source: kube-proxy 1.36
+// pkg/proxy/healthcheck/service_health.go.
 
 import type { PortView } from './sections/section.ts'
 
-/** One Service with a health check node port. */
+/** A Service's health check node port and its number of local endpoints. */
 export interface HealthCheck {
   readonly namespace: string
   readonly name: string
   readonly port: number
-  /** Distinct addresses of local ready endpoints over all ports of the slices, COMPAT: also those the Service lacks. */
+  /**
+   * The number of distinct addresses of ready endpoints on this node. COMPAT: it covers all ports of the
+   * EndpointSlices, even those that the Service does not have.
+   */
   readonly localEndpoints: number
 }
 
-/** An HTTP answer. */
+/** The HTTP response of a health check node port. */
 export interface HealthCheckAnswer {
   readonly status: 200 | 503
   readonly headers: { readonly [name: string]: string }
   readonly body: string
 }
 
-/** Services with a health check node port, by `namespace/name`. Terminating endpoints do not count. */
+/**
+ * Returns the Services that have a health check node port, by `namespace/name`. Terminating endpoints are not counted.
+ */
 export function healthChecks(ports: readonly PortView[]): ReadonlyMap<string, HealthCheck> {
   const checks = new Map<string, HealthCheck>()
   for (const { facts, localReady = 0 } of ports) {
@@ -29,7 +35,10 @@ export function healthChecks(ports: readonly PortView[]): ReadonlyMap<string, He
   return checks
 }
 
-/** What a health check node port answers to any request. */
+/**
+ * Builds the response to any request on a health check node port: 200 if the node has an endpoint and the proxy is
+ * healthy, and otherwise 503.
+ */
 export function healthCheckAnswer(
   service: { readonly namespace: string; readonly name: string },
   localEndpoints: number,

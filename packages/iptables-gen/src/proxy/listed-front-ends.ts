@@ -1,10 +1,12 @@
-// The UDP destinations in rules that an earlier run left in the kernel. Their Services may have been deleted since, and
-// then nothing else knows which conntrack entries were theirs.
+// Extracts the UDP Service addresses and NodePorts ("front ends") from the rules that a previous run left in the
+// kernel. Their Services may have been deleted since, in which case these rules are the only record of which conntrack
+// entries to delete. Called by the UDP flow tracker.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { FrontEnds } from './stale-flows.ts'
 
-// For iptables, for nftables, and for the flat layout, whose maps are named after the protocol.
+// Patterns for iptables and for kube-proxy's nftables layout. `flatMaps` covers the flat layout, whose maps are named
+// after the protocol.
 const addressPatterns = [
   /^-A KUBE-SERVICES -d (\S+)\/\d+ -p udp .*--dport (\d+) -j KUBE-/gm,
   /\s([\da-f.:]+) \. udp \. (\d+) : goto (?:service|external)-/g,
@@ -17,7 +19,10 @@ const flatMaps = /map flat\/\w+-\w+-udp \{[^}]*/g
 const flatElements = /[{,]\s+(?:(\S+) \. )?(\d+) \. \d+ : /g
 const endpointPattern = /(?:--to-destination|dnat to|\d :) \[?([\da-f.:]+?)\]?(?::| \. )(\d+)(?=[\s,])/g
 
-/** Reads the output of `iptables-save` or `nft list table`. It does not tell which endpoint belongs to which destination. */
+/**
+ * Parses the output of `iptables-save` or `nft list table`. It does not work out which endpoint belongs to which
+ * destination, so all destinations share one set of endpoints.
+ */
 export function listedFrontEnds(listing: string): FrontEnds {
   const keys = [
     ...addressPatterns.flatMap((pattern) => [...listing.matchAll(pattern)]).map(addressKey),
@@ -26,7 +31,7 @@ export function listedFrontEnds(listing: string): FrontEnds {
       .flatMap(([map]) => [...map.matchAll(flatElements)])
       .map((match) => (match[1] === undefined ? Number(match[2]) : addressKey(match))),
   ]
-  // Only NodePorts need the endpoints, and most clusters have none for UDP.
+  // Endpoints are needed only for NodePorts, and most clusters have no UDP NodePort.
   const endpoints = keys.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
   const serving = new Set(endpoints.map(addressKey))
   return new Map(keys.map((key) => [key, [{ servicePort: String(key), serving }]]))

@@ -1,22 +1,23 @@
-// How traffic of this node's pods is recognised (detectLocalMode).
+// Builds the iptables matches that distinguish Pod traffic from other traffic, according to kube-proxy's
+// `detectLocalMode`.
 
 import type { Cidr } from '@kubewire/kube-model'
 import type { Match } from '../match/registry.ts'
 
-/** What pod traffic looks like; absent means that nothing is recognised. */
+/** How to recognize traffic from Pods: by source CIDR or by input interface. */
 export type LocalDetector =
   | { readonly kind: 'cidr'; readonly cidr: Cidr }
-  /** An interface, or a prefix of names with a trailing `+`. */
+  /** An interface name, or a name prefix followed by `+`. */
   | { readonly kind: 'interface'; readonly name: string }
 
-/** The match that holds for pod traffic. */
+/** Returns the match for traffic from Pods. */
 export function localTrafficMatch(detector: LocalDetector): Match {
   return detector.kind === 'cidr'
     ? { kind: 'source', cidr: detector.cidr, asPrefix: true }
     : { kind: 'in-interface', name: detector.name }
 }
 
-/** The match that holds for everything else. */
+/** Returns the match for traffic that is not from Pods. */
 export function notLocalTrafficMatch(detector: LocalDetector): Match {
   return detector.kind === 'cidr'
     ? { kind: 'source', negated: true, cidr: detector.cidr, asPrefix: true }

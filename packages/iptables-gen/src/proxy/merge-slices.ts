@@ -1,5 +1,5 @@
-// EndpointSlices of one Service → its endpoints per port. Slices are visited in name order (the original visits them
-// in no fixed order), so equal input gives equal output.
+// Merges the EndpointSlices of one Service into a list of endpoints for each port, for the ruleset builder. Slices are
+// processed in name order so that the output is deterministic; kube-proxy uses no fixed order.
 
 import {
   compareText,
@@ -18,12 +18,15 @@ import {
 } from '@kubewire/kube-model'
 import { type EndpointFacts, endpointFacts } from './endpoint.ts'
 
-/** Endpoints by `portName/PROTOCOL`, each list ordered by text. */
+/** Endpoints by `portName/PROTOCOL`. Each list is sorted by `ip:port` as text. */
 export type EndpointsByPort = ReadonlyMap<string, readonly EndpointFacts[]>
 
 const headlessLabel = 'service.kubernetes.io/headless'
 
-/** `namespace/name` of the Service a slice belongs to; `undefined` when the family's proxier ignores the slice. */
+/**
+ * Returns the `namespace/name` of a slice's Service. Returns `undefined` if the slice is of another IP family, is
+ * headless, or has no Service label.
+ */
 export function sliceServiceKey(slice: EndpointSlice, family: IpFamily): string | undefined {
   const labels = slice.metadata?.labels
   const service = labels?.[serviceNameLabel]
@@ -32,15 +35,15 @@ export function sliceServiceKey(slice: EndpointSlice, family: IpFamily): string 
   return `${slice.metadata?.namespace ?? ''}/${service}`
 }
 
-/** The key under which `mergeSlices` keeps a port's endpoints. */
+/** Returns the key of a port in `EndpointsByPort`. */
 export function endpointsKey(portName: string, protocol: string): string {
   return `${portName}/${protocol}`
 }
 
 /**
- * Merges the slices of one Service.
+ * Merges the slices of one Service, removing duplicate endpoints.
  *
- * @returns endpoints per port, and problems `IPT_ENDPOINT_ADDRESS`, `IPT_ENDPOINT_PORT` for what was left out
+ * @returns the endpoints by port, and an `IPT_ENDPOINT_ADDRESS` or `IPT_ENDPOINT_PORT` problem for each skipped value
  * @see kube-proxy pkg/proxy/endpointslicecache.go
  */
 export function mergeSlices(
@@ -67,7 +70,7 @@ function uniqueInOrder(endpoints: readonly EndpointFacts[]): EndpointFacts[] {
   for (const facts of endpoints.toSorted((a, b) => compareText(a.text, b.text))) {
     const last = unique.at(-1)
     if (last?.text !== facts.text) unique.push(facts)
-    // A pod address may be handed on while the old pod still terminates: the running one counts.
+    // A Pod IP can be reused while the old Pod is still terminating. Prefer the endpoint that is not terminating.
     else if (!facts.isTerminating) unique[unique.length - 1] = facts
   }
   return unique

@@ -1,12 +1,12 @@
-// The problems that a sync has found for the first time, so that each is logged once.
+// Finds the problems that are new in a sync, so that the daemon logs each problem only once.
 
 import type { Problem } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedServices } from './build-ruleset.ts'
 
 /**
- * The problems of `after` that `before` does not have. Both must come from one builder.
+ * Returns the problems of `after` that `before` does not have. Both must come from the same builder.
  *
- * @param isFull - compares all Services; otherwise the cost grows with those that changed
+ * @param isFull - compares all Services instead of only the changed ones
  */
 export function newProblems(
   before: BuiltRuleset | undefined,
@@ -22,7 +22,7 @@ export function newProblems(
   })
 }
 
-// Without the path, whose index changes when other endpoints come and go.
+// The path is omitted, because its index changes when other endpoints are added or removed.
 function identityOf({ code, object, message }: Problem): string {
   return `${code} ${object.kind} ${object.namespace}/${object.name} ${message}`
 }

@@ -1,18 +1,18 @@
-// nodePortAddresses: which addresses of the node serve node ports, per family.
-// Source: kube-proxy 1.37 pkg/proxy/util/nodeport_addresses.go; the keywords are new in 1.37.
+// Resolves the `nodePortAddresses` setting to the local addresses that serve NodePorts, for one IP family. Source:
+// kube-proxy 1.37 pkg/proxy/util/nodeport_addresses.go; the keywords are new in 1.37.
 
 import { type Cidr, contains, type Ip, type IpFamily, parseCidr, parseCidrSloppy } from '@kubewire/kube-model'
 
-/** Addresses that serve node ports. */
+/** The local addresses on which NodePorts are served. */
 export type NodePortAddresses =
   | { readonly kind: 'all' }
-  /** Only these; possibly none. */
+  /** Only the listed addresses. The list may be empty. */
   | { readonly kind: 'some'; readonly addresses: readonly Ip[] }
 
-/** The answer for one family. */
+/** The result of `nodePortAddresses` for one IP family. */
 export interface ResolvedNodePorts {
   readonly addresses: NodePortAddresses
-  /** Whether node ports may be served on loopback as far as the list goes. */
+  /** Whether the setting includes loopback. `localhostNodePorts` must also be on for NodePorts to be served there. */
   readonly includesLoopback: boolean
 }
 
@@ -20,11 +20,11 @@ const all = { 4: '0.0.0.0/0', 6: '::/0' } as const
 const loopback = { 4: '127.0.0.0/8', 6: '::1/128' } as const
 
 /**
- * Resolves the list for one family.
+ * Resolves the setting for one IP family. A list without a CIDR of that family selects all addresses.
  *
- * @param list - CIDRs and the keywords `primary`, `localhost`, `all`
- * @param nodeIps - the node's own addresses, for `primary`; loopback placeholders are skipped
- * @param localAddresses - what the interfaces carry now
+ * @param list - CIDRs and the keywords `primary`, `localhost` and `all`
+ * @param nodeIps - the node's IPs, which `primary` selects; loopback placeholders are skipped
+ * @param localAddresses - the addresses currently assigned to the node's interfaces
  */
 export function nodePortAddresses(
   list: readonly string[],
@@ -40,7 +40,7 @@ export function nodePortAddresses(
   return { addresses: { kind: 'some', addresses }, includesLoopback }
 }
 
-/** Whether an address is a loopback one. */
+/** Reports whether an address is in 127.0.0.0/8 or is ::1. */
 export function isLoopback(ip: Ip): boolean {
   return contains(parsed(loopback[ip.family]), ip)
 }

@@ -1,5 +1,6 @@
-// Everything that kube-proxy's configuration and node decide about rules, for one address family.
-// Defaults are those of an empty KubeProxyConfiguration (kubeproxy.config.k8s.io/v1alpha1).
+// The options of the rule generator for one IP family. The daemon derives them from its configuration and its Node, and
+// callers of `generateRules` pass them directly. The defaults are those of an empty KubeProxyConfiguration
+// (kubeproxy.config.k8s.io/v1alpha1).
 
 import type { Ip, IpFamily } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -7,38 +8,54 @@ import type { TextDigest } from './hash.ts'
 import type { LocalDetector } from './local-traffic.ts'
 import type { NodePortAddresses } from './node-addresses.ts'
 
-/** Options of the generator; `proxyOptions` fills in the defaults. */
+/** The options of the rule generator. Use `proxyOptions` to fill in the defaults. */
 export interface ProxyOptions {
+  /** The IP family to generate rules for, 4 or 6. A dual-stack node needs one ruleset for each. */
   readonly family: IpFamily
-  /** This node's name: endpoints with this `nodeName` are local. */
+  /** The name of the node that the rules are for. Endpoints with this `nodeName` are local. */
   readonly nodeName: string
-  /** Value of the node label `topology.kubernetes.io/zone`. */
+  /** The node's `topology.kubernetes.io/zone` label. Without it, zone hints on endpoints are ignored. */
   readonly zone?: string
-  /** The node's own address in this family; used for source ranges only. */
+  /**
+   * The node's IP in this family. If a Service's `loadBalancerSourceRanges` include it, the Service's load balancer IPs
+   * are also allowed as sources.
+   */
   readonly nodeIp?: Ip
-  /** Bit of the packet mark, 0 to 31; 14 unless given. */
+  /** The bit of the packet mark (0 to 31) that flags a packet for masquerading. The default is 14. */
   readonly masqueradeBit: number
-  /** Masquerade everything sent to a cluster IP; false unless given. */
+  /** Whether to masquerade all traffic to cluster IPs. The default is false. */
   readonly masqueradeAll: boolean
-  /** Recognises pod traffic; absent: nothing is recognised. */
+  /**
+   * How to recognize traffic from Pods. If set, other traffic to a cluster IP is masqueraded. By default, no traffic is
+   * recognized as Pod traffic.
+   */
   readonly detector?: LocalDetector
-  /** Addresses that serve node ports; all unless given. */
+  /** The local addresses on which NodePorts are served. The default is all of them. */
   readonly nodePortAddresses: NodePortAddresses
-  /** Node ports answer on 127.0.0.0/8 (IPv4 only); true for IPv4 unless given. */
+  /**
+   * Whether NodePorts are also served on 127.0.0.0/8, in iptables mode. The default is true for IPv4. It is always
+   * false for IPv6.
+   */
   readonly localhostNodePorts: boolean
-  /** Drop packets that connection tracking calls INVALID; true unless `nf_conntrack_tcp_be_liberal` is set. */
+  /**
+   * Whether to drop forwarded packets in the conntrack state INVALID, in iptables mode. The default is true; the daemon
+   * turns it off if `nf_conntrack_tcp_be_liberal` is set.
+   */
   readonly dropsInvalid: boolean
-  /** The kernel counts named objects (nfacct); false unless given. */
+  /**
+   * Whether to add the `-m nfacct` counters behind kube-proxy's packet metrics, which need kernel support. The default
+   * is false.
+   */
   readonly nfacct: boolean
-  /** Feature gate AllowServiceExternalIPs; true unless given. */
+  /** Whether `spec.externalIPs` get rules (the feature gate AllowServiceExternalIPs). The default is true. */
   readonly allowsExternalIps: boolean
-  /** Above this number of endpoints comments are left out; 1000. */
+  /** With more endpoints than this in total, per-endpoint iptables rules have no comments. The default is 1000. */
   readonly largeClusterEndpoints: number
-  /** What hashes the names of chains; one in plain TypeScript unless given. */
+  /** The SHA-256 implementation for chain names. The default is a portable one in plain JavaScript. */
   readonly digest?: TextDigest
 }
 
-/** Options with defaults; only family and node name have none. */
+/** Fills in kube-proxy's defaults. Only `family` and `nodeName` are required. */
 export function proxyOptions(given: Partial<ProxyOptions> & Pick<ProxyOptions, 'family' | 'nodeName'>): ProxyOptions {
   const defaults = {
     masqueradeBit: 14,
@@ -51,6 +68,6 @@ export function proxyOptions(given: Partial<ProxyOptions> & Pick<ProxyOptions, '
     largeClusterEndpoints: 1000,
   } as const
   const options = { ...defaults, ...definedOptions(given) }
-  // Localhost node ports exist for IPv4 only, whatever the configuration says (kube-proxy server_linux.go).
+  // Localhost NodePorts exist only for IPv4, regardless of the configuration (kube-proxy server_linux.go).
   return options.family === 6 ? { ...options, localhostNodePorts: false } : options
 }

@@ -1,24 +1,32 @@
-// Which services changed since the last accepted ruleset. A change that is undone before it was applied is none.
-// Source: kube-proxy 1.36 pkg/proxy/servicechangetracker.go.
+// Tracks which Services have changed since the last successful sync, so that the daemon knows when to sync. Only fields
+// that affect rules are compared, and a change that is reverted before it was applied does not count. Source:
+// kube-proxy 1.36 pkg/proxy/servicechangetracker.go.
 
 import { deepEqual, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
 import { type ServicePortFacts, servicePorts } from './service-port.ts'
 
-/** Pending changes of services in one family. */
+/** Tracks the pending Service changes in one IP family. */
 export interface ServiceChanges {
-  /** A service as it is now, or its last state with `isDeleted`. Answers whether anything at all is pending. */
+  /**
+   * Records a Service's current state, or its deletion with `isDeleted`. Returns whether any Service has pending
+   * changes.
+   */
   update(service: Service, isDeleted?: boolean): boolean
-  /** Number of services that differ from what was applied. */
+  /** The number of Services that differ from the applied state. */
   readonly pending: number
-  /** Service ports known now, pending ones included, as `namespace/name:port/PROTOCOL`. */
+  /** Returns all current Service ports, including pending ones, as `namespace/name:port/PROTOCOL`. */
   ports(): readonly string[]
-  /** Names of the changed services; from now on their state counts as applied. Call it when the kernel accepted. */
+  /**
+   * Marks the pending changes as applied, and returns the `namespace/name` of their Services. Call it after the kernel
+   * has accepted the rules.
+   */
   accept(): readonly string[]
 }
 
-/** Starts with nothing applied. */
+/** Creates a tracker in which no Service has been applied yet. */
 export function createServiceChanges(family: IpFamily): ServiceChanges {
-  // Services as they come from the store, which has them anyway; their facts are read again when an event needs them.
+  // Keep the Service objects, which the informer's store holds anyway, and derive their ports again when an event needs
+  // them.
   const applied = new Map<string, Service>()
   const pending = new Map<string, Service | undefined>()
   const factsOf = (service: Service | undefined): readonly ServicePortFacts[] =>

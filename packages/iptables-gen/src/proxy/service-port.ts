@@ -1,5 +1,6 @@
-// Service → the facts that rules depend on, per port and address family. Nothing else of a Service is looked at later,
-// so an equal list of facts means equal rules.
+// Extracts everything that affects rules from a Service, as one `ServicePortFacts` for each port in an IP family.
+// Called by the ruleset builder and the change tracker. Later stages never read the Service itself, so a change that
+// leaves these records equal leaves the rules equal.
 
 import {
   type Cidr,
@@ -18,11 +19,11 @@ import {
   withProblems,
 } from '@kubewire/kube-model'
 
-/** One port of one Service in one address family. */
+/** The validated settings of one Service port in one IP family. */
 export interface ServicePortFacts {
-  /** `namespace/name`, with `:port` when the port has a name: used in comments and hashes. */
+  /** `namespace/name`, followed by `:portName` if the port has a name. Used in rule comments and chain name hashes. */
   readonly id: string
-  /** `id/PROTOCOL`: the identity. */
+  /** `id/PROTOCOL`, which uniquely identifies the port. */
   readonly key: string
   readonly service: ObjectRef
   readonly namespace: string
@@ -32,29 +33,32 @@ export interface ServicePortFacts {
   readonly clusterIp: Ip
   readonly port: number
   readonly nodePort?: number
-  /** Present with session affinity ClientIP. */
+  /** The affinity timeout. Present only with `sessionAffinity: ClientIP`. */
   readonly affinitySeconds?: number
   readonly externalIps: readonly Ip[]
-  /** Load-balancer addresses with ipMode VIP. */
+  /** The load balancer IPs whose `ipMode` is VIP. */
   readonly vips: readonly Ip[]
-  /** Empty means no restriction. */
+  /** The `loadBalancerSourceRanges` of this family. Empty means no restriction. */
   readonly sourceRanges: readonly Cidr[]
   readonly isExternalLocal: boolean
   readonly isInternalLocal: boolean
   readonly healthCheckNodePort?: number
 }
 
-/** What of a Service is not its own business. */
+/** The proxy settings that affect how a Service is read. */
 export interface ServicePortOptions {
   readonly family: IpFamily
-  /** Feature gate AllowServiceExternalIPs; on unless given. */
+  /** The feature gate AllowServiceExternalIPs. The default is true. */
   readonly allowsExternalIps?: boolean
 }
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
 const legalName = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
 
-/** Whether kube-proxy watches this Service at all (label and field selector of its watch). */
+/**
+ * Reports whether kube-proxy handles a Service. It skips headless and ExternalName Services, and those labelled for
+ * another proxy.
+ */
 export function isProxiedService(service: Service): boolean {
   const spec = service.spec
   if (service.metadata?.labels?.[proxyNameLabel] !== undefined) return false
@@ -62,10 +66,10 @@ export function isProxiedService(service: Service): boolean {
 }
 
 /**
- * Facts of every port of a Service in one family; empty when the Service has none there.
+ * Returns the ports of a Service in one IP family, or none if it has no cluster IP in that family.
  *
- * @returns facts in the order of `spec.ports`, and problems `IPT_SERVICE_NAME`, `IPT_SERVICE_ADDRESS`,
- * `IPT_SERVICE_PORT`, `IPT_SOURCE_RANGE`; what a problem names is left out, the rest stands
+ * @returns the ports in the order of `spec.ports`, and an `IPT_SERVICE_NAME`, `IPT_SERVICE_ADDRESS`, `IPT_SERVICE_PORT`
+ * or `IPT_SOURCE_RANGE` problem for each invalid value. Invalid values are skipped, and the rest is used.
  * @see kube-proxy pkg/proxy/serviceport.go
  */
 export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortFacts[]> {
@@ -105,10 +109,11 @@ function isLegalPort({ port, protocol = 'TCP', name = '' }: ServicePort): boolea
 
 const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
 
-/** What all ports of a Service have in common. */
+/** The settings that all ports of a Service have in common. */
 type SharedFacts = Omit<ServicePortFacts, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
 
-// Field by field: a proxy makes thousands of these at its start, when copying a record of optional fields is slow.
+// Fields are copied one by one, because spreading an object with optional fields is slow, and thousands of these are
+// built at startup.
 function portFacts(
   { name = '', protocol = 'TCP', port, nodePort }: ServicePort,
   shared: SharedFacts,
@@ -147,7 +152,7 @@ function sharedFacts(
   const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) =>
     ip !== undefined && ip !== '' && (ipMode ?? 'VIP') === 'VIP' ? [ip] : [],
   )
-  // COMPAT: a ClusterIP Service has an external policy only through its external IPs.
+  // COMPAT: `externalTrafficPolicy` applies to a ClusterIP Service only if it has external IPs.
   const hasExternalPolicy =
     spec.type === 'LoadBalancer' ||
     spec.type === 'NodePort' ||
@@ -174,11 +179,11 @@ const none: readonly never[] = []
 
 function affinitySeconds(service: Service): number {
   const seconds = service.spec?.sessionAffinityConfig?.clientIP?.timeoutSeconds
-  // The API server's default and limit (3 hours, 1 day).
+  // The API server's default is 3 hours, and its maximum 1 day.
   return seconds !== undefined && Number.isInteger(seconds) && seconds > 0 && seconds <= 86_400 ? seconds : 10_800
 }
 
-/** The cluster IP of a family as it is spelled, `undefined` when the Service has none there. */
+/** Returns the unparsed cluster IP of a family, or `undefined` if the Service has none in that family. */
 function clusterIpOf(service: Service, family: IpFamily): string | undefined {
   const { clusterIP = '', clusterIPs = none, ipFamilies = none } = service.spec ?? {}
   const wanted = family === 4 ? 'IPv4' : 'IPv6'
@@ -193,12 +198,12 @@ function isPort(value: number): boolean {
   return Number.isInteger(value) && value > 0 && value <= 65_535
 }
 
-/** The unspecified address, from which no connection comes. */
+/** Returns a range that matches no client: the unspecified address. */
 function noClient(family: IpFamily): Cidr {
   return parseCidrSloppy(family === 4 ? '0.0.0.0/32' : '::/128') as Cidr
 }
 
-// Reads addresses of one Service and collects what does not parse.
+// Parses the addresses of one Service, and collects a problem for each invalid one.
 class ServiceReading {
   readonly problems: Problem[] = []
   readonly #service: Service
@@ -211,7 +216,10 @@ class ServiceReading {
     this.problems.push({ code, severity: 'warning', object: refOf(this.#service, 'Service'), path, message, fallback })
   }
 
-  /** Addresses of the family, canonical; leading zeros are accepted. COMPAT: one that is named twice has its rules twice. */
+  /**
+   * Parses the addresses and keeps those of the family. Leading zeros are accepted. COMPAT: an address that is listed
+   * twice gets its rules twice.
+   */
   addresses(texts: readonly string[], path: string, family: IpFamily): readonly Ip[] {
     if (texts.length === 0) return none
     const found: Ip[] = []
@@ -225,8 +233,8 @@ class ServiceReading {
   }
 
   /**
-   * Ranges of the family. An invalid one admits nobody, and still restricts.
-   * COMPAT: one of length 0 lifts the restriction (kube-proxy 1.36 pkg/proxy/serviceport.go).
+   * Parses the source ranges and keeps those of the family. An invalid range admits no client, but still makes the
+   * Service restricted. COMPAT: a /0 range removes the restriction (kube-proxy 1.36 pkg/proxy/serviceport.go).
    */
   sourceRanges(texts: readonly string[], family: IpFamily): readonly Cidr[] {
     if (texts.length === 0) return none

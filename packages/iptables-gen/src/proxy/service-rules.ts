@@ -1,5 +1,6 @@
-// Everything that one Service contributes to a ruleset. What is kept of it are facts; rules are made from them whenever
-// somebody looks: its own chains, and its rules in the chains of all services.
+// Resolves one Service and its EndpointSlices into ports with endpoints, and generates their iptables rules. The
+// ruleset builder stores only the resolved ports. The Service's own chains and its rules in the shared chains are
+// generated on demand, by the functions in sections/.
 
 import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -13,27 +14,30 @@ import { endpointSections, ownSections, sharedSections } from './sections/regist
 import type { NamedPort, Placed, PortView, SectionContext } from './sections/section.ts'
 import { type ServicePortFacts, servicePorts } from './service-port.ts'
 
-/** What a Service and its slices contribute, as facts. */
+/** A resolved Service, from which its rules can be generated. */
 export interface ServiceRules extends Part {
-  /** `namespace/name`. */
+  /** The Service's `namespace/name`. */
   readonly key: string
   readonly service: Service
   readonly slices: readonly EndpointSlice[]
-  /** In the order of rules. */
+  /** The ports, sorted in the order of their rules. */
   readonly ports: readonly PortView[]
-  /** Endpoint entries of all service ports, used or not. */
+  /** The number of endpoints over all ports, including unused ones. */
   readonly endpointCount: number
   readonly problems: readonly Problem[]
-  /** The cluster was large when it was read: its own chains go without comments. */
+  /**
+   * True if the cluster was above the large-cluster threshold when the Service last changed. Its per-endpoint rules
+   * then have no comments.
+   */
   readonly isLargeCluster: boolean
 }
 
-/** The same while others are still being read: how large the cluster is shows at the end. */
+/** A `ServiceRules` whose `isLargeCluster` is set later, once the endpoints of all Services have been counted. */
 export type ServiceReading = Omit<ServiceRules, 'isLargeCluster'> & { isLargeCluster: boolean }
 
 const noProblems: readonly Problem[] = []
 
-/** Reads one Service. */
+/** Resolves a Service's ports, and selects the endpoints of each. */
 export function readService(
   key: string,
   service: Service,
@@ -65,12 +69,12 @@ function countLocalReady(endpoints: EndpointsByPort): number {
   return addresses.size
 }
 
-/** Whether two lists hold the same slices, as values and in the same order. */
+/** Reports whether two lists contain the same slice objects, by identity and in the same order. */
 export function haveSameSlices(a: readonly EndpointSlice[], b: readonly EndpointSlice[]): boolean {
   return a === b || (a.length === b.length && a.every((slice, i) => slice === b[i]))
 }
 
-/** How Services become rules of one table. */
+/** Returns the functions with which a `PartTable` generates the rules of a Service in one table. */
 export function serviceMaker(table: 'filter' | 'nat', options: ProxyOptions): PartMaker<ServiceRules> {
   const mark = 2 ** options.masqueradeBit
   const small: SectionContext = { options, mark, isLargeCluster: false }
@@ -83,7 +87,7 @@ export function serviceMaker(table: 'filter' | 'nat', options: ProxyOptions): Pa
   }
 }
 
-// Two or three rules an endpoint, and a few for the way there.
+// Estimates the rules in a Service's own chains: about three for each endpoint, and two more for each port.
 function estimateOwn({ ports }: ServiceRules): number {
   let count = 0
   for (const { endpoints } of ports) if (endpoints.hasEndpoints) count += 3 * endpoints.reachable.length + 2
@@ -101,7 +105,8 @@ function ownChains({ ports }: ServiceRules, context: SectionContext): readonly C
   return chains
 }
 
-// The chains of a port are few; those of its endpoints come later.
+// Adds a chain, or appends its rules to an existing chain of that name. The search covers only the current port's few
+// chains, which start at `first`.
 function addChain(chains: Chain[], chain: Chain, first: number): void {
   for (let i = first; i < chains.length; i++) {
     const known = chains[i] as Chain
@@ -119,7 +124,7 @@ function sharedRules({ ports }: ServiceRules, table: 'filter' | 'nat', context: 
       const rules = section(port, context)
       if (rules.length > 0) all = all.length === 0 ? rules : [...all, ...rules]
     }
-  // One section places rules in both tables.
+  // `loadBalancerSection` returns rules for both tables.
   return all.every((one) => one.table === table) ? all : all.filter((one) => one.table === table)
 }
 
@@ -129,7 +134,8 @@ function nameChains({ facts, endpoints, all, hash }: PortView, { options }: Sect
   return { facts, endpoints, all, hash, chainsOf: chainsNamer(facts, options) }
 }
 
-// Dispatch rules and the chains themselves ask for the same names, most often of the same list, and a hash is dear.
+// Caches the names for the last list. The dispatch rules and the endpoint chains usually need the same list, and
+// hashing is slow.
 function chainsNamer({ id, protocol }: ServicePortFacts, { digest }: ProxyOptions): NamedPort['chainsOf'] {
   const nameOf = endpointNamer(id, protocol, digest)
   let known: readonly EndpointFacts[] | undefined

@@ -1,35 +1,36 @@
-// Which services have changed EndpointSlices since the last accepted ruleset. The whole object is compared: any
-// difference counts, even if the rules stay the same. Source: kube-proxy 1.36 pkg/proxy/endpointslicecache.go.
+// Tracks which Services have changed EndpointSlices since the last successful sync, so that the daemon rebuilds only
+// those. Whole objects are compared, so any difference counts, even if it does not affect rules. Source: kube-proxy
+// 1.36 pkg/proxy/endpointslicecache.go.
 
 import { deepEqual, type EndpointSlice, type IpFamily, keyOf } from '@kubewire/kube-model'
 import { sliceServiceKey } from './merge-slices.ts'
 
-/** Names of services whose slices changed. */
+/** The result of `SliceChanges.accept`: the `namespace/name` of each Service whose slices changed. */
 export interface AcceptedSlices {
   readonly services: readonly string[]
-  /** One of them has a UDP port with endpoints, before or after: tracked flows must be looked at. */
+  /** True if one of those Services had or has UDP endpoints, so that conntrack entries may be stale. */
   readonly touchesUdp: boolean
 }
 
-/** Pending changes of slices in one family. */
+/** Tracks the pending EndpointSlice changes in one IP family. */
 export interface SliceChanges {
-  /** Whether the slice is of this family and belongs to a Service that is proxied. */
+  /** Reports whether the slice is of this IP family and belongs to a Service that is not headless. */
   concerns(slice: EndpointSlice): boolean
-  /** A slice as it is now, or its last state with `isDeleted`. Answers whether this event changed anything. */
+  /** Records a slice's current state, or its deletion with `isDeleted`. Returns whether that changed anything. */
   update(slice: EndpointSlice, isDeleted?: boolean): boolean
-  /** Number of services with changed slices. */
+  /** The number of Services with pending slice changes. */
   readonly pending: number
-  /** The slices of a service (`namespace/name`) as they were last accepted. */
+  /** Returns the slices of a Service (`namespace/name`) as of the last `accept`. */
   slicesOf(service: string): readonly EndpointSlice[]
-  /** From now on the pending state counts as applied. Call it when the kernel accepted. */
+  /** Marks the pending changes as applied. Call it after the kernel has accepted the rules. */
   accept(): AcceptedSlices
 }
 
-/** Starts with nothing applied. */
+/** Creates a tracker in which no EndpointSlice has been applied yet. */
 export function createSliceChanges(family: IpFamily): SliceChanges {
-  // Most Services have one slice: a short list takes less memory than a map of it.
+  // Most Services have one slice, for which an array takes less memory than a map.
   const applied = new Map<string, readonly EndpointSlice[]>()
-  /** By Service, then by name; `undefined`: deleted. */
+  /** Changed slices by Service and then by name. `undefined` marks a deleted slice. */
   const pending = new Map<string, Map<string, EndpointSlice | undefined>>()
   return {
     concerns: (slice) => sliceServiceKey(slice, family) !== undefined,

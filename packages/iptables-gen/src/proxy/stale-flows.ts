@@ -1,53 +1,57 @@
-// Which tracked UDP flows must go: UDP has no end of connection, so a client that keeps sending would stay with an
-// endpoint that is gone. TCP and SCTP are never touched.
-// Source: kube-proxy 1.37 pkg/proxy/conntrack/cleanup.go, with the reconciliation of services without endpoints (#139629).
+// Determines which UDP conntrack entries must be deleted after endpoints change. UDP connections are never closed, so a
+// client that keeps sending would otherwise stay pinned to a removed endpoint. TCP and SCTP entries are never deleted.
+// A "front end" is an IP and port, or a NodePort, at which clients reach a Service.
+//
+// Source: kube-proxy 1.37 pkg/proxy/conntrack/cleanup.go, including the reconciliation of Services without endpoints
+// (kubernetes/kubernetes#139629).
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { ProxyOptions } from './options.ts'
 import type { PortView } from './sections/section.ts'
 
-/** One entry of connection tracking, addresses canonical. */
+/** A conntrack entry, with addresses in canonical form. */
 export interface TrackedFlow {
-  /** Lower case. */
+  /** The protocol name in lower case. */
   readonly protocol: string
   readonly source: string
   readonly sourcePort: number
-  /** Where the client sent to. */
+  /** The original destination, before DNAT. */
   readonly destination: string
   readonly destinationPort: number
-  /** Who answers. */
+  /** The source of replies, which after DNAT is the endpoint. */
   readonly replySource: string
   readonly replySourcePort: number
 }
 
-/** A flow to delete and why. */
+/** A conntrack entry to delete, and the reason. */
 export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
   readonly flow: F
-  /** Printed service port. */
+  /** The Service port, as `namespace/name` or `namespace/name:portName`. */
   readonly servicePort: string
   readonly reason: 'no-serving-endpoint' | 'endpoint-gone'
 }
 
-/** A destination of a UDP Service port. */
+/** A UDP Service port that is reachable at some destination, with its serving endpoints as `ip:port`. */
 export interface FrontEnd {
   readonly servicePort: string
   readonly serving: ReadonlySet<string>
 }
 
-/** The Service ports at each destination: an `address:port`, or a NodePort. */
+/** The UDP Service ports at each destination. The key is `address:port`, or the number of a NodePort. */
 export type FrontEnds = ReadonlyMap<string | number, readonly FrontEnd[]>
 
-/** A condition on an address in canonical form. */
+/** A predicate on an IP address in canonical form. */
 export type AddressTest = (address: string) => boolean
 
 /**
- * Flows whose client goes to a UDP service port and whose answers come from none of its serving endpoints.
+ * Returns the conntrack entries that are addressed to a UDP Service port, but whose replies do not come from one of its
+ * serving endpoints.
  *
- * Readiness, termination, policies and hints do not count, only the `serving` condition. Where Services share a
- * destination, the endpoints of all of them count. A NodePort without a serving endpoint keeps its flows.
+ * Only the `serving` condition matters, not readiness, termination, traffic policies or hints. If Services share a
+ * destination, the endpoints of all of them count. Entries for a NodePort without any serving endpoint are kept.
  *
- * @param isNodePortAddress - whether the node serves NodePorts on an address. Without it, a NodePort is known by its
- * number alone, as in kube-proxy
+ * @param isNodePortAddress - reports whether the node serves NodePorts on an address. By default, a NodePort is matched
+ * by its number alone, as in kube-proxy.
  */
 export function staleFlows<F extends TrackedFlow>(
   flows: Iterable<F>,
@@ -66,7 +70,7 @@ export function staleFlows<F extends TrackedFlow>(
   return stale
 }
 
-/** The destinations of UDP Service ports. */
+/** Indexes the UDP Service ports by the destinations at which they are reachable. */
 export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
   const frontEnds = new Map<string | number, readonly FrontEnd[]>()
   for (const { facts, all } of ports) {
@@ -81,7 +85,7 @@ export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
   return frontEnds
 }
 
-/** The Service ports that a UDP flow's client may reach at its destination. */
+/** Returns the Service ports at a conntrack entry's original destination, or none if the entry is not UDP. */
 export function frontEndsAt(
   flow: TrackedFlow,
   frontEnds: FrontEnds,
@@ -93,13 +97,13 @@ export function frontEndsAt(
   return byNodePort !== undefined && isNodePortAddress(flow.destination) ? [...byAddress, ...byNodePort] : byAddress
 }
 
-/** Whether a flow is answered by a serving endpoint of one of these. */
+/** Reports whether the entry's reply source is a serving endpoint of one of the Service ports. */
 export function isServed(flow: TrackedFlow, frontEnds: readonly FrontEnd[]): boolean {
   const reply = joinHostPort(flow.replySource, flow.replySourcePort)
   return frontEnds.some(({ serving }) => serving.has(reply))
 }
 
-/** The addresses on which rules with these options catch NodePorts. */
+/** Returns a predicate for the addresses on which the rules serve NodePorts under these options. */
 export function servesNodePorts(
   { nodePortAddresses, localhostNodePorts }: Pick<ProxyOptions, 'nodePortAddresses' | 'localhostNodePorts'>,
   isLocal: AddressTest,

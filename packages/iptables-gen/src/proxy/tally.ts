@@ -1,21 +1,28 @@
-// What is counted over all Services, kept up by what changed.
+// Maintains cluster-wide totals for the ruleset builder. They are updated from the changed Services alone, without
+// scanning the rest.
 
 import type { PartChange } from '../ruleset/part-table.ts'
 import { type HealthCheck, healthChecks } from './health-checks.ts'
 import type { ServiceRules } from './service-rules.ts'
 
-/** Sums over all Services. */
+/** Totals over all Services, for metrics and health checks. */
 export interface Tally {
-  /** Service ports without a local endpoint though their policy is Local, by traffic (a metric of kube-proxy). */
+  /**
+   * The number of Service ports whose internal or external traffic policy is Local but that have endpoints only on
+   * other nodes. kube-proxy exports it as a metric.
+   */
   readonly noLocalEndpoints: { readonly internal: number; readonly external: number }
-  /** Services with a health check node port, by `namespace/name`; the same value until one of them changes. */
+  /**
+   * The Services with a health check node port, by `namespace/name`. The map keeps its identity until one of them
+   * changes.
+   */
   readonly healthChecks: ReadonlyMap<string, HealthCheck>
 }
 
-/** Without any Service. */
+/** The totals for a cluster without Services. */
 export const emptyTally: Tally = { noLocalEndpoints: { internal: 0, external: 0 }, healthChecks: new Map() }
 
-/** The sums after some Services changed. */
+/** Returns the totals after applying the Service changes to `before`. */
 export function changedTally(before: Tally, changes: readonly PartChange<ServiceRules>[]): Tally {
   const noLocalEndpoints = { ...before.noLocalEndpoints }
   let checks: Map<string, HealthCheck> | undefined

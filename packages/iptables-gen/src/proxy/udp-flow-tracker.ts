@@ -1,5 +1,6 @@
-// Follows the installed rulesets, to know when conntrack entries need a clean-up and which are stale. Unlike kube-proxy
-// 1.37 it also reacts to changes of the Service alone, and remembers removed addresses until their entries are gone.
+// Tracks the UDP Service ports in the installed rules, so that the daemon knows when to clean up conntrack entries and
+// which ones are stale. Unlike kube-proxy 1.37, it also reacts when only the Service changes, and it remembers removed
+// addresses until their entries have been deleted.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
@@ -7,24 +8,36 @@ import { listedFrontEnds } from './listed-front-ends.ts'
 import type { PortView } from './sections/section.ts'
 import { type AddressTest, type FrontEnd, frontEndsAt, frontEndsOf, isServed, type TrackedFlow } from './stale-flows.ts'
 
-/** The UDP Service ports of one address family over time. */
+/** Tracks the current and recently removed UDP destinations of one IP family. */
 export interface UdpFlowTracker {
-  /** Records the rules of an earlier run, as `iptables-save` or `nft list table` prints them. */
+  /**
+   * Records the UDP destinations in the rules of a previous run, given as the output of `iptables-save` or `nft list
+   * table`.
+   */
   inherit(listing: string): void
-  /** Records that the kernel accepted these rules, all from one builder. Returns whether a clean-up is due. */
+  /**
+   * Records that the kernel accepted these rules, and returns whether a conntrack cleanup is needed. All rulesets must
+   * come from the same builder.
+   */
   installed(built: BuiltRuleset, isFull: boolean): boolean
-  /** A function that names the Service port of a stale flow, by the rules installed now. */
+  /**
+   * Returns a function that checks a conntrack entry against the installed rules. It gives the Service port's name if
+   * the entry is stale, and otherwise `undefined`.
+   */
   staleFinder(isNodePortAddress: AddressTest): (flow: TrackedFlow) => string | undefined
-  /** Call the result when a clean-up that starts now has succeeded. It forgets the addresses removed so far. */
+  /**
+   * Call this when a cleanup starts, and call the returned function if it succeeds. That forgets the destinations that
+   * had been removed by the start.
+   */
   beginCleanUp(): () => void
 }
 
-// Bounds the memory while every clean-up fails.
+// Limits the number of remembered destinations, in case cleanups keep failing.
 const maxRemoved = 10_000
 
-/** Starts without any port. */
+/** Creates a tracker that knows no Service port yet. */
 export function createUdpFlowTracker(): UdpFlowTracker {
-  // Destinations that rules once had. Only those that the installed rules lack count as removed.
+  // Destinations that earlier rules had. One that the installed rules have again is not treated as removed.
   const former = new Map<string | number, readonly FrontEnd[]>()
   let last: BuiltRuleset | undefined
   const remember = (key: string | number, frontEnds: readonly FrontEnd[]): void => {
@@ -46,13 +59,13 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       const after = changes.flatMap((change) => change.after.filter(isUdp))
       const kept = frontEndsOf(after)
       for (const [key, frontEnds] of frontEndsOf(before)) if (!kept.has(key)) remember(key, frontEnds)
-      // A Service may arrive before its EndpointSlices, and its flows are judged when they do.
+      // A Service may arrive before its EndpointSlices. Its conntrack entries are checked once they arrive.
       return (isFull && former.size > 0) || [...before, ...after].some(({ all }) => isFull || all.length > 0)
     },
     staleFinder(isNodePortAddress) {
       const ports = last?.ports.filter(isUdp) ?? []
       const current = frontEndsOf(ports)
-      // COMPAT: a NodePort that only lost its endpoints keeps its flows.
+      // COMPAT: the entries of a NodePort that still exists but has lost its endpoints are kept.
       const nodePorts = new Set(ports.map(({ facts }) => facts.nodePort))
       return (flow) => {
         const found = frontEndsAt(flow, current, isNodePortAddress)
@@ -62,7 +75,7 @@ export function createUdpFlowTracker(): UdpFlowTracker {
           return undefined
         const byAddress = former.get(destination)
         if (byAddress !== undefined || nodePorts.has(flow.destinationPort)) return byAddress?.[0]?.servicePort
-        // Another program may translate the number of a former NodePort too.
+        // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
         const byNodePort = frontEndsAt(flow, former, isNodePortAddress)
         return byNodePort.find((one) => isServed(flow, [one]))?.servicePort
       }

@@ -1,14 +1,14 @@
-// A chain: named rules in order. Built-in chains have a policy and belong to the kernel; the others to an agent.
+// The data model of an iptables chain, shared by the generator, parser, printer and simulator.
 
 import type { Rule } from './rule.ts'
 
-/** What a built-in chain does with a packet that no rule decided. */
+/** The verdict of a built-in chain for a packet that reaches its end. */
 export type Policy = 'ACCEPT' | 'DROP'
 
-/** A chain of one table. */
+/** An iptables chain: a named, ordered list of rules. */
 export interface Chain {
   readonly name: string
   readonly rules: readonly Rule[]
-  /** Present on built-in chains only. */
+  /** Present only on built-in chains, such as INPUT. */
   readonly policy?: Policy
 }

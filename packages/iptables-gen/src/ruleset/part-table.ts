@@ -1,61 +1,71 @@
-// A table in parts: what each Service contributes is made when somebody looks at it, and the table keeps nothing of it.
-// So 160,000 rules take no more memory than the facts they are made of, and a table is changed and compared part by
-// part. A class because it has to be a `ReadonlyMap`.
+// `PartTable`, the lazy representation of an iptables table that the ruleset builder produces. It consists of a "frame"
+// (the static chains) and a sorted list of "parts", one for each Service.
+//
+// A part's rules are generated on demand and normally not stored, so 160,000 rules take no more memory than the Service
+// data behind them. The planner compares two tables part by part. The class implements `ReadonlyMap`, so other code can
+// treat it as an ordinary table.
 
 import { compareText } from '@kubewire/kube-model'
 import { oncePer } from '../once-per.ts'
 import type { Chain, Policy } from './chain.ts'
 import type { Rule } from './rule.ts'
 
-/** Something that contributes to a table; the same value contributes the same. */
+/**
+ * An immutable value that contributes rules to a table, in practice a Service. The same object always gives the same
+ * rules.
+ */
 export interface Part {
-  /** Identity and place in the order of rules. */
+  /** Identifies the part. Parts, and so their rules, are sorted by this key. */
   readonly key: string
 }
 
-/** How parts become rules. */
+/** Generates the rules of a part. */
 export interface PartMaker<P extends Part> {
-  /** The chains that belong to the part alone. */
+  /** Returns the chains that belong to the part alone. */
   own(part: P): readonly Chain[]
-  /** Its rules in the chains that all parts share, in order; a chain may come more than once. */
+  /** Returns the part's rules in the shared chains, in order. A chain may appear more than once. */
   shared(part: P): readonly Chain[]
-  /** About how many rules `own` has, without making them; 0 only when it has none. */
+  /** Estimates the number of rules that `own` returns, without generating them. Returns 0 only if there are none. */
   estimate(part: P): number
 }
 
-/** A chain that exists once: the rules before and after those of the parts. */
+/** A static chain. The rules that parts add to it go between `first` and `last`. */
 export interface FrameChain {
   readonly name: string
-  /** Present on built-in chains only. */
+  /** Present only on built-in chains. */
   readonly policy?: Policy
   readonly first: readonly Rule[]
   readonly last: readonly Rule[]
 }
 
-/** The chains that exist whatever the parts are, by name. */
+/** The static chains of a table, which exist regardless of its parts, by name. */
 export type Frame = ReadonlyMap<string, FrameChain>
 
-/** A part of one table that is not the same value in another; without `after` it is gone. */
+/** A part that differs between two tables. `before` is absent if it was added, and `after` if it was removed. */
 export interface PartChange<P extends Part> {
   readonly before?: P
   readonly after?: P
 }
 
-/** A WeakRef would keep the list until the running job ends, and a caller may make thousands of tables in one. */
+/**
+ * Returns a token that identifies a list of parts without retaining it. A WeakRef would keep the list alive until the
+ * current job ends, and a caller may create thousands of tables in one job.
+ */
 const markOf = oncePer((_: readonly Part[]) => Symbol())
 
-/** Chains by name, of a frame and of parts in the order of their keys; never changes. */
+/** An immutable map from chain name to chain, generated from the static chains and the parts. */
 export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Chain> {
   readonly maker: PartMaker<P>
   readonly frame: Frame
   readonly parts: readonly P[]
-  // What was counted while chains were made: nobody makes them once more for their number alone.
+  // The number of rules in each part's own chains, recorded when they are generated so that counting need not generate
+  // them again.
   #ownCounts: WeakMap<P, number>
   #ruleCount: number | undefined
-  /** Rules of the shared chains, as counted when they were made. */
+  /** The number of rules in each static chain, recorded when it is generated. */
   readonly #frameCounts = new Map<string, number>()
   #chains: ReadonlyMap<string, Chain> | undefined
-  // What led here from the parts of the table before. Those are not kept: their list is only recognised.
+  // The changes from the previous table. `from` identifies that table's list of parts without retaining it.
   #change: { readonly from: symbol; readonly parts: readonly PartChange<P>[] } | undefined
 
   constructor(maker: PartMaker<P>, frame: Frame, parts: readonly P[]) {
@@ -65,7 +75,10 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     this.#ownCounts = new WeakMap<P, number>()
   }
 
-  /** The table after a change; costs as much as `changes`, which are all differences between the lists of parts. */
+  /**
+   * Returns the table after a change, in time proportional to `changes`. They must be the complete difference between
+   * the two lists of parts.
+   */
   with(frame: Frame, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
     const after = new PartTable(this.maker, frame, parts)
     after.#ownCounts = this.#ownCounts
@@ -80,13 +93,13 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     return after
   }
 
-  /** The parts that are not the same value in the table before. */
+  /** Returns the parts that were added, removed or replaced since `before`, comparing by identity. */
   changesSince(before: PartTable<P>): readonly PartChange<P>[] {
     if (before.parts === this.parts) return []
     return this.#change?.from === markOf(before.parts) ? this.#change.parts : comparedParts(before.parts, this.parts)
   }
 
-  /** Rules in the chains that are not built in. */
+  /** The number of rules outside the built-in chains. */
   get ruleCount(): number {
     if (this.#ruleCount !== undefined) return this.#ruleCount
     const names = [...this.frame.values()].filter(({ policy }) => policy === undefined).map(({ name }) => name)
@@ -97,19 +110,19 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     return this.#ruleCount
   }
 
-  /** The chains of one part, made anew. */
+  /** Generates the chains of one part. The result is not cached. */
   ownChains(part: P): readonly Chain[] {
     const chains = this.maker.own(part)
     this.#ownCounts.set(part, countRulesOf(chains))
     return chains
   }
 
-  /** One chain of the frame with the rules of all parts; `undefined` when it is none. */
+  /** Generates one static chain, including the rules of all parts. Returns `undefined` if there is no such chain. */
   frameChain(name: string): Chain | undefined {
     return this.frameChains(new Set([name])).get(name)
   }
 
-  /** The chains of the frame with the rules of all parts; only those of `names` when given. */
+  /** Generates the static chains, including the rules of all parts. `names` limits the result to those chains. */
   frameChains(names?: ReadonlySet<string>): ReadonlyMap<string, Chain> {
     const wanted = names ?? new Set(this.frame.keys())
     const rulesOf = new Map<string, Rule[]>()
@@ -126,7 +139,10 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     return chains
   }
 
-  /** The same piece by piece: the rules of one chain come in order, those of several are mixed. */
+  /**
+   * Like `frameChains`, but yields the rules in pieces. The pieces of one chain are in order, and those of different
+   * chains are interleaved.
+   */
   *framePieces(names: ReadonlySet<string>): Generator<Chain> {
     const counts = new Map<string, number>()
     for (const [name, { first }] of this.frame) {
@@ -148,7 +164,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     }
   }
 
-  /** A chain of the frame to which no part adds anything. */
+  /** Returns a static chain to which no part adds rules, without visiting the parts. */
   plainChain(name: string): Chain {
     const frame = this.frame.get(name)
     if (frame === undefined) throw new Error(`${name} is no chain of the frame`)
@@ -200,7 +216,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     return count
   }
 
-  // Whoever looks at chains by name, as simulators and printers do, has all of them from then on.
+  // The first use of a `Map` method, as by the simulator or a printer, generates all chains and caches them.
   #opened(): ReadonlyMap<string, Chain> {
     this.#chains ??= this.#open()
     return this.#chains
@@ -213,6 +229,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
   }
 }
 
+/** Compares two sorted lists of parts by identity, in a single merge pass. */
 function comparedParts<P extends Part>(old: readonly P[], now: readonly P[]): readonly PartChange<P>[] {
   const changes: PartChange<P>[] = []
   for (let i = 0, j = 0; i < old.length || j < now.length; ) {

@@ -1,19 +1,19 @@
-// One rule: conditions and a target, as the kernel keeps them. How a rule is written is the business of `text/`.
+// The data model of an iptables rule: matches and a target. The files in text/ print and parse it.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { Match } from '../match/registry.ts'
 import type { Target } from '../target/registry.ts'
 
-/** A rule. Without a target it only counts packets. */
+/** An iptables rule. Without a target, it only counts packets. */
 export interface Rule {
-  /** Header matches (addresses, interfaces, protocol) first, then modules in the order they are evaluated. */
+  /** The address, interface and protocol matches come first, followed by the `-m` modules in evaluation order. */
   readonly matches: readonly Match[]
   readonly target?: Target
-  /** The object this rule was made for; printers ignore it, traces show it. */
+  /** The object that the rule was generated for. It appears in traces, but not in printed rules. */
   readonly origin?: ObjectRef
 }
 
-/** Makes a rule; `undefined` entries of `matches` are left out, so that optional matches can be written in place. */
+/** Builds a rule. `undefined` entries in `matches` are dropped, so that optional matches can be written inline. */
 export function rule(matches: readonly (Match | undefined)[], target?: Target, origin?: ObjectRef): Rule {
   const present = matches.includes(undefined) ? matches.filter((m) => m !== undefined) : (matches as readonly Match[])
   if (target === undefined) return origin === undefined ? { matches: present } : { matches: present, origin }

@@ -1,30 +1,31 @@
-// Everything that one address family's tables hold.
+// The data model of all iptables tables in one IP family. The builder and the parser produce it, and the printer,
+// planner and simulator read it.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Chain } from './chain.ts'
 import { PartTable } from './part-table.ts'
 
-/** Tables of iptables, in the order a packet meets them at one hook. */
+/** The names of the iptables tables, in the order in which a packet traverses them at the OUTPUT hook. */
 export const tableNames = ['raw', 'mangle', 'nat', 'filter', 'security'] as const
 
-/** Name of a table. */
+/** The name of an iptables table, such as `nat`. */
 export type TableName = (typeof tableNames)[number]
 
-/** Chains of one table by name. */
+/** The chains of one iptables table, by name. */
 export type Table = ReadonlyMap<string, Chain>
 
-/** The tables of one address family; absent tables are empty. */
+/** The iptables tables of one IP family. An absent table is empty. */
 export interface Ruleset {
   readonly family: IpFamily
   readonly tables: { readonly [name in TableName]?: Table }
 }
 
-/** A ruleset with no table at all: what a fresh kernel holds. */
+/** Returns a ruleset without tables, which represents a kernel with no rules. */
 export function emptyRuleset(family: IpFamily): Ruleset {
   return { family, tables: {} }
 }
 
-/** Number of rules in the chains of a table that are not built in. */
+/** Counts the rules of a table, excluding those in built-in chains. */
 export function countRules(table: Table | undefined): number {
   if (table instanceof PartTable) return table.ruleCount
   let count = 0

@@ -1,45 +1,50 @@
-// What one path has assumed about matches that cannot be decided, so that it never assumes the opposite later.
+// Keeps the assumptions of a simulated path consistent. When the simulator cannot evaluate a match, such as `-i eth0`
+// for an unknown interface, it follows both branches. Each branch records its assumption (a `Claim`), so that it never
+// assumes the opposite at a later rule. Used by walk-chain.ts.
 
 import type { Match } from '../match/registry.ts'
 import type { PacketState } from '../packet.ts'
 
-/** That a match, without its `!`, holds or not. */
+/** The assumption that a match, taken without its `!`, is true or false for the packet. */
 export interface Claim {
   readonly subject: string
-  /** The name of an interface, which may end in `+`; empty for other matches. */
+  /** For interface matches, the interface name, which may end in `+`. Empty for other matches. */
   readonly name: string
   readonly holds: boolean
 }
 
-/** The assumptions of a path. */
+/** Everything that one path has assumed so far. */
 export interface Assumed {
   readonly claims: readonly Claim[]
-  /** Rules that did not match: at least one claim of each is false. */
+  /** One entry for each rule that was assumed not to match. At least one assumption in each entry is false. */
   readonly misses: readonly (readonly Claim[])[]
 }
 
-/** Where every path starts. */
+/** The initial state of every path. */
 export const nothingAssumed: Assumed = { claims: [], misses: [] }
 
-/** The claim that a match holds. Most unknown modules keep state for each rule, so their claims hold at one `place` only. */
+/**
+ * Returns the assumption that a match succeeds. Most unsupported modules keep per-rule state, so assumptions about them
+ * apply only to the rule that `place` identifies.
+ */
 export function claimOf(match: Match, packet: PacketState, place: string): Claim {
   const holds = !('negated' in match && match.negated === true)
   if (match.kind === 'in-interface') return { subject: match.kind, name: match.name, holds }
-  // Translation changes the route, and what a set or an address type says.
+  // DNAT changes the route, and can change the result of a set or address type match.
   const { isDnat } = packet
   if (match.kind === 'out-interface') return { subject: `${match.kind} ${isDnat}`, name: match.name, holds }
   const at = match.kind === 'physdev' || (match.kind === 'opaque' && match.module !== 'owner') ? place : ''
   return { subject: JSON.stringify({ ...match, negated: undefined, isDnat, at }), name: '', holds }
 }
 
-/** Assumes that all claims are true; `undefined` if that contradicts the path. */
+/** Adds the assumption that all of `more` are true. Returns `undefined` if that contradicts the path. */
 export function assumeAll({ claims, misses }: Assumed, more: readonly Claim[]): Assumed | undefined {
   if (more.some((claim) => follows(claims, opposite(claim)))) return undefined
   const all = [...claims, ...more]
   return misses.some((miss) => miss.every((claim) => follows(all, claim))) ? undefined : { claims: all, misses }
 }
 
-/** Assumes that at least one claim is false; `undefined` if that contradicts the path. */
+/** Adds the assumption that at least one of `claims` is false. Returns `undefined` if that contradicts the path. */
 export function assumeNotAll(assumed: Assumed, claims: readonly Claim[]): Assumed | undefined {
   const open = claims.filter((claim) => !follows(assumed.claims, claim))
   if (open.length === 0) return undefined
@@ -50,6 +55,9 @@ function opposite(claim: Claim): Claim {
   return { ...claim, holds: !claim.holds }
 }
 
+/**
+ * Reports whether one of `claims` implies `claim`. For example, `-i eth0` implies `-i eth+` and rules out `-i cni0`.
+ */
 function follows(claims: readonly Claim[], claim: Claim): boolean {
   return claims.some((known) => {
     if (known.subject !== claim.subject) return false

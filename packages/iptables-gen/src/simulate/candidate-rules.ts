@@ -1,4 +1,5 @@
-// The rules of a long chain that a packet can match. Without this, each packet walks past the rules of every Service.
+// Speeds up the simulator by indexing long chains by destination address and port. Without the index, every packet
+// would be tested against the rules of every Service. Called by walk-chain.ts.
 
 import { familyBits, groupBy } from '@kubewire/kube-model'
 import { oncePer } from '../once-per.ts'
@@ -7,7 +8,10 @@ import type { Rule } from '../ruleset/rule.ts'
 
 const shortChain = 32
 
-/** Rules with their indexes, in order. A rule that changes the destination also ends the chain. */
+/**
+ * Returns the rules that could match the packet, with their indexes, in chain order. One lookup per chain is enough,
+ * because a rule that changes the destination also ends the chain.
+ */
 export function candidateRules(rules: readonly Rule[], packet: PacketState): Iterable<readonly [number, Rule]> {
   const { destination, destinationPort, isDestinationUnknown } = packet
   if (rules.length <= shortChain || isDestinationUnknown || destinationPort === undefined) return rules.entries()
@@ -19,7 +23,7 @@ const indexOf = oncePer((rules: readonly Rule[]) =>
   groupBy(rules.entries(), ([, rule]) => soleDestination(rule).address ?? soleDestination(rule).port),
 )
 
-/** The one destination address and the one port that a rule requires, where it does. */
+/** Returns the single destination address and the single destination port that a rule requires, if it has them. */
 export function soleDestination({ matches }: Rule): { readonly address?: string; readonly port?: number } {
   const sole: { address?: string; port?: number } = {}
   for (const match of matches) {

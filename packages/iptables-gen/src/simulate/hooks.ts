@@ -1,8 +1,9 @@
-// Which tables a packet meets in which order. Source: netfilter hook priorities (linux/netfilter_ipv4.h).
+// The order in which a packet traverses the iptables tables at each netfilter hook, for the simulator in run.ts.
+// Source: netfilter hook priorities (linux/netfilter_ipv4.h).
 
 import type { TableName } from '../ruleset/ruleset.ts'
 
-/** One table at one hook; the built-in chain has the hook's name. */
+/** One table at one hook. The packet enters the built-in chain that is named after the hook. */
 export interface Stage {
   readonly hook: 'PREROUTING' | 'INPUT' | 'FORWARD' | 'OUTPUT' | 'POSTROUTING'
   readonly table: TableName
@@ -12,18 +13,21 @@ function stages(hook: Stage['hook'], ...tables: readonly TableName[]): readonly 
   return tables.map((table) => ({ hook, table }))
 }
 
-/** Before the routing decision of an arriving packet. */
+/** For an incoming packet, before the routing decision. */
 export const prerouting: readonly Stage[] = stages('PREROUTING', 'raw', 'mangle', 'nat')
-/** A packet that this machine sent to itself, on its way back in: it was translated on the way out. */
+/**
+ * For a packet that the host sent to itself, as it comes back in. It skips the nat table, which it traversed on the way
+ * out.
+ */
 export const loopback: readonly Stage[] = [
   ...stages('PREROUTING', 'raw', 'mangle'),
   ...stages('INPUT', 'mangle', 'filter', 'security'),
 ]
-/** To a process of this machine; source translation of the nat table comes after the filter. */
+/** For a packet delivered to a local process. Here the nat table, which does SNAT, follows the filter table. */
 export const input: readonly Stage[] = stages('INPUT', 'mangle', 'filter', 'security', 'nat')
-/** Through this machine. */
+/** For a packet routed through the host. */
 export const forward: readonly Stage[] = stages('FORWARD', 'mangle', 'filter', 'security')
-/** From a process of this machine. */
+/** For a packet sent by a local process. */
 export const output: readonly Stage[] = stages('OUTPUT', 'raw', 'mangle', 'nat', 'filter', 'security')
-/** Out of this machine. */
+/** For a packet that is leaving the host. */
 export const postrouting: readonly Stage[] = stages('POSTROUTING', 'mangle', 'nat')

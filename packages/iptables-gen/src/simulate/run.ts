@@ -1,4 +1,6 @@
-// Follows a packet through the hooks of one machine. Knows netfilter only: never a Service, never our chain names.
+// `simulatePacket`, the entry point of the iptables simulator, used by `kubewire proxy explain` and the test matchers.
+// It takes a packet through the netfilter hooks of one host, and walk-chain.ts evaluates each chain. It models only
+// netfilter, and knows nothing about Services or kube-proxy's chain names.
 
 import { parseIp } from '@kubewire/kube-model'
 import { enterPacket, isForThisMachine, type Machine, type Packet, type PacketState } from '../packet.ts'
@@ -11,14 +13,14 @@ import { type Branch, type ChainResult, type StepList, type WalkLimits, walkChai
 const maxUndecided = 2000
 
 /**
- * Follows the first packet of a connection through a ruleset.
+ * Simulates the first packet of a connection against a ruleset. Pass the result to `explainPacket` for readable output.
  *
- * Random picks are enumerated with exact probabilities. Matches that nothing is known about are followed both ways and
- * named in `assumptions`.
+ * Random choices are enumerated with their exact probabilities. For a match that cannot be evaluated, both branches are
+ * followed, and the outcome lists it in `assumptions`.
  *
- * @param ruleset - built by `buildRuleset` or read by `parseSave`
- * @param machine - local addresses, and which `recent` lists hold the source
- * @returns every way the packet can go
+ * @param ruleset - from `buildRuleset` or `parseSave`
+ * @param machine - the host's local addresses, and optionally the contents of `recent` lists and ipsets
+ * @returns every path that the packet can take
  * @example
  * simulatePacket(ruleset, packet, { localAddresses: [] }).outcomes.map((o) => o.packet.destination.text)
  */
@@ -65,12 +67,14 @@ function runOutgoing(run: Run, start: Branch): void {
   }
 }
 
-// A packet to this machine leaves by `lo`. After DNAT in OUTPUT it is routed again.
+// Sets the output interface, which is `lo` for a local destination. It is called again after OUTPUT, because DNAT there
+// reroutes the packet.
 function leaving(branch: Branch, start: Branch): Branch {
   const outInterface = isForThisMachine(branch.packet) ? 'lo' : start.packet.outInterface
   return { ...branch, packet: { ...branch.packet, outInterface } }
 }
 
+/** Runs the stages in order. Records dropped and rejected paths as outcomes, and returns the paths that continue. */
 function runStages(
   run: Run,
   stages: readonly Stage[],

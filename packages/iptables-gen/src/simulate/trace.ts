@@ -1,48 +1,49 @@
-// What a simulation returns: every way the packet can go, with its probability and the rules that decided.
+// The result types of the iptables simulator: every path that a packet can take, with its probability and the rules
+// that matched.
 
 import type { Packet, PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import type { TableName } from '../ruleset/ruleset.ts'
 
-/** A rule that matched, or a policy that decided. */
+/** A rule that matched the packet, or a chain policy that dropped it. */
 export interface TraceStep {
   readonly table: TableName
   readonly hook: string
   readonly chain: string
-  /** Position in the chain, from 1; 0 for a policy. */
+  /** The rule's position in the chain, starting at 1. It is 0 for a policy. */
   readonly position: number
   readonly rule?: Rule
   readonly before: PacketState
-  /** The packet after the rule, where the rule changed it. */
+  /** The packet after the rule, if the rule changed it. */
   readonly after?: PacketState
-  /** Probability that the rule matched, where chance decided. */
+  /** The probability that the rule matches, if it has a random match. */
   readonly probability?: number
-  /** Matches that could not be decided, in words: this step assumes that they hold. */
+  /** Descriptions of what the simulator could not evaluate and assumed to be true in this step. */
   readonly assumes?: readonly string[]
 }
 
-/** One way the packet can go. */
+/** One path that the packet can take, and its result. */
 export interface Outcome {
   readonly verdict: 'accept' | 'drop' | 'reject'
-  /** ICMP answer of a reject. */
+  /** The `--reject-with` type, if the packet was rejected. */
   readonly rejectsWith?: string
-  /** Probability, 0 to 1, given the assumptions. */
+  /** The probability of this path, from 0 to 1, given its assumptions. */
   readonly probability: number
   readonly packet: PacketState
-  /** To a process of this machine, through it, or out of it. */
+  /** Whether the packet was delivered locally, forwarded, or sent out by a local process. */
   readonly path: 'input' | 'forward' | 'output'
   readonly steps: readonly TraceStep[]
-  /** What had to be assumed about matches that we do not know. */
+  /** The assumptions of all steps. */
   readonly assumptions: readonly string[]
 }
 
-/** All ways a packet can go. Probabilities add up to 1 when nothing had to be assumed. */
+/** All paths that a packet can take. Their probabilities add up to 1 if no assumption was needed. */
 export interface Trace {
   readonly packet: Packet
   readonly outcomes: readonly Outcome[]
-  /** More ways existed than are followed. */
+  /** True if the simulator reached its branch limit and omitted some paths. */
   readonly isCut: boolean
 }
 
-/** How an assumption about a target begins. */
+/** The start of an assumption about an unsupported target. explain.ts recognizes such assumptions by it. */
 export const unmodelledTarget = 'the unmodelled target'

@@ -1,4 +1,5 @@
-// Evaluates one chain for one packet, all ways at once: where chance or an unknown match decides, both are followed.
+// Evaluates one iptables chain, and the chains that it jumps to, against a packet. At a random match, or one that
+// cannot be evaluated, the path forks and both branches are followed. Called by run.ts for each built-in chain.
 
 import { LimitError } from '@kubewire/kube-model/internal'
 import { type Match, matchDefinition } from '../match/registry.ts'
@@ -13,13 +14,13 @@ import { candidateRules } from './candidate-rules.ts'
 import type { Stage } from './hooks.ts'
 import { type TraceStep, unmodelledTarget } from './trace.ts'
 
-/** Steps as a list that branches share. */
+/** A linked list of steps, newest first. Branches share its tail. */
 export interface StepList {
   readonly step: TraceStep
   readonly previous: StepList | undefined
 }
 
-/** One way so far. */
+/** The state of one path through the ruleset. */
 export interface Branch {
   readonly packet: PacketState
   readonly probability: number
@@ -27,26 +28,29 @@ export interface Branch {
   readonly assumed: Assumed
 }
 
-/** How a way left a chain. */
+/** How a path left a rule or chain. */
 export interface ChainResult {
   readonly branch: Branch
-  /** `through`: no rule decided, the caller goes on; `returned`: the caller of this chain goes on (RETURN, goto). */
+  /**
+   * `through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or a finished
+   * goto.
+   */
   readonly end: 'through' | 'returned' | 'accept' | 'drop' | 'reject'
   readonly rejectsWith?: string
 }
 
-/** Bounds of one simulation; shared by all chains of a packet. */
+/** The limits of one simulation, shared by all chains that the packet traverses. */
 export interface WalkLimits {
   branchesLeft: number
   isCut: boolean
-  /** The rules that have matched, on all paths. */
+  /** The number of rule matches so far, over all paths. */
   matches: number
 }
 
 const maxDepth = 64
 const maxMatches = 500_000
 
-/** Runs a packet through a chain of a table. */
+/** Runs a packet through a chain, and returns the result of every path. */
 export function walkChain(
   table: Table,
   chain: Chain,
@@ -81,7 +85,7 @@ export function walkChain(
     }
     open = next
   }
-  // Whoever called this chain goes on, whether we fell off its end or returned early.
+  // The calling chain continues both when the packet reaches the end of this chain and when it returns early.
   return [
     ...results.map((result) => (result.end === 'returned' ? { ...result, end: 'through' as const } : result)),
     ...open.map((branch) => ({ branch, end: 'through' as const })),
@@ -107,7 +111,7 @@ interface Walk {
   readonly depth: number
 }
 
-// The paths through a rule that may match; the one that misses it comes first.
+// Returns the paths through a rule that may match. The path on which it does not match comes first.
 function runRule(rule: Rule, branch: Branch, at: RulePlace, walk: Walk): readonly ChainResult[] {
   const { match, stage } = at
   const skipped = (changes: Partial<Branch>): ChainResult => ({ branch: { ...branch, ...changes }, end: 'through' })
@@ -123,7 +127,7 @@ function runRule(rule: Rule, branch: Branch, at: RulePlace, walk: Walk): readonl
   if (hit === undefined) return [skipped({})]
   if (miss === undefined) return enter(hit)
   const results = mayBranch(walk.limits) ? enter(hit) : []
-  // A rule that only logs or counts is no reason to split the path.
+  // Do not fork the path for a rule without an effect, such as one that only logs or counts.
   if (results.every((result) => result.end === 'through' && result.branch.packet === branch.packet))
     return [skipped({})]
   return [skipped({ assumed: miss }), ...results]
@@ -142,7 +146,8 @@ function matchRule(rule: Rule, packet: PacketState): RuleMatch {
   return { probability, unknown: unknown ?? [] }
 }
 
-// Every undecided rule may double the number of ways; past the bound only the way without it is followed.
+// Each rule that cannot be evaluated may double the number of paths. Past the limit, such rules are assumed not to
+// match.
 function mayBranch(limits: WalkLimits): boolean {
   limits.branchesLeft--
   if (limits.branchesLeft >= 0) return true
@@ -207,7 +212,7 @@ function jumpTo(
   const chain = context.table.get(effect.chain)
   if (chain === undefined) return [{ branch, end: 'through' }]
   const results = walkChain(context.table, chain, branch, context.stage, context.limits, context.depth + 1)
-  // After a goto the end of the other chain is the end of this one.
+  // After a goto, reaching the end of the target chain also ends the current chain.
   if (effect.returns) return results
   return results.map((result) => (result.end === 'through' ? { ...result, end: 'returned' as const } : result))
 }
@@ -218,7 +223,7 @@ function assuming(branch: Branch, text: string | undefined): Branch {
   return { ...branch, steps: { ...steps, step: { ...steps.step, assumes: [...(steps.step.assumes ?? []), text] } } }
 }
 
-// Later rules find the packet in a `recent` list to which this rule adds it.
+// Adds the packet's source to the lists of the rule's `-m recent --set` matches, so that later rules find it there.
 function remembered(packet: PacketState, rule: Rule): PacketState {
   const names = rule.matches.flatMap((match) => (match.kind === 'recent' && match.action === 'set' ? [match.name] : []))
   if (names.length === 0) return packet
@@ -226,6 +231,7 @@ function remembered(packet: PacketState, rule: Rule): PacketState {
   return { ...packet, machine: { ...machine, recentLists: new Set([...(machine.recentLists ?? []), ...names]) } }
 }
 
+/** Replaces the branch's packet, and records the change in the last step. */
 function changed(branch: Branch, after: PacketState): Branch {
   const { destination, destinationPort, isDnat } = branch.packet
   const packet = after.isDnat && !isDnat ? { ...after, original: { destination, destinationPort } } : after

@@ -1,37 +1,38 @@
-// The contract of a target: how it is written, read back, and what it does to a packet.
+// The interface that each supported iptables target implements: how to print it, parse it, and apply it to a simulated
+// packet. The implementations are in this directory, and registry.ts lists them.
 
 import type { PrintStyle, RuleOption } from '../match/define.ts'
 import type { PacketState } from '../packet.ts'
 
-/** What a target does: go on, go elsewhere, or decide. */
+/** The effect of a target on a simulated packet. */
 export type Effect =
   | { readonly kind: 'continue'; readonly packet: PacketState }
   | { readonly kind: 'jump'; readonly chain: string; readonly returns: boolean }
   | { readonly kind: 'return' }
-  /** Ends this table at this hook. */
+  /** Ends the traversal of this table at this hook. */
   | { readonly kind: 'accept'; readonly packet: PacketState; readonly assumes?: string }
   | { readonly kind: 'drop' }
   | { readonly kind: 'reject'; readonly with: string }
-  /** Not known what it does; both going on and deciding are possible. */
+  /** The target is not modelled, so the simulator follows both continuing and accepting. */
   | { readonly kind: 'unknown' }
 
-/** How one kind of target is written, read and carried out. */
+/** The printer, parser and simulation of one kind of target. */
 export interface TargetDefinition<T extends { readonly kind: string }> {
   readonly kind: T['kind']
-  /** Names after `-j`; a jump has none. */
+  /** The names after `-j` that this definition parses. Empty for a jump to a chain. */
   readonly names: readonly string[]
-  /** Option names and how many values each takes. */
+  /** The number of values that each option takes, by option name. */
   readonly options: { readonly [name: string]: number }
-  /** Text after `-j`, the name included, words quoted where they need it. */
+  /** Prints the text after `-j`, including the target's name and quoted where necessary. */
   print(target: T, style: PrintStyle): string
-  /** The target of this name and these options, `undefined` when something is not understood. */
+  /** Builds the target from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], name: string): T | undefined
   act(target: T, packet: PacketState): Effect
-  /** What happens, in words, for traces. */
+  /** Describes what happens to the packet, such as "is dropped", for traces. */
   describe(target: T): string
 }
 
-/** Declares a target; exists for type inference. */
+/** Returns its argument. It exists only for type inference. */
 export function defineTarget<T extends { readonly kind: string }>(
   definition: TargetDefinition<T>,
 ): TargetDefinition<T> {

@@ -1,3 +1,5 @@
+// Prints, parses and simulates the iptables target DNAT, with which kube-proxy sends a packet to an endpoint.
+
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
@@ -8,7 +10,7 @@ export interface DnatTarget {
   readonly port?: number
 }
 
-/** `-j DNAT` to one address; ranges are not read. */
+/** Supports a single address and port. A rule with a range or further options becomes an opaque target. */
 export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   kind: 'dnat',
   names: ['DNAT'],

@@ -1,5 +1,5 @@
-// What the targets of CNI plugins, meshes and firewalls do. The proxy never writes them, so they stay opaque words in the
-// model. Source: iptables-extensions(8).
+// Simulates iptables targets that CNI plugins, service meshes and firewalls use. kube-proxy never writes them, so the
+// parser keeps them as opaque arguments, and opaque.ts looks up their effect here. Source: iptables-extensions(8).
 
 import { contains, type Ip, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
 import { parseMark } from '../match/mark.ts'
@@ -10,13 +10,14 @@ import { markTarget } from './mark.ts'
 
 type Act = (words: readonly string[], packet: PacketState) => Effect
 
+/** Targets that change nothing that the simulator tracks. */
 const passive = [
   ...['LOG', 'NFLOG', 'ULOG', 'TRACE', 'AUDIT', 'TEE', 'IDLETIMER', 'RATEEST', 'SECMARK', 'CONNSECMARK'],
   ...['TCPMSS', 'TCPOPTSTRIP', 'TOS', 'DSCP', 'ECN', 'CLASSIFY', 'CHECKSUM'],
 ]
 const pass: Act = (_, packet) => ({ kind: 'continue', packet })
 
-/** The effect of each target, by name. */
+/** The simulation of each target, by name. */
 export const foreignTargets: ReadonlyMap<string, Act> = new Map<string, Act>([
   ...passive.map((name) => [name, pass] as const),
   ['NOTRACK', (_, packet) => decideTracking(packet, false)],
@@ -31,19 +32,23 @@ export const foreignTargets: ReadonlyMap<string, Act> = new Map<string, Act>([
   ['SET', forgetSet],
 ])
 
-// The first decision stands, and a packet that returns over loopback is already tracked (xt_CT.c).
+// The first NOTRACK or CT rule decides. A packet that comes back over loopback is already tracked (xt_CT.c).
 function decideTracking(packet: PacketState, tracks: boolean): Effect {
   if (!packet.isBeforeTracking) return { kind: 'continue', packet }
   return { kind: 'continue', packet: { ...packet, isBeforeTracking: false, ...(tracks ? {} : { isUntracked: true }) } }
 }
 
+/** Simulates SET by treating the modified ipset's contents as unknown from then on. */
 function forgetSet(words: readonly string[], packet: PacketState): Effect {
   const ipSets = new Map(packet.machine.ipSets)
   const wasKnown = ipSets.delete(valueAfter(words, '--add-set') ?? valueAfter(words, '--del-set') ?? '')
   return { kind: 'continue', packet: wasKnown ? { ...packet, machine: { ...packet.machine, ipSets } } : packet }
 }
 
-/** `--persistent`, `--random`, a port alone, or a range that holds the packet's port, which it then keeps. */
+/**
+ * Simulates DNAT with `--persistent`, `--random`, only a port, or a port range. A range is supported only if it
+ * contains the packet's port, which is then kept.
+ */
 function dnatWithOptions(words: readonly string[], packet: PacketState): Effect {
   const to = valueAfter(words, '--to-destination') ?? valueAfter(words, '--to') ?? ''
   const [, v6, v4, first, last = first] = /^(?:\[(.+)\]|([\d.]*))(?::(\d+)(?:-(\d+))?)?$/.exec(to) ?? []
@@ -82,7 +87,8 @@ function snat(words: readonly string[], packet: PacketState): Effect {
     : { kind: 'accept', packet: { ...packet, isSnat: true, snatSource } }
 }
 
-// An arriving packet gets the address of its interface, which is known only if the machine has no other.
+// An incoming packet is redirected to the address of its interface, which is known only if the host has exactly one
+// non-loopback address.
 function redirect(words: readonly string[], packet: PacketState): Effect {
   const ports = valueAfter(words, '--to-ports') ?? valueAfter(words, '--to-port') ?? valueAfter(words, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)

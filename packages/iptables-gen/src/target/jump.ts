@@ -1,14 +1,15 @@
+// Prints, parses and simulates an iptables jump or goto to another chain.
+
 import { quoteWord } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
-/** `-j CHAIN`, or `-g CHAIN` which does not come back here. */
+/** `-j CHAIN`, or `-g CHAIN`, which does not return to the current chain. */
 export interface JumpTarget {
   readonly kind: 'jump'
   readonly chain: string
   readonly isGoto?: boolean
 }
 
-/** A jump to a chain of the same table. */
 export const jump: TargetDefinition<JumpTarget> = defineTarget<JumpTarget>({
   kind: 'jump',
   names: [],

@@ -1,14 +1,18 @@
+// Prints, parses and simulates the iptables target MARK, with which kube-proxy flags packets for masquerading.
+
 import { longHex, parseMark, printMark } from '../match/mark.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
-/** `-j MARK --set-xmark VALUE/MASK`: clears the bits of the mask, then flips those of the value. */
+/** `-j MARK --set-xmark VALUE/MASK`, which clears the bits in the mask and then XORs the value. */
 export interface MarkTarget {
   readonly kind: 'mark'
   readonly value: number
   readonly mask: number
 }
 
-/** `-j MARK`. kube-proxy writes `--or-mark M` for M/M and `--xor-mark M` for M/0. */
+/**
+ * Normalizes all MARK options to a value and mask. kube-proxy writes `--or-mark M` for M/M, and `--xor-mark M` for M/0.
+ */
 export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>({
   kind: 'mark',
   names: ['MARK'],

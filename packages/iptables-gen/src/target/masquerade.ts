@@ -1,12 +1,13 @@
+// Prints, parses and simulates the iptables target MASQUERADE.
+
 import { defineTarget, type TargetDefinition } from './define.ts'
 
-/** `-j MASQUERADE [--random-fully]`: the source becomes an address of the outgoing interface. */
+/** `-j MASQUERADE [--random-fully]`, which changes the source to an address of the outgoing interface. */
 export interface MasqueradeTarget {
   readonly kind: 'masquerade'
   readonly randomFully?: boolean
 }
 
-/** `-j MASQUERADE`. */
 export const masquerade: TargetDefinition<MasqueradeTarget> = defineTarget<MasqueradeTarget>({
   kind: 'masquerade',
   names: ['MASQUERADE'],

@@ -1,17 +1,18 @@
-// A target that we do not know: its words are kept, printed back, and named in traces.
+// The fallback for iptables targets that have no definition of their own. The parser keeps their arguments, so that
+// they can be printed unchanged and shown in traces. foreign.ts simulates the common ones.
 
 import { quoteWord } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 import { foreignTargets } from './foreign.ts'
 
-/** An unknown target with the words that followed it. */
+/** An unsupported target, with its arguments. */
 export interface OpaqueTarget {
   readonly kind: 'opaque'
   readonly name: string
   readonly words: readonly string[]
 }
 
-/** Everything no other definition reads. */
+/** The definition for every target that no other definition can parse. */
 export const opaqueTarget: TargetDefinition<OpaqueTarget> = defineTarget<OpaqueTarget>({
   kind: 'opaque',
   names: [],

@@ -1,4 +1,5 @@
-// The targets we know. A new one is one file beside this, named in the union and in the list.
+// Lists the supported iptables targets, for the parser, the printer and the simulator. To add one, create a file in
+// this directory and add it to `Target` and `targets`.
 
 import type { TargetDefinition } from './define.ts'
 import { type DnatTarget, dnat } from './dnat.ts'
@@ -9,7 +10,7 @@ import { type OpaqueTarget, opaqueTarget } from './opaque.ts'
 import { type RejectTarget, reject } from './reject.ts'
 import { type AcceptTarget, accept, type DropTarget, drop, type ReturnTarget, returnTarget } from './verdict.ts'
 
-/** Any target that a rule may have. */
+/** The action of an iptables rule, such as `-j DNAT` or a jump to a chain. */
 export type Target =
   | JumpTarget
   | ReturnTarget
@@ -21,7 +22,6 @@ export type Target =
   | MarkTarget
   | OpaqueTarget
 
-/** All definitions. */
 export const targets: readonly TargetDefinition<Target>[] = [
   jump,
   returnTarget,
@@ -37,14 +37,14 @@ export const targets: readonly TargetDefinition<Target>[] = [
 const byKind = new Map(targets.map((definition) => [definition.kind, definition]))
 const byName = new Map(targets.flatMap((definition) => definition.names.map((name) => [name, definition] as const)))
 
-/** The definition of a target. */
+/** Returns the definition that prints and simulates a target. */
 export function targetDefinition(target: Target): TargetDefinition<Target> {
   const definition = byKind.get(target.kind)
   if (definition === undefined) throw new Error(`no definition of target ${target.kind}`)
   return definition
 }
 
-/** The definition that reads `-j NAME`, unless NAME is a chain. */
+/** Returns the definition that parses `-j NAME`, or `undefined` for a chain or an unsupported target. */
 export function targetOfName(name: string): TargetDefinition<Target> | undefined {
   return byName.get(name)
 }

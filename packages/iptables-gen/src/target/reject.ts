@@ -1,10 +1,12 @@
+// Prints, parses and simulates the iptables target REJECT, which kube-proxy uses for Services without endpoints.
+
 import { quoteWord } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
 /** `-j REJECT [--reject-with TYPE]`. */
 export interface RejectTarget {
   readonly kind: 'reject'
-  /** ICMP or TCP answer; the family's port-unreachable when absent. */
+  /** The response type, such as `tcp-reset`. The default is ICMP port unreachable. */
   readonly with?: string
 }
 
@@ -13,7 +15,6 @@ const portUnreachable: { readonly [family: number]: string } = {
   6: 'icmp6-port-unreachable',
 }
 
-/** `-j REJECT`. */
 export const reject: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>({
   kind: 'reject',
   names: ['REJECT'],

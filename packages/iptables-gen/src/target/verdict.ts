@@ -1,8 +1,8 @@
-// The three targets without options: ACCEPT, DROP, RETURN.
+// Prints, parses and simulates the iptables targets without options: ACCEPT, DROP and RETURN.
 
 import { defineTarget, type TargetDefinition } from './define.ts'
 
-/** `-j ACCEPT`: this table lets the packet pass. */
+/** `-j ACCEPT`, which ends the traversal of the current table. */
 export interface AcceptTarget {
   readonly kind: 'accept'
 }
@@ -12,12 +12,11 @@ export interface DropTarget {
   readonly kind: 'drop'
 }
 
-/** `-j RETURN`: back to the calling chain, or the policy of a built-in one. */
+/** `-j RETURN`, which returns to the calling chain. In a built-in chain, the policy applies. */
 export interface ReturnTarget {
   readonly kind: 'return'
 }
 
-/** `-j ACCEPT`. */
 export const accept: TargetDefinition<AcceptTarget> = defineTarget<AcceptTarget>({
   kind: 'accept',
   names: ['ACCEPT'],
@@ -28,7 +27,6 @@ export const accept: TargetDefinition<AcceptTarget> = defineTarget<AcceptTarget>
   describe: () => 'is accepted',
 })
 
-/** `-j DROP`. */
 export const drop: TargetDefinition<DropTarget> = defineTarget<DropTarget>({
   kind: 'drop',
   names: ['DROP'],
@@ -39,7 +37,6 @@ export const drop: TargetDefinition<DropTarget> = defineTarget<DropTarget>({
   describe: () => 'is dropped',
 })
 
-/** `-j RETURN`. */
 export const returnTarget: TargetDefinition<ReturnTarget> = defineTarget<ReturnTarget>({
   kind: 'return',
   names: ['RETURN'],

@@ -1,4 +1,5 @@
-// What a packet test must assume about manifests, and what it cannot.
+// Fills in what manifests do not say about a cluster, for the `toDeliver` matcher, and detects when they say too little
+// to decide a test.
 import {
   type ClusterSnapshot,
   contains,
@@ -15,7 +16,9 @@ import {
 } from '@kubewire/kube-model'
 import { type PacketSetup, podNetworks } from './packet-setup.ts'
 
-/** A DaemonSet has a Pod on the node under test, also if the objects have no Node. */
+/**
+ * Adds a Node if the objects contain a DaemonSet but no Node, so that the DaemonSet has a Pod on the node under test.
+ */
 export function withNode(objects: readonly KubeObject[], name: string): readonly KubeObject[] {
   const has = (wanted: string): boolean => objects.some(({ kind }) => kind === wanted)
   return has('DaemonSet') && !has('Node')
@@ -23,7 +26,8 @@ export function withNode(objects: readonly KubeObject[], name: string): readonly
     : objects
 }
 
-// RFC 1918, RFC 6598, RFC 2544 and the reserved block, which GKE offers. IPv6 Pods may have any address.
+// The ranges that a Pod network could use: RFC 1918, RFC 6598, RFC 2544, and the reserved block that GKE offers. IPv6
+// Pods may have any address.
 const possiblePodNetworks = [
   '10.0.0.0/8',
   '172.16.0.0/12',
@@ -34,7 +38,9 @@ const possiblePodNetworks = [
   '::/0',
 ]
 
-/** Whether an address belongs to a Pod; `undefined` if neither the test nor the objects say. */
+/**
+ * Reports whether an address belongs to a Pod. Returns `undefined` if neither the setup nor the objects determine that.
+ */
 export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: ClusterSnapshot): boolean | undefined {
   const isIn = (texts: readonly string[]): boolean =>
     texts.flatMap((text) => parseCidr(text) ?? []).some((network) => contains(network, client))
@@ -45,7 +51,10 @@ export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: Cl
   return isIn(possiblePodNetworks) && !isIn(['2001:db8::/32']) ? undefined : false
 }
 
-/** A Service with source ranges, with the load balancer address at which a client outside the cluster meets them. */
+/**
+ * Gives a LoadBalancer Service with source ranges a placeholder load balancer IP, because the ranges apply only at that
+ * address. Returns `undefined` for any other Service.
+ */
 export function throughBalancer(
   service: Service | undefined,
   client: Ip,
@@ -56,7 +65,10 @@ export function throughBalancer(
   return ip && { ip, service: { ...service, status: { loadBalancer: { ingress: [{ ip: ip.text }] } } } }
 }
 
-/** Why a packet to a Service that the rules drop or reject may still be delivered. */
+/**
+ * Returns the reason why a packet that the generated rules drop or reject might be delivered in the real cluster, if
+ * there is one.
+ */
 export function whyNotKnown(
   service: Service,
   { endpointSlices }: ClusterSnapshot,

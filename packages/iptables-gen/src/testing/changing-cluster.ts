@@ -1,14 +1,14 @@
-// A small cluster that changes in every way that matters to rules, step by step. For tests of builders that are told what
-// changed.
+// A small cluster that property tests mutate step by step, to check the incremental builders. Its changes cover Service
+// types, traffic policy, session affinity, ports and endpoints.
 
 import { type EndpointSlice, type Service, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import type { ProxySnapshot } from '../proxy/build-ruleset.ts'
 
-/** How many Services a changing cluster has at most. */
+/** The maximum number of Services in a `ChangingCluster`. */
 export const serviceCount = 6
 
-/** One change of one Service. */
+/** A change that replaces one Service, replaces its endpoints, or deletes it. */
 export interface Change {
   readonly index: number
   readonly kind: 'service' | 'endpoints' | 'gone'
@@ -19,10 +19,10 @@ export interface Change {
   readonly endpoints: readonly number[]
 }
 
-/** How many changes there are: every number below gives one. */
+/** The number of possible changes. `changeOf` accepts any integer below it. */
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 
-/** The change that a number stands for. */
+/** Decodes an integer into a change, so that a test can generate changes from random numbers. */
 export function changeOf(number: number): Change {
   let rest = number
   const take = (choices: number): number => {
@@ -43,7 +43,9 @@ export function changeOf(number: number): Change {
   }
 }
 
-/** Objects of a cluster that changes. */
+/**
+ * The Services and EndpointSlices of a test cluster. `apply` makes a change and returns the Service's `namespace/name`.
+ */
 export class ChangingCluster {
   readonly services: Map<string, Service> = new Map()
   readonly slices: Map<string, EndpointSlice> = new Map()
@@ -86,7 +88,7 @@ function randomService(key: string, index: number, shape: Omit<Change, 'index' |
         ...(shape.hasTwoPorts ? [{ name: 'dns', port: 53, protocol: 'UDP' as const }] : []),
       ],
       ...(shape.isSticky ? { sessionAffinity: 'ClientIP' } : {}),
-      // Several Services may want the same front end.
+      // The shared external IP makes several Services compete for one address and port.
       ...(shape.hasTwoPorts ? { externalIPs: ['192.0.2.200'] } : {}),
       ...(shape.isLocal && shape.type !== 'ClusterIP' ? { externalTrafficPolicy: 'Local' } : {}),
       ...(shape.isLocal && shape.type === 'LoadBalancer' ? { loadBalancerSourceRanges: ['203.0.113.0/24'] } : {}),

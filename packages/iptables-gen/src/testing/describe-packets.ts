@@ -1,5 +1,6 @@
-// Packet tables: rows of "from, to, lands on, source rewritten, why", run against the rules of some objects. For our
-// tests and for users' own: it takes the test functions as an argument and so runs under vitest, jest or node:test.
+// The `/testing` entry point: table-driven packet tests. Each row names a client, a destination and the expected
+// result, and is simulated against the rules generated from the given objects. The test functions are passed in, so it
+// works with vitest, jest and node:test.
 
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { matchPacket } from './match-packet.ts'
@@ -9,8 +10,8 @@ export { packetMatchers } from './match-packet.ts'
 export type { PacketSetup } from './packet-setup.ts'
 
 /**
- * One test: the client, the destination, where the packet lands, whether its source is rewritten, and the test's name.
- * The first three are spelled as for the matcher `toDeliver`.
+ * One test: the client, the destination, the expected targets, whether the source is masqueraded, and the test's name.
+ * The first three have the syntax of the `toDeliver` matcher.
  */
 export type PacketRow = readonly [
   from: string,
@@ -20,14 +21,14 @@ export type PacketRow = readonly [
   because: string,
 ]
 
-/** The two functions of a test runner. */
+/** The `describe` and `test` functions of a test runner. */
 export interface TestRunner {
   readonly describe: (name: string, body: () => void) => void
   readonly test: (name: string, body: () => void) => void
 }
 
 /**
- * Makes the function that describes packet tables with the given test runner.
+ * Returns a function that declares a suite with one test for each row, using the given test runner.
  *
  * @example
  * import { describe, test } from 'vitest'
@@ -52,9 +53,10 @@ export function createDescribePackets(
 }
 
 /**
- * Returns why a row does not hold, or `undefined` if it does. An undefined `isSourceRewritten` is not compared.
+ * Checks one row, and returns the failure message, or `undefined` if it passes. Masquerading is not checked if
+ * `isSourceRewritten` is `undefined`.
  *
- * @throws Error when the row is malformed or names an object that does not exist
+ * @throws Error if the row is malformed or names an object that does not exist
  */
 export function checkPacket(
   setup: PacketSetup,

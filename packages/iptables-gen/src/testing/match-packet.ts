@@ -1,4 +1,6 @@
-// One packet against an expectation. Both are read in full before anything is compared, so a typo always throws.
+// Implements the `toDeliver` matcher and the rows of packet tables: it generates rules from the objects, simulates one
+// packet, and compares the result with the expectation. All arguments are validated before the comparison, so a typo
+// throws even under `.not`.
 
 import {
   type ClusterSnapshot,
@@ -35,7 +37,7 @@ interface Expectation {
 interface Client {
   readonly source: Ip
   readonly isPod: boolean
-  /** It knows a Service with source ranges by its load balancer. */
+  /** If true, the client reaches a Service that has source ranges through its load balancer IP. */
   readonly usesBalancer: boolean
 }
 
@@ -61,7 +63,10 @@ function toDeliver(
   return { pass, message: () => `${from} → ${to}: ${message()}` }
 }
 
-/** Traces the packet through `rules`, or else through the rules of the objects. */
+/**
+ * Simulates the packet against `rules`, or by default the rules generated from the setup's objects, and compares the
+ * result with the expectation.
+ */
 export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?: Ruleset): MatchResult {
   const { from, to, landsOn, isSourceRewritten } = expectation
   if ([from, to, landsOn].some((text) => typeof text !== 'string' || text.trim() === ''))
@@ -77,7 +82,8 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
   if (isPod !== undefined) return match({ source, isPod, usesBalancer: !isPod })
-  // What happens at the cluster IP holds for any client. That it does not happen must hold for a Pod and an outsider.
+  // The client may or may not be a Pod, so test it at the cluster IP. Report a mismatch only if the expectation fails
+  // both for a Pod and for an external client.
   const result = match({ source, isPod: false, usesBalancer: false })
   if (!result.pass && [true, false].some((isPod) => match({ source, isPod, usesBalancer: !isPod }).pass))
     throw new Error(`where ${from} → ${to} lands is not known: it depends on whether ${from} is a Pod; pass podCidr`)
@@ -105,7 +111,7 @@ function matchFrom(
     .trim()
     .split(/\s+/)
     .map((word) => landingOf(word, input))
-  // A Pod that is named is in the Pod network, whichever address it has.
+  // A client that is known to be a Pod is treated as inside the Pod network, whatever its address.
   const isPodElsewhere =
     isPod && setup.podCidr !== '' && !podNetworks(setup).some((network) => contains(network, source))
   const podCidr = isPodElsewhere ? { podCidr: `${source.text}/${familyBits(source.family)}` } : {}
@@ -132,7 +138,7 @@ function matchFrom(
     found.every((end) => wanted.some((fits) => fits(end))) &&
     wanted.every((fits) => found.some(fits)) &&
     rewritten === (isSourceRewritten ?? rewritten)
-  // To assert `rejected` is to say that the Service has no Pods.
+  // A test that expects `rejected` asserts that the Service has no Pods, so missing Pods do not make it inconclusive.
   const isLost = found.includes('dropped') || (found.includes('rejected') && !pass)
   const doubt =
     isLost && rules === undefined && service
@@ -166,7 +172,10 @@ function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): Pack
   return { ...setup, nodeAddresses: setup.nodeAddresses ?? ['192.0.2.11', ...own] }
 }
 
-/** Whether an end of the trace is what the word names. */
+/**
+ * Parses one item of `landsOn` into a predicate on a path's result, which is `ip:port`, `untouched`, `rejected` or
+ * `dropped`.
+ */
 function landingOf(word: string, input: Objects): (end: string) => boolean {
   if (['untouched', 'rejected', 'dropped'].includes(word)) return (end) => end === word
   const resolved = resolvePlace(word, input)

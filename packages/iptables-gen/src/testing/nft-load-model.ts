@@ -1,18 +1,18 @@
-// What `nft -f` does to one table, on lines instead of a kernel: enough to check that a text would be accepted and what it
-// leaves behind. Knows nothing of kube-proxy. For tests.
+// An in-memory model of how `nft -f` changes the `kube-proxy` table, for tests of the planner. It checks that a
+// transaction would be accepted and shows the resulting table. Rules are treated as plain text.
 
-/** A chain: its hook and its rules as they were written; a set or map: its definition and elements by key. */
+/** The modelled table: each chain's hook and rule text, and each set's or map's definition and elements by key. */
 export interface NftLoadModel {
   readonly chains: Map<string, { readonly hook: string; readonly rules: readonly string[] }>
   readonly containers: Map<string, { readonly head: string; readonly elements: Map<string, string> }>
 }
 
-/** A kernel without the table. */
+/** Returns the model of a kernel without the table. */
 export function emptyNftLoadModel(): NftLoadModel {
   return { chains: new Map(), containers: new Map() }
 }
 
-/** Carries out one transaction; throws, with nothing promised about the model, where the kernel would refuse it. */
+/** Applies one transaction. Throws if the kernel would reject it, and the model is then in an undefined state. */
 export function applyNftLoad(model: NftLoadModel, text: string): void {
   for (const line of text.split('\n')) if (line !== '') applyLine(model, line)
   for (const [name, { rules }] of model.chains)
@@ -21,7 +21,7 @@ export function applyNftLoad(model: NftLoadModel, text: string): void {
     for (const element of elements.values()) for (const to of namesIn(element)) requireName(model, to, `map ${name}`)
 }
 
-/** The model in words, to be compared. */
+/** Prints the model in a canonical order, for comparison. */
 export function printNftLoadModel({ chains, containers }: NftLoadModel): string {
   const lines = [
     ...[...chains].map(([name, { hook, rules }]) => `chain ${name} ${hook}\n${rules.join('\n')}`),
@@ -77,7 +77,7 @@ function addContainer(model: NftLoadModel, name: string, body: string): void {
   if (elements !== undefined) addElements(model, name, elements)
 }
 
-// The timeout may change, nothing else.
+// Removes the timeout, the only part of a definition that may change when a set is added again.
 function shapeOf(head: string): string {
   return head.replace(/ timeout \w+;/, '')
 }

@@ -1,4 +1,4 @@
-// The node of a packet test, with the defaults of a small cluster.
+// Describes the node on which a packet test (`toDeliver` or a packet table) runs, with defaults for a small cluster.
 
 import {
   type AnyObject,
@@ -18,16 +18,22 @@ export interface PacketSetup {
   readonly objects: readonly AnyObject[]
   /** The name of the node. */
   readonly node: string
-  /** The node's own addresses; default `192.0.2.11`. */
+  /** The node's IP addresses. The default is `192.0.2.11`. */
   readonly nodeAddresses?: readonly string[]
-  /** The Pod network, as kube-proxy's `clusterCIDR`; default `10.244.0.0/16`, empty for none. */
+  /**
+   * The Pod network, like kube-proxy's `clusterCIDR`, or empty for none. The default is
+   * `10.244.0.0/16,2001:db8:244::/48`.
+   */
   readonly podCidr?: string
-  /** If `false`, a Service may have Pods that the objects lack, so `.not` throws for a packet to one without any. */
+  /**
+   * Set to `false` if Services may have Pods that are not among the objects. A test that fails because a Service has no
+   * Pods then throws, even under `.not`.
+   */
   readonly isComplete?: boolean
   readonly options?: Partial<ProxyOptions>
 }
 
-/** The Pod network of each family. */
+/** Parses `podCidr` into one CIDR for each IP family. */
 export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: PacketSetup): readonly Cidr[] {
   return (podCidr === '' ? [] : podCidr.split(',')).map((text) => {
     const network = parseCidr(text.trim())
@@ -36,7 +42,7 @@ export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: Pac
   })
 }
 
-/** The options of the node's proxy. */
+/** Returns the rule generator's options for the node under test. */
 export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
   const detector = podNetworks(setup).find((network) => network.family === family)
   const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as
@@ -56,7 +62,7 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
   })
 }
 
-/** The node's own addresses. */
+/** Returns the node's local addresses, including loopback. */
 export function localPrefixes(setup: PacketSetup): readonly Cidr[] {
   const texts = [...(setup.nodeAddresses ?? ['192.0.2.11']), '::1']
   const addresses = texts.flatMap((text) => parseIp(text) ?? []).map((ip) => `${ip.text}/${familyBits(ip.family)}`)

@@ -1,10 +1,10 @@
-// Packets that show what each section of the rules is for. The tables run against the simulator beside the sections, and
-// against the kernel in `test/proxy/packets.kernel.ts`: where the two disagree, the simulator is wrong.
+// Test packets that exercise each kind of generated rule. They run against the simulator in unit tests, and against a
+// real kernel in `test/proxy/packets.kernel.ts`. If the two disagree, the simulator is wrong.
 
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import type { PacketRow, PacketSetup } from './describe-packets.ts'
 
-/** Packets to the same objects. */
+/** A group of test packets that share one set of objects. */
 export interface PacketTable {
   readonly title: string
   readonly setup: PacketSetup
@@ -58,7 +58,7 @@ const empty = [
 ]
 
 /**
- * All tables.
+ * The packet tables with which this package tests its own rules.
  *
  * @deprecated Since 0.2.0. Use `createDescribePackets` with tables of your own.
  */

@@ -1,7 +1,7 @@
-// What `iptables-restore --noflush` does to tables, on lines instead of a kernel: enough to check that a text would be
-// accepted and what it leaves behind. Knows nothing of kube-proxy. For tests.
+// An in-memory model of `iptables-restore --noflush`, for tests of the planner. It checks that the input would be
+// accepted and shows the resulting tables. Rules are treated as plain text.
 
-/** Lines of rules (without `-A CHAIN`) by chain, chains by table. */
+/** The rule lines, without `-A CHAIN`, by table and chain. */
 export type RestoreModel = Map<string, Map<string, string[]>>
 
 const builtIn: { readonly [table: string]: readonly string[] } = {
@@ -9,14 +9,16 @@ const builtIn: { readonly [table: string]: readonly string[] } = {
   nat: ['PREROUTING', 'INPUT', 'OUTPUT', 'POSTROUTING'],
 }
 
-/** A fresh kernel. */
+/** Returns the model of a kernel with only the empty built-in chains. */
 export function emptyRestoreModel(): RestoreModel {
   return new Map(
     Object.entries(builtIn).map(([table, chains]) => [table, new Map(chains.map((name) => [name, [] as string[]]))]),
   )
 }
 
-/** Carries out a text; throws, with nothing promised about the model, where the kernel would refuse it. */
+/**
+ * Applies iptables-restore input. Throws if the kernel would reject it, and the model is then in an undefined state.
+ */
 export function applyRestore(model: RestoreModel, text: string): void {
   let chains: Map<string, string[]> = new Map()
   for (const line of text.split('\n')) {
@@ -27,7 +29,7 @@ export function applyRestore(model: RestoreModel, text: string): void {
   }
 }
 
-/** The model as text that a parser of saved rules reads. */
+/** Prints the model in iptables-save format, which `parseSave` can read. */
 export function printRestoreModel(model: RestoreModel): string {
   const parts: string[] = []
   for (const [table, chains] of model) {

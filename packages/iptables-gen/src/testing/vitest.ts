@@ -1,9 +1,9 @@
-// Vitest matchers for packets. Importing this file adds them: `import '@kubewire/iptables-gen/testing/vitest'`.
+// Registers the `toDeliver` matcher with Vitest when imported: `import '@kubewire/iptables-gen/testing/vitest'`.
 
 import { expect } from 'vitest'
 import { packetMatchers } from './match-packet.ts'
 
-/** What the matchers look like on `expect(…)`. */
+/** The types of the matchers that this module adds to `expect(…)`. */
 export interface PacketMatchers {
   /**
    * Asserts where the Service rules of `{ objects, node }` send a new connection. NetworkPolicy is not considered.

@@ -1,4 +1,5 @@
-// `iptables -S` does not name its table, but lists the built-in chains first, and those differ between tables.
+// Converts `iptables -S` output to the iptables-save format that `parseSave` reads. That output does not name its
+// table, so the table is inferred from its built-in chains.
 
 const tables: ReadonlyMap<string, string> = new Map([
   ['INPUT FORWARD OUTPUT', 'filter'],
@@ -8,9 +9,9 @@ const tables: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Converts the output of `iptables -S`, for one table or several in a row, to the format of iptables-save.
+ * Converts the output of `iptables -S`, for one table or several concatenated, to the format of iptables-save.
  *
- * @returns `undefined` unless the text consists of whole tables, each once
+ * @returns `undefined` unless the text consists of complete tables, each appearing once
  */
 export function listingToSave(text: string): string | undefined {
   const listings = text
@@ -19,7 +20,7 @@ export function listingToSave(text: string): string | undefined {
   const names = listings.map((part) =>
     tables.get([...part.matchAll(/^-P (\w+)/gm)].map(([, chain]) => chain).join(' ')),
   )
-  // The security table has the chains of the filter table, and runs right after it.
+  // The security table has the same built-in chains as the filter table, so a second such listing is taken to be it.
   if (names.indexOf('filter') !== names.lastIndexOf('filter')) names[names.lastIndexOf('filter')] = 'security'
   if (names.length === 0 || names.includes(undefined) || new Set(names).size < names.length) return undefined
   const declared = (part: string): string =>

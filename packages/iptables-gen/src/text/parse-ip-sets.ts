@@ -1,11 +1,14 @@
-// The output of `ipset save`.
+// Parses the output of `ipset save`, so that the simulator can evaluate `-m set` matches.
 
 import { parseCidr } from '@kubewire/kube-model'
 import type { IpSetMember } from '../packet.ts'
 
 const knownTypes = /^(hash|bitmap):(ip|net|port)(,(ip|net|port))*$/
 
-/** Reads sets of addresses, prefixes and ports. A set with anything else is omitted, so that its content stays unknown. */
+/**
+ * Parses ipsets of addresses, CIDRs and ports, for `Machine.ipSets`. A set with any other type or member is omitted, so
+ * that the simulator treats its contents as unknown.
+ */
 export function parseIpSets(text: string): ReadonlyMap<string, readonly IpSetMember[]> {
   const sets = new Map<string, IpSetMember[]>()
   for (const line of text.split('\n')) {

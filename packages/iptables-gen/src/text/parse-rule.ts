@@ -1,12 +1,13 @@
-// The words of one rule → matches and target. Understands restore and save form alike; what it does not know is kept
-// as opaque words, so that any agent's rules can be read.
+// Parses the arguments of one iptables rule into matches and a target, for `parseSave`. It accepts both iptables-save
+// output and iptables-restore input. Unsupported matches and targets are kept as opaque arguments, so the rules of any
+// program can be parsed.
 
 import type { MatchDefinition, RuleOption } from '../match/define.ts'
 import { type Match, matchOfHeaderOption, matchOfModule } from '../match/registry.ts'
 import { type Rule, rule } from '../ruleset/rule.ts'
 import { type Target, targetOfName } from '../target/registry.ts'
 
-/** Reads the words after `-A CHAIN`; `isChain` tells jumps from targets that we do not know. */
+/** Parses the arguments after `-A CHAIN`. `isChain` distinguishes a jump to a chain from an unsupported target. */
 export function parseRuleWords(given: readonly string[], isChain: (name: string) => boolean): Rule {
   const words = given.includes('!') ? withNegationsFirst(given) : given
   const reading: Reading = { header: [], modules: [], target: undefined }
@@ -16,7 +17,7 @@ export function parseRuleWords(given: readonly string[], isChain: (name: string)
   return rule([...reading.header, ...modules], reading.target && finishTarget(reading.target, isChain))
 }
 
-/** Before version 1.4.3, iptables wrote `-s ! ADDRESS` for `! -s ADDRESS`. */
+/** Moves each `!` before its option. Before version 1.4.3, iptables wrote `-s ! ADDRESS` for `! -s ADDRESS`. */
 function withNegationsFirst(given: readonly string[]): readonly string[] {
   const words = [...given]
   for (const [i, word] of given.entries())
@@ -33,7 +34,7 @@ interface Module {
 interface TargetReading {
   readonly name: string
   readonly isGoto: boolean
-  /** How many modules were loaded before it. */
+  /** The number of `-m` modules that precede the target. */
   readonly after: number
   readonly options: RuleOption[]
 }
@@ -58,6 +59,7 @@ const longNames: { readonly [name: string]: string } = {
   '--goto': '-g',
 }
 
+/** Parses the option at index `at` into `reading`, and returns the index of the next option. */
 function readOption(
   words: readonly string[],
   at: number,
@@ -86,6 +88,7 @@ function readOption(
   return readModuleOption(words, start, negated, reading, isChain)
 }
 
+/** Assigns an option to the module or target that it belongs to, and returns the index of the next option. */
 function readModuleOption(
   words: readonly string[],
   start: number,
@@ -98,7 +101,8 @@ function readModuleOption(
     transportModule(name, reading) ??
     reading.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = reading.target
-  // Handwritten rules may have matches after the target. CONNMARK and `recent` both have a --mask.
+  // Handwritten rules may have match options after the target. `--mask` exists in both CONNMARK and `-m recent`, and
+  // goes to the target here.
   if (target?.after === reading.modules.length && (known === undefined || name === '--mask')) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
     return takeOption(words, start, negated, arity, target.options)
@@ -114,7 +118,10 @@ function readModuleOption(
 
 const transportOptions = new Set(['--dport', '--sport', '--destination-port', '--source-port', '--syn', '--tcp-flags'])
 
-/** `-p tcp` loads `-m tcp` when one of its options is used. After `-m multiport`, `--dport` is short for `--dports`. */
+/**
+ * Returns the transport module that an option belongs to, loading it implicitly as `-p tcp --dport` loads `-m tcp`.
+ * After `-m multiport`, `--dport` is instead short for `--dports`.
+ */
 function transportModule(option: string, { header, modules }: Reading): Module | undefined {
   if (!transportOptions.has(option) || (modules.at(-1)?.name === 'multiport' && option.endsWith('port')))
     return undefined
@@ -125,7 +132,7 @@ function transportModule(option: string, { header, modules }: Reading): Module |
   return modules.findLast((module) => module.name === name)
 }
 
-// An option of unknown arity takes the words up to the next one that looks like an option.
+// If the number of values is unknown, the option takes all arguments up to the next one that looks like an option.
 function takeOption(
   words: readonly string[],
   start: number,

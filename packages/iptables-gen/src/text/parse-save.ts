@@ -1,5 +1,5 @@
-// `iptables-save` output, or the input of iptables-restore → ruleset. Unknown matches and targets are kept as opaque
-// words; lines that are none of the format become problems.
+// Parses `iptables-save` output or iptables-restore input into a ruleset, for the planner, the audit and the simulator.
+// Unsupported matches and targets are kept as opaque arguments. Lines that cannot be parsed are reported as problems.
 
 import { type IpFamily, type Problem, quoteFound, type WithProblems, withProblems } from '@kubewire/kube-model'
 import type { Policy } from '../ruleset/chain.ts'
@@ -8,11 +8,11 @@ import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
 import { splitWords } from '../words.ts'
 import { parseRuleWords } from './parse-rule.ts'
 
-/** How a text is read. */
+/** Options of `parseSave`. */
 export interface ParseSaveOptions {
-  /** 4 unless given; iptables-save does not say. */
+  /** The IP family, which iptables-save output does not state. The default is 4. */
   readonly family?: IpFamily
-  /** For problems. */
+  /** The file name to show in problems. The default is `iptables-save`. */
   readonly fileName?: string
 }
 
@@ -22,9 +22,9 @@ interface OpenChain {
 }
 
 /**
- * Reads the output of iptables-save (with or without counters) or text for iptables-restore.
+ * Parses the output of iptables-save, with or without counters, or input for iptables-restore.
  *
- * @returns the ruleset and problems `IPT_SAVE_LINE` (a line outside the format) and `IPT_SAVE_TABLE` (unknown table)
+ * @returns the ruleset, with the problems `IPT_SAVE_LINE` (invalid line) and `IPT_SAVE_TABLE` (unknown table)
  * @example
  * parseSave('*nat\n:PREROUTING ACCEPT [0:0]\nCOMMIT\n').value.tables.nat?.get('PREROUTING')?.policy // 'ACCEPT'
  */
@@ -63,7 +63,7 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
   return withProblems({ family, tables: closeTables(tables) }, problems)
 }
 
-// Rules may jump to chains of their table that are declared anywhere in the text.
+// Collects all chain names first, because a rule may jump to a chain that is declared later in the text.
 function declaredChains(lines: readonly string[]): ReadonlySet<string> {
   const names = lines.flatMap((line) => /^(?::|-N )(\S+)/.exec(line)?.[1] ?? [])
   return new Set(names)
@@ -89,7 +89,7 @@ function readLine(line: string, chains: Map<string, OpenChain>, declared: Readon
   return true
 }
 
-// Names of chains, modules and targets stand without quotes wherever iptables prints them.
+// iptables never quotes the name of a chain, module or target, so a valid name needs no quoting.
 function isName(word: string): boolean {
   return /^[^\s"'\\\p{Cc}]+$/u.test(word)
 }

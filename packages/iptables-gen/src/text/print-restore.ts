@@ -1,5 +1,5 @@
-// Ruleset → text. Chain lines are sorted by name: iptables-nft keeps declared chains in a sorted list, and any other
-// order makes a large restore quadratic.
+// Prints chains and rulesets as iptables-restore input or iptables-save output. Chain declarations are sorted by name,
+// because iptables-nft keeps them in a sorted list, and any other order makes a large restore take quadratic time.
 
 import { compareText, type IpFamily } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -8,7 +8,7 @@ import { printSaveRule, restoreWords } from './print-rule.ts'
 
 const hookOrder = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
 
-/** The rules of a chain as lines for iptables-restore, each ending with a newline. */
+/** Prints the rules of a chain as iptables-restore lines, each ending with a newline. */
 export function printRestoreChain(chain: Chain, family: IpFamily): string {
   const start = `-A ${chain.name}`
   let text = ''
@@ -16,7 +16,7 @@ export function printRestoreChain(chain: Chain, family: IpFamily): string {
   return text
 }
 
-/** The rules of a chain as iptables-save prints them, each ending with a newline. */
+/** Prints the rules of a chain as iptables-save does, each ending with a newline. */
 export function printSaveChain(chain: Chain, family: IpFamily): string {
   let text = ''
   for (const rule of chain.rules) text += ruleLine(chain, printSaveRule(rule, family))
@@ -24,8 +24,9 @@ export function printSaveChain(chain: Chain, family: IpFamily): string {
 }
 
 /**
- * The whole ruleset as input for `iptables-restore --noflush`: built-in chains are left out, every other chain is
- * emptied and filled. An empty chain that others share (KUBE-FIREWALL) is not mentioned.
+ * Prints a ruleset as input for `iptables-restore --noflush` that flushes and refills each chain. It omits the built-in
+ * chains, and so the jumps from them, and also KUBE-FIREWALL if that shared chain is empty. For text that includes the
+ * jumps, use `generateRules`.
  *
  * @example
  * printRestore(buildRuleset(snapshot, proxyOptions({ family: 4, nodeName: 'node-a' })).ruleset)
@@ -46,7 +47,7 @@ export function printRestore(ruleset: Ruleset): string {
   return parts.join('')
 }
 
-/** The whole ruleset as iptables-save would print it, without counters and comment lines. */
+/** Prints a ruleset as iptables-save would, with zero counters and without its comment lines. */
 export function printSave(ruleset: Ruleset): string {
   let text = ''
   for (const name of tableNames) {

@@ -1,4 +1,5 @@
-// One rule → one line. The only place that decides where header options stand.
+// Prints one iptables rule, either as kube-proxy writes it or as iptables-save prints it. The two forms put the
+// "header" matches (`-s`, `-d`, `-i`, `-o` and `-p`) in different positions, and only this file decides where they go.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { MatchDefinition, PrintStyle } from '../match/define.ts'
@@ -9,16 +10,19 @@ import { type Target, targetDefinition } from '../target/registry.ts'
 const restoreStyles = { 4: { form: 'restore', family: 4 }, 6: { form: 'restore', family: 6 } } as const
 const saveStyles = { 4: { form: 'save', family: 4 }, 6: { form: 'save', family: 6 } } as const
 
-/** A rule without `-A CHAIN`, in the order of words that kube-proxy writes to iptables-restore. */
+/**
+ * Prints a rule without `-A CHAIN`, with the arguments in the order in which kube-proxy passes them to
+ * iptables-restore.
+ */
 export function printRestoreRule(rule: Rule, family: IpFamily): string {
   return restoreWords(rule, family).slice(1)
 }
 
 /**
- * The same with a blank before every word, for whoever writes something in front: a rule without words is empty.
+ * Like `printRestoreRule`, but with a space before every argument, so that the result can be appended to `-A CHAIN`.
  *
- * kube-proxy writes addresses after comment and addrtype but before every other module; where a rule asks for ports the
- * module is loaded, then come protocol and destination, then its ports, then the source.
+ * kube-proxy writes the protocol and addresses after the comment and addrtype modules, but before all others. In a rule
+ * with a port match, the order is `-m PROTOCOL`, protocol, destination, ports, source.
  */
 export function restoreWords({ matches, target }: Rule, family: IpFamily): string {
   const style = restoreStyles[family]
@@ -49,7 +53,7 @@ export function restoreWords({ matches, target }: Rule, family: IpFamily): strin
   return target === undefined ? text : text + targetWords(target, style)
 }
 
-/** A rule without `-A CHAIN`, as iptables-save 1.8.9 prints it. */
+/** Prints a rule without `-A CHAIN`, as iptables-save 1.8.9 does. */
 export function printSaveRule(rule: Rule, family: IpFamily): string {
   const style = saveStyles[family]
   const { matches } = rule
@@ -67,14 +71,16 @@ function add(text: string, words: string): string {
   return text === '' ? words : `${text} ${words}`
 }
 
-/** How many matches at the head of a rule are options of the rule itself. */
+/** Counts the header matches at the start of a rule. */
 function headerLength(matches: readonly Match[]): number {
   let length = 0
   while (length < matches.length && matchDefinition(matches[length] as Match).place === 'header') length += 1
   return length
 }
 
-/** The module that protocol and addresses are written with; -1 when they come before all modules. */
+/**
+ * Returns the index of the module with which the protocol and addresses are printed, or -1 if they precede all modules.
+ */
 function placeOfHeader(matches: readonly Match[], header: number): number {
   let place = -1
   for (let i = header; i < matches.length; i++) {

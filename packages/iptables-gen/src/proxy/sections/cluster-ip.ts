@@ -1,10 +1,11 @@
-// KUBE-SERVICES: the rule that catches traffic to a cluster IP.
+// Generates the rule in nat KUBE-SERVICES that matches traffic to a cluster IP. registry.ts lists it with the other
+// rule generators.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, clusterChain, localChain } from '../chain-names.ts'
 import { commentOf, originOf, type PortSection, placed, toAddress, transport } from './section.ts'
 
-/** Cluster IP → dispatch chain. */
+/** Sends traffic for the cluster IP to KUBE-SVC, or to KUBE-SVL under `internalTrafficPolicy: Local`. */
 export const clusterIpSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasInternal) return []

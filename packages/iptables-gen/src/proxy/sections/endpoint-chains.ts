@@ -1,4 +1,5 @@
-// KUBE-SVC and KUBE-SVL pick an endpoint, KUBE-SEP translates. Most rules of a cluster are made here.
+// Generates the KUBE-SVC and KUBE-SVL chains, which pick an endpoint, and the KUBE-SEP chains, which DNAT to it. These
+// make up most of a cluster's rules. registry.ts lists the generators in order.
 
 import type { Match } from '../../match/registry.ts'
 import type { Rule } from '../../ruleset/rule.ts'
@@ -20,17 +21,17 @@ import { affinityCheck, affinitySet } from './session-affinity.ts'
 
 const none: readonly Match[] = []
 
-/** Dispatch over the endpoints of policy Cluster. */
+/** Generates the KUBE-SVC rules, which pick an endpoint under the Cluster traffic policy. */
 export const clusterDispatchSection: OwnSection = (port, context) =>
   usesClusterEndpoints(port.facts)
     ? ownChain(clusterChain(port.hash), dispatch(port, port.endpoints.cluster, context))
     : []
 
-/** Dispatch over local endpoints. */
+/** Generates the KUBE-SVL rules, which pick an endpoint on this node. */
 export const localDispatchSection: OwnSection = (port, context) =>
   usesLocalEndpoints(port.facts) ? ownChain(localChain(port.hash), dispatch(port, port.endpoints.local, context)) : []
 
-/** KUBE-SEP of every reachable endpoint. */
+/** Generates a KUBE-SEP chain for each endpoint in use. */
 export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
   const { facts, endpoints } = port
   const origin = originOf(port)
@@ -45,7 +46,8 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
     return {
       name,
       rules: [
-        // Hairpin: a pod that reaches itself must see another source, or it answers itself directly.
+        // Hairpin: a Pod that reaches itself through the Service must be masqueraded, or its reply would bypass the
+        // NAT.
         { matches: [fromAddress(endpoint.ip), ...comment], target: toMarkMasq, origin },
         { matches, target: { kind: 'dnat', address: endpoint.ip.text, port: endpoint.port }, origin },
       ],
@@ -53,6 +55,7 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
   })
 }
 
+/** Returns the rules that pick one of the endpoints: first any session affinity checks, then a random choice. */
 function dispatch(port: NamedPort, endpoints: readonly EndpointFacts[], context: SectionContext): readonly Rule[] {
   const { facts } = port
   const { affinitySeconds } = facts
@@ -72,10 +75,13 @@ function dispatch(port: NamedPort, endpoints: readonly EndpointFacts[], context:
   return [...sticky, ...spread]
 }
 
-// Rules are values that never change, so those of many Services may share them.
+// Matches are immutable, so all Services share these precomputed ones.
 const shares: readonly (readonly Match[])[] = Array.from({ length: 33 }, (_, left) => makeShare(left))
 
-/** Takes one of `left` that are still to choose from; the last one takes all. */
+/**
+ * Returns the match that selects one of the `left` remaining endpoints with equal probability. The last endpoint needs
+ * no match.
+ */
 function shareOf(left: number): readonly Match[] {
   return shares[left] ?? makeShare(left)
 }

@@ -1,10 +1,11 @@
-// KUBE-SERVICES: the rules that catch traffic to external IPs.
+// Generates the rules in nat KUBE-SERVICES that match traffic to a Service's `externalIPs`. registry.ts lists them with
+// the other rule generators.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain } from '../chain-names.ts'
 import { commentOf, originOf, type PortSection, placed, toAddress, transport } from './section.ts'
 
-/** External IPs → KUBE-EXT. */
+/** Sends traffic for each external IP to the port's KUBE-EXT chain. */
 export const externalIpSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || facts.externalIps.length === 0) return []

@@ -1,15 +1,15 @@
-// KUBE-FORWARD: invalid packets are dropped, marked and established ones accepted.
+// Generates the static rules of KUBE-FORWARD, which drop INVALID packets and accept marked packets and established
+// connections. registry.ts lists them with the other rule generators.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
 import { commentOf, placed, type StaticSection } from './section.ts'
 
-/** nfacct object that counts packets dropped as INVALID. */
+/** The name of the nfacct counter for packets dropped as INVALID. */
 export const invalidCounter = 'ct_state_invalid_dropped_pkts'
 
-/** Static rules of KUBE-FORWARD. */
 export const forwardSection: StaticSection = ({ options, mark }) => [
-  // An INVALID packet would leave untranslated and reset the connection (kubernetes/kubernetes#74839).
+  // An INVALID packet would be forwarded without NAT and reset the connection (kubernetes/kubernetes#74839).
   ...(options.dropsInvalid
     ? placed(
         'filter',

@@ -1,10 +1,11 @@
-// filter KUBE-NODEPORTS: health check node ports are let in, with or without endpoints.
+// Generates the rule in filter KUBE-NODEPORTS that accepts traffic to a health check node port, whether or not the
+// Service has endpoints. registry.ts lists it with the other rule generators.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
 import { commentOf, originOf, type PortSection, placed, transport } from './section.ts'
 
-/** ACCEPT of the health check node port; once per service port. */
+/** Accepts the health check node port. The rule is repeated for each port of the Service. */
 export const healthCheckSection: PortSection = (port) => {
   const { facts } = port
   if (facts.healthCheckNodePort === undefined) return []

@@ -1,5 +1,6 @@
-// The jumps from built-in chains, in the order in which they are inserted: each goes to the head, so that the last one
-// ends up first. Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, iptablesJumpChains.
+// The jumps from the built-in chains to kube-proxy's chains, used to build the ruleset and to clean it up. They are
+// listed in insertion order. Each is inserted at the head of its chain, so the last one ends up first. Source:
+// kube-proxy 1.36 pkg/proxy/iptables/proxier.go, iptablesJumpChains.
 
 import type { Match } from '../../match/registry.ts'
 import { type Rule, rule } from '../../ruleset/rule.ts'
@@ -7,7 +8,7 @@ import type { TableName } from '../../ruleset/ruleset.ts'
 import { chainNames } from '../chain-names.ts'
 import { commentOf } from './section.ts'
 
-/** One jump. */
+/** A rule in the built-in chain `from` that jumps to kube-proxy's chain `to`. */
 export interface JumpHook {
   readonly table: TableName
   readonly from: string
@@ -25,7 +26,7 @@ const outsidePortals = commentOf('kubernetes externally-visible service portals'
 const portals = commentOf('kubernetes service portals')
 const balancerFirewall = commentOf('kubernetes load balancer firewall')
 
-/** All jumps, made in both families. */
+/** All of kube-proxy's jumps from built-in chains. They are the same in both IP families. */
 export const jumpHooks: readonly JumpHook[] = [
   hook('filter', 'INPUT', chainNames.externalServices, isNew, outsidePortals),
   hook('filter', 'FORWARD', chainNames.externalServices, isNew, outsidePortals),
@@ -39,7 +40,8 @@ export const jumpHooks: readonly JumpHook[] = [
   hook('nat', 'OUTPUT', chainNames.services, portals),
   hook('nat', 'PREROUTING', chainNames.services, portals),
   hook('nat', 'POSTROUTING', chainNames.postrouting, commentOf('kubernetes postrouting rules')),
-  // The chain is shared with the kubelet: it is made if missing, and written only with localhost node ports.
+  // KUBE-FIREWALL is shared with the kubelet. It is created if missing, but its rules are written only with
+  // `localhostNodePorts`.
   hook('filter', 'INPUT', chainNames.firewall),
   hook('filter', 'OUTPUT', chainNames.firewall),
 ]

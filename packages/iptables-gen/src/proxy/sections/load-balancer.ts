@@ -1,11 +1,12 @@
-// KUBE-SERVICES: the rules that catch traffic to load-balancer addresses; with source ranges they lead to KUBE-FW, and
-// what KUBE-FW does not admit is dropped in the filter table.
+// Generates the rules in nat KUBE-SERVICES that match traffic to load balancer IPs. With `loadBalancerSourceRanges`
+// they jump to KUBE-FW, and a rule in the filter table drops what KUBE-FW does not accept. registry.ts lists them with
+// the other rule generators.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain, firewallChain } from '../chain-names.ts'
 import { commentOf, originOf, type PortSection, placed, toAddress, transport } from './section.ts'
 
-/** Load-balancer addresses → KUBE-EXT or KUBE-FW. */
+/** Sends traffic for each load balancer IP to KUBE-EXT, or to KUBE-FW if the Service has source ranges. */
 export const loadBalancerSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || facts.vips.length === 0) return []

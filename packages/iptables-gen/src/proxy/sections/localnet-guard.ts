@@ -1,15 +1,16 @@
-// With localhost node ports the kernel routes 127/8 (route_localnet); this rule keeps outsiders from using that.
-// Source: kube-proxy 1.36, KUBE-FIREWALL; CVE-2020-8558.
+// Generates the KUBE-FIREWALL rule that blocks other hosts from reaching 127.0.0.0/8. It is needed because localhost
+// NodePorts set `route_localnet`, which makes the kernel route that range. registry.ts lists it with the other rule
+// generators. Source: kube-proxy 1.36, KUBE-FIREWALL; CVE-2020-8558.
 
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
 import { commentOf, placed, type StaticSection } from './section.ts'
 
-/** 127.0.0.0/8. */
+/** The IPv4 loopback range. */
 export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
 
-/** The anti-martian rule of KUBE-FIREWALL. */
+/** Drops new connections to loopback addresses from non-loopback sources, if `localhostNodePorts` is on. */
 export const localnetGuardSection: StaticSection = ({ options }) =>
   options.localhostNodePorts
     ? placed(

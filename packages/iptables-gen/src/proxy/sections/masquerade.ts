@@ -1,16 +1,16 @@
-// KUBE-MARK-MASQ marks, KUBE-POSTROUTING masquerades what is marked.
+// Generates the static rules for masquerading: KUBE-MARK-MASQ marks a packet, and KUBE-POSTROUTING masquerades marked
+// packets. registry.ts lists them with the other rule generators.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
 import { commentOf, placed, type StaticSection } from './section.ts'
 
-/** Static rules of masquerading. */
 export const masqueradeSection: StaticSection = ({ mark }) => [
   ...placed(
     'nat',
     chainNames.postrouting,
     rule([{ kind: 'mark', negated: true, value: mark, mask: mark }], { kind: 'return' }),
-    // The bit is cleared before masquerading so that a packet that comes by again is not masqueraded twice.
+    // Clear the mark first, so that a packet that passes through the chain again is not masqueraded twice.
     rule([], { kind: 'mark', value: mark, mask: 0 }),
     rule([commentOf('kubernetes service traffic requiring SNAT')], { kind: 'masquerade', randomFully: true }),
   ),

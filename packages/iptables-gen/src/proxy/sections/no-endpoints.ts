@@ -1,12 +1,13 @@
-// filter: front ends that nobody serves are rejected; those that nobody serves *here* are dropped, so that a load
-// balancer tries another node.
+// Generates the filter rules for Service ports without usable endpoints. Traffic is rejected if the Service has no
+// endpoints at all. It is dropped if a Local traffic policy finds none on this node, so that a load balancer tries
+// another node. registry.ts lists these with the other rule generators.
 
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
 import { commentOf, originOf, type PortSection, type PortView, placed, toAddress, transport } from './section.ts'
 
-/** REJECT and DROP rules of one service port. */
+/** Generates the REJECT or DROP rules of one Service port. */
 export const noEndpointsSection: PortSection = (port) => {
   const { facts, endpoints } = port
   if (endpoints.hasInternal && endpoints.hasExternal) return []
@@ -17,7 +18,7 @@ export const noEndpointsSection: PortSection = (port) => {
   const toAddresses = [...facts.externalIps, ...facts.vips].flatMap((ip) =>
     placed('filter', chainNames.externalServices, refusal(port, facts.port, toAddress(ip))),
   )
-  // COMPAT: matches every local address, whatever nodePortAddresses says.
+  // COMPAT: this rule matches every local address, regardless of `nodePortAddresses`.
   const toNodePort =
     facts.nodePort === undefined
       ? []
@@ -25,6 +26,10 @@ export const noEndpointsSection: PortSection = (port) => {
   return [...toClusterIp, ...toAddresses, ...toNodePort]
 }
 
+/**
+ * Builds the REJECT or DROP rule for one destination. Without `destination`, it matches any local address, for a
+ * NodePort.
+ */
 function refusal(port: PortView, number: number, destination: Match | undefined) {
   const { facts, endpoints } = port
   const { header, module } = transport(facts.protocol, number)

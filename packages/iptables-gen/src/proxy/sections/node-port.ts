@@ -1,4 +1,5 @@
-// KUBE-NODEPORTS: the rules that catch node ports, and the jumps from KUBE-SERVICES that lead there.
+// Generates the rules in nat KUBE-NODEPORTS that match NodePorts, and the jumps to that chain from KUBE-SERVICES.
+// registry.ts lists them with the other rule generators.
 
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import type { Match } from '../../match/registry.ts'
@@ -8,12 +9,12 @@ import { isLoopback } from '../node-addresses.ts'
 import { localnet } from './localnet-guard.ts'
 import { commentOf, hostPrefix, originOf, type PortSection, placed, type StaticSection, transport } from './section.ts'
 
-/** nfacct object that counts connections to node ports on loopback. */
+/** The name of the nfacct counter for connections to NodePorts on loopback. */
 export const localhostCounter = 'localhost_nps_accepted_pkts'
 
 const loopback6 = parseCidr('::1/128') as Cidr
 
-/** Node ports → KUBE-EXT. */
+/** Sends traffic for the NodePort to the port's KUBE-EXT chain. */
 export const nodePortSection: PortSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || facts.nodePort === undefined) return []
@@ -39,7 +40,10 @@ export const nodePortSection: PortSection = (port, { options }) => {
 
 const lastRule = 'kubernetes service nodeports; NOTE: this must be the last rule in this chain'
 
-/** The jumps to KUBE-NODEPORTS. They stay last: a node port must not win over a service address. */
+/**
+ * Generates the jumps to KUBE-NODEPORTS. They must be last in KUBE-SERVICES, so that Service IPs take precedence over
+ * NodePorts.
+ */
 export const nodePortJumpSection: StaticSection = ({ options }) => {
   const isLocal: Match = { kind: 'addr-type', destination: { type: 'LOCAL' } }
   const jumpTo = (destination: Match | undefined, ...rest: readonly Match[]) =>

@@ -1,4 +1,5 @@
-// The order of sections is the order of rules.
+// Lists the "sections", the functions that each generate one kind of iptables rule. Their order here is the order of
+// the rules in each chain. frames.ts calls the static sections, and service-rules.ts the per-Service ones.
 
 import { clusterIpSection } from './cluster-ip.ts'
 import { clusterDispatchSection, endpointChainsSection, localDispatchSection } from './endpoint-chains.ts'
@@ -14,19 +15,22 @@ import type { OwnSection, PortSection, StaticSection } from './section.ts'
 import { sourceRangesSection } from './source-ranges.ts'
 import { externalPolicySection, internalMasqueradeSection } from './traffic-policy.ts'
 
-/** Before the services. */
+/** Static rules that precede the rules of Services. */
 export const firstSections: readonly StaticSection[] = [masqueradeSection, localnetGuardSection]
 
-/** Rules of a service port in chains that all services share, by the table that they go to. */
+/** A Service port's rules in the chains that all Services share, by table. */
 export const sharedSections: { readonly [table in 'filter' | 'nat']: readonly PortSection[] } = {
   nat: [clusterIpSection, externalIpSection, loadBalancerSection, nodePortSection],
-  // The one of load balancers guards source ranges here.
+  // In the filter table, `loadBalancerSection` drops traffic from outside the source ranges.
   filter: [loadBalancerSection, noEndpointsSection, healthCheckSection],
 }
 
-/** Rules of a service port in its four chains, which several of these add to. */
+/**
+ * A Service port's rules in its own KUBE-SVC, KUBE-SVL, KUBE-EXT and KUBE-FW chains. Several sections may add to one
+ * chain.
+ */
 export const ownSections: readonly OwnSection[] = [
-  // First rule of the dispatch chain, so before the dispatch.
+  // The masquerade rule must precede the rules that pick an endpoint in the same chain.
   internalMasqueradeSection,
   externalPolicySection,
   sourceRangesSection,
@@ -34,12 +38,12 @@ export const ownSections: readonly OwnSection[] = [
   localDispatchSection,
 ]
 
-/** Chains of a service port that nothing else adds to. */
+/** A Service port's KUBE-SEP chains, to which no other section adds rules. */
 export const endpointSections: readonly OwnSection[] = [endpointChainsSection]
 
-/** After the services. */
+/** Static rules that follow the rules of Services. */
 export const lastSections: readonly StaticSection[] = [
   forwardSection,
-  // Node ports come last in KUBE-SERVICES.
+  // The NodePort jumps must be last in KUBE-SERVICES.
   nodePortJumpSection,
 ]

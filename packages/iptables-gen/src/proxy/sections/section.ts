@@ -1,4 +1,6 @@
-// What sections get and give. A section is one function from facts to rules; `registry.ts` decides their order.
+// The types and helpers for "sections". A section is a function that generates one kind of iptables rule, such as the
+// cluster IP rule of a Service port. The other files in this directory implement them, and registry.ts sets their
+// order.
 
 import { type Cidr, familyBits, type Ip, type ObjectRef } from '@kubewire/kube-model'
 import type { Match } from '../../match/registry.ts'
@@ -12,79 +14,84 @@ import type { EndpointFacts } from '../endpoint.ts'
 import type { ProxyOptions } from '../options.ts'
 import type { ServicePortFacts } from '../service-port.ts'
 
-/** Rules for a chain that others add to, too. */
+/** Rules to add to a shared chain, such as KUBE-SERVICES, in the given table. */
 export interface Placed extends Chain {
   readonly table: TableName
 }
 
-/** What is the same for all service ports. */
+/** The settings that are the same for all Service ports. */
 export interface SectionContext {
   readonly options: ProxyOptions
-  /** The masquerade bit as a mark. */
+  /** The packet mark for masquerading, `2 ** masqueradeBit`. */
   readonly mark: number
-  /** Comments of dispatch and endpoint rules are left out. */
+  /** If true, per-endpoint rules have no comments. */
   readonly isLargeCluster: boolean
 }
 
-/** The facts of one service port. */
+/** One Service port with its endpoints, which is the input for generating rules in either proxy mode. */
 export interface PortView {
   readonly facts: ServicePortFacts
   readonly endpoints: CategorizedEndpoints
-  /** Every endpoint of the port, used or not. */
+  /** All endpoints of the port, including those that this node does not use. */
   readonly all: readonly EndpointFacts[]
-  /** With a health check node port: addresses of local ready endpoints, also of ports that the Service does not name. */
+  /**
+   * The number of distinct ready endpoint addresses on this node, over all ports of the EndpointSlices. Present only
+   * with a health check node port.
+   */
   readonly localReady?: number
-  /** What the names of its chains end with. */
+  /** The hash that ends the names of the port's chains. */
   readonly hash: string
 }
 
-/** One service port as the sections of its own chains see it. */
+/** A Service port that can also name its endpoint chains. */
 export interface NamedPort extends PortView {
-  /** Names of the chains of these endpoints, in their order. */
+  /** Returns the names of the KUBE-SEP chains of these endpoints, in the same order. */
   chainsOf(endpoints: readonly EndpointFacts[]): readonly string[]
 }
 
-/** Rules that do not depend on services. */
+/** Generates rules that do not depend on any Service. */
 export type StaticSection = (context: SectionContext) => readonly Placed[]
 
-/** Rules of one service port in chains that all services share. */
+/** Generates a Service port's rules in the chains that all Services share. */
 export type PortSection = (port: PortView, context: SectionContext) => readonly Placed[]
 
-/** Rules of one service port in chains of its own, which are all in the nat table. */
+/** Generates rules in a Service port's own chains, which are all in the nat table. */
 export type OwnSection = (port: NamedPort, context: SectionContext) => readonly Chain[]
 
-/** Places rules in a chain. */
+/** Returns a section result that adds the rules to the named chain. */
 export function placed(table: TableName, name: string, ...rules: readonly Rule[]): readonly Placed[] {
   return [{ table, name, rules }]
 }
 
-/** Rules as a chain; none without rules: a chain exists by what is in it. */
+/**
+ * Returns a section result with one chain, or with none if there are no rules, so that empty chains are not created.
+ */
 export function ownChain(name: string, rules: readonly Rule[]): readonly Chain[] {
   return rules.length === 0 ? [] : [{ name, rules }]
 }
 
-/** `-m comment --comment TEXT`. */
+/** Builds `-m comment --comment TEXT`. */
 export function commentOf(text: string): Match {
   return { kind: 'comment', text }
 }
 
-/** `-d IP`. */
+/** Builds `-d IP`. */
 export function toAddress(ip: Ip): Match {
   return { kind: 'destination', cidr: hostPrefix(ip) }
 }
 
-/** `-s IP`. */
+/** Builds `-s IP`. */
 export function fromAddress(ip: Ip): Match {
   return { kind: 'source', cidr: hostPrefix(ip) }
 }
 
-/** The prefix that holds one address: no arithmetic needed, which counts with many endpoints. */
+/** Returns the /32 or /128 CIDR of an address. It avoids BigInt arithmetic, which matters with many endpoints. */
 export function hostPrefix(ip: Ip): Cidr {
   const bits = familyBits(ip.family)
   return { family: ip.family, text: `${ip.text}/${bits}`, bits, address: ip, first: ip.value, last: ip.value }
 }
 
-/** `-p PROTOCOL` and `-m PROTOCOL [--dport PORT]`, as header and module. */
+/** Builds the matches `-p PROTOCOL` (`header`) and `-m PROTOCOL [--dport PORT]` (`module`). */
 export function transport(
   protocol: ServicePortFacts['protocol'],
   port?: number,
@@ -97,7 +104,7 @@ export function transport(
 
 type Transport = 'tcp' | 'udp' | 'sctp'
 
-// Rules are values that never change, so those of 100,000 endpoints may share them.
+// Matches are immutable, so the rules of all endpoints share these.
 const headers: { readonly [name in Transport]: Match } = {
   tcp: { kind: 'protocol', protocol: 'tcp' },
   udp: { kind: 'protocol', protocol: 'udp' },
@@ -110,10 +117,10 @@ const bareTransports: { readonly [name in Transport]: { readonly header: Match; 
   sctp: { header: headers.sctp, module: { kind: 'ports', protocol: 'sctp' } },
 }
 
-/** The Service a rule was made for. */
+/** Returns the Service to record as the `origin` of the port's rules. */
 export function originOf(port: PortView): ObjectRef {
   return port.facts.service
 }
 
-/** `-j KUBE-MARK-MASQ`. */
+/** The target `-j KUBE-MARK-MASQ`. */
 export const toMarkMasq: Target = { kind: 'jump', chain: chainNames.markMasq }

@@ -1,13 +1,14 @@
-// Session affinity ClientIP by `recent` lists named like the endpoint chains.
+// Builds the `-m recent` matches that implement `sessionAffinity: ClientIP`, for endpoint-chains.ts. Each endpoint has
+// a list of recent clients, named after its KUBE-SEP chain.
 
 import type { Match } from '../../match/registry.ts'
 
-/** Holds when the client used this endpoint during the last `seconds`. */
+/** Matches a client that used this endpoint within the last `seconds`. */
 export function affinityCheck(endpointChain: string, seconds: number): Match {
   return { kind: 'recent', name: endpointChain, action: 'rcheck', seconds, reaps: true }
 }
 
-/** Remembers the client for this endpoint. */
+/** Adds the client to this endpoint's list. */
 export function affinitySet(endpointChain: string): Match {
   return { kind: 'recent', name: endpointChain, action: 'set' }
 }

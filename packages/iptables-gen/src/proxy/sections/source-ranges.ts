@@ -1,11 +1,12 @@
-// KUBE-FW: which clients may use the load-balancer addresses. What falls through is dropped by KUBE-PROXY-FIREWALL.
+// Generates the KUBE-FW chain, which enforces `loadBalancerSourceRanges`. Allowed clients jump to KUBE-EXT. Other
+// packets leave the chain without DNAT, and KUBE-PROXY-FIREWALL drops them. registry.ts lists it with the other rule
+// generators.
 
 import { contains } from '@kubewire/kube-model'
 import { rule } from '../../ruleset/rule.ts'
 import { externalChain, firewallChain } from '../chain-names.ts'
 import { commentOf, fromAddress, type OwnSection, originOf, ownChain } from './section.ts'
 
-/** KUBE-FW of one service port. */
 export const sourceRangesSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || facts.vips.length === 0 || facts.sourceRanges.length === 0) return []
@@ -15,7 +16,8 @@ export const sourceRangesSection: OwnSection = (port, { options }) => {
   const ranges = facts.sourceRanges.map((cidr) =>
     rule([{ kind: 'source', cidr, asPrefix: true }, name], toExternal, origin),
   )
-  // A node in the ranges may reach the address as itself: some load balancers hairpin with the address as source.
+  // If the node is allowed, also allow the load balancer IPs as sources. With some load balancers, the node's own
+  // requests come back with that source.
   const { nodeIp } = options
   const isNodeAdmitted = nodeIp !== undefined && facts.sourceRanges.some((cidr) => contains(cidr, nodeIp))
   const addresses = isNodeAdmitted ? facts.vips.map((ip) => rule([fromAddress(ip), name], toExternal, origin)) : []

@@ -1,5 +1,5 @@
-// What happens to traffic before an endpoint is picked: masquerading on the way to the cluster IP, and KUBE-EXT, which
-// carries out the external traffic policy.
+// Generates the rules that run before an endpoint is picked: masquerading of traffic to the cluster IP, and the
+// KUBE-EXT chain, which implements `externalTrafficPolicy`. registry.ts lists them with the other rule generators.
 
 import type { Match } from '../../match/registry.ts'
 import { type Rule, rule } from '../../ruleset/rule.ts'
@@ -17,7 +17,10 @@ import {
   transport,
 } from './section.ts'
 
-/** First rule of the internal dispatch chain: who is masqueraded on the way to the cluster IP. */
+/**
+ * Marks traffic to the cluster IP for masquerading: all of it with `masqueradeAll`, and otherwise what does not come
+ * from a Pod. This is the first rule of KUBE-SVC or KUBE-SVL.
+ */
 export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasInternal || (!options.masqueradeAll && options.detector === undefined)) return []
@@ -33,7 +36,7 @@ export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   ])
 }
 
-/** KUBE-EXT of one service port. */
+/** Generates the KUBE-EXT chain of one Service port. */
 export const externalPolicySection: OwnSection = (port, context) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || !isExternallyAccessible(facts)) return []
@@ -46,7 +49,8 @@ export const externalPolicySection: OwnSection = (port, context) => {
   return ownChain(externalChain(hash), [...before, ...last])
 }
 
-// Policy Local imitates a trip to a load balancer and back: pods and the node itself may use every endpoint.
+// Under the Local policy, traffic from Pods and from the node itself may still use every endpoint, as if it had gone
+// out to the load balancer and back.
 function shortCircuits(id: string, cluster: string, { options }: SectionContext): readonly Rule[] {
   const fromLocal: Match = { kind: 'addr-type', source: { type: 'LOCAL' } }
   const toCluster = { kind: 'jump', chain: cluster } as const
