@@ -1,10 +1,11 @@
-// Tells Kubernetes' own kinds from the custom kinds of the same name, such as a Service or an Ingress of Knative.
+// Distinguishes built-in Kubernetes kinds from custom resources with the same kind, such as Knative's Service and
+// Ingress. Used when reading manifests and building snapshots.
 
 import { nearestWord } from './nearest-word.ts'
 import { type KubeObject, keyOf } from './objects/meta.ts'
 import { withDefaultNamespace } from './objects/scope.ts'
 
-/** The current apiVersion of each built-in kind that is analysed. */
+/** The current apiVersion of each built-in kind that this project analyses. */
 export const builtInVersions: ReadonlyMap<string, string> = byKind({
   v1: 'ConfigMap Endpoints Namespace Node Pod ReplicationController Secret Service',
   'apps/v1': 'DaemonSet Deployment ReplicaSet StatefulSet',
@@ -15,30 +16,36 @@ export const builtInVersions: ReadonlyMap<string, string> = byKind({
 
 const ownVersions = new Map([...builtInVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
 
-/** Whether a custom resource is named like a built-in kind. A removed or misspelt group of Kubernetes is not another. */
+/**
+ * Reports whether an object is a custom resource that only shares its kind with a built-in one. A removed or misspelt
+ * Kubernetes API group does not count as a custom group.
+ */
 export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
   const current = ownVersions.get(kind)
   if (current === undefined || apiVersion === current || typeof apiVersion !== 'string') return false
   const [group, own] = [groupOf(apiVersion), groupOf(current)]
   if (group.endsWith('.x-k8s.io')) return group !== own
-  // The group of a custom resource is a domain name, and these two domains are reserved.
+  // A custom resource's group is a domain name, and k8s.io and kubernetes.io are reserved.
   if (!/^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group) || /(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return false
   return nearestWord(group, [own]) === undefined && !group.split('.').every((label) => own.split('.').includes(label))
 }
 
-/** Group, kind, namespace and name as one text. A built-in kind has the same one with and without its `apiVersion`. */
+/**
+ * Returns a unique key made of group, kind, namespace and name. A built-in object has the same key with or without
+ * `apiVersion`.
+ */
 export function identityOf(object: KubeObject): string {
   const { apiVersion, kind = '' } = object
   const isBuiltIn = ownVersions.has(kind) && !isOtherGroup(object)
   return `${isBuiltIn ? '' : groupOf(String(apiVersion))} ${kind} ${keyOf(withDefaultNamespace(object))}`
 }
 
-/** Empty for `v1`. */
+/** Returns the group of an apiVersion: `apps` for `apps/v1`, and an empty string for `v1`. */
 export function groupOf(apiVersion: string): string {
   return apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
 }
 
-/** A table whose entries list kinds, turned round. */
+/** Inverts a table of space-separated kinds: `{ v1: 'Pod Node' }` gives a map from `Pod` and `Node` to `v1`. */
 export function byKind(table: { readonly [value: string]: string }): ReadonlyMap<string, string> {
   return new Map(
     Object.entries(table).flatMap(([value, kinds]) => kinds.split(' ').map((kind) => [kind, value] as const)),

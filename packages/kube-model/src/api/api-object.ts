@@ -1,8 +1,9 @@
-// An object as it is stored and sent: plain JSON with identity. Handlers change copies of it, storage freezes them.
+// The untyped JSON form of an API object, on which mini-apiserver and the validators work. Request handlers modify
+// copies, and stored objects are frozen.
 
 import type { JsonObject } from './json.ts'
 
-/** `metadata` of a stored object. */
+/** The `metadata` of an API object. */
 export interface Meta extends JsonObject {
   name?: string
   generateName?: string
@@ -20,29 +21,29 @@ export interface Meta extends JsonObject {
   managedFields?: JsonObject[]
 }
 
-/** A stored object. */
+/** An API object of any kind, as mutable JSON. */
 export interface ApiObject extends JsonObject {
   apiVersion: string
   kind: string
   metadata: Meta
 }
 
-/** The key of an object in its collection: `namespace/name`, or `name` for cluster scope. */
+/** Returns an object's key within its resource: `namespace/name`, or `name` if it is cluster-scoped. */
 export function storageKey(namespace: string | undefined, name: string): string {
   return namespace ? `${namespace}/${name}` : name
 }
 
-/** The key of an object. */
+/** Returns the `storageKey` of an object. */
 export function keyOfObject(object: ApiObject): string {
   return storageKey(object.metadata.namespace, object.metadata.name ?? '')
 }
 
-/** The time as the API writes it: whole seconds, UTC. */
+/** Formats a time as the API does, in UTC with whole seconds: `2024-05-01T12:00:00Z`. */
 export function printTime(nowMs: number): string {
   return `${new Date(nowMs).toISOString().slice(0, 19)}Z`
 }
 
-/** Drops keys whose value is `undefined`, so that equality and printing see what is there. */
+/** Deletes the keys whose value is `undefined`, in place, so that they do not affect comparison or printing. */
 export function withoutUndefined<T extends JsonObject>(object: T): T {
   for (const key of Object.keys(object)) if (object[key] === undefined) delete object[key]
   return object

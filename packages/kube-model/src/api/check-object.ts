@@ -1,5 +1,5 @@
-// Whether the server would take a new object, for those who read files: its checks without the rest of a write.
-// Ranges of addresses and node ports are a cluster's own and not checked.
+// Runs the API server's validation on an object from a manifest, without a server, so that the tools can report what
+// `kubectl apply` would reject. Cluster-specific ranges for Service IPs and NodePorts are not checked.
 
 import type { KubeObject } from '../objects/meta.ts'
 import type { ApiObject } from './api-object.ts'
@@ -14,9 +14,9 @@ import { validateSlice } from './validate-slice.ts'
 
 /** A validation error, with the API server's message. */
 export interface ObjectFault {
-  /** `spec.ports[0].name`. */
+  /** The field path, such as `spec.ports[0].name`. */
   readonly field: string
-  /** `Required value`. */
+  /** The message, such as `Required value`. */
   readonly message: string
 }
 
@@ -32,7 +32,8 @@ function causesOf(object: ApiObject): readonly Cause[] {
       return validateSlice({ ...object, ports }, undefined)
     }
     case 'Ingress':
-      // One that has been in a cluster may have been updated, for which fewer rules hold.
+      // An Ingress with a UID came from a cluster and may have been updated there, so it gets the laxer validation of
+      // an update.
       return validateIngress(object, undefined, object.metadata?.uid === undefined ? undefined : object)
     case 'NetworkPolicy':
       return validatePolicyPorts(object)
@@ -44,7 +45,7 @@ function causesOf(object: ApiObject): readonly Cause[] {
 }
 
 function serviceCauses(given: ApiObject): readonly Cause[] {
-  // Node 20 is slow to add fields to the result of a spread.
+  // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread.
   const spec = Object.assign({}, objectAt(given, 'spec'))
   spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
   const service = { ...given, spec }
@@ -55,7 +56,10 @@ function serviceCauses(given: ApiObject): readonly Cause[] {
   return [...validateService(service, undefined), ...nodePortCauses(service)]
 }
 
-/** Invalid names, labels and annotation keys, for kinds whose names are DNS names (not those of RBAC). */
+/**
+ * Validates an object's name, namespace, labels and annotation keys. It is for kinds whose names are DNS names, which
+ * excludes RBAC objects.
+ */
 export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObject): readonly ObjectFault[] {
   const { namespace = '', name, generateName } = metadata as ApiObject['metadata']
   const validateName = kind === 'Service' || kind === 'Namespace' ? dnsLabelProblem : subdomainProblem

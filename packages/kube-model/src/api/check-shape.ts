@@ -1,5 +1,6 @@
-// Whether an object from a file has the shape of its type: every field that has not, with its path. Never throws.
-// The server words the first misfit as Go's decoder does (`decode-json.ts`); this is for those who read files.
+// Checks the JSON types of an object's fields against the API field tables, and reports every mismatch and unknown
+// field with its path. It is for tools that read manifests, and never throws. mini-apiserver instead reports only the
+// first mismatch, with Go's message (`decode-json.ts`).
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
@@ -10,39 +11,41 @@ import type { FieldType } from './parse-table.ts'
 
 /** A value of the wrong JSON type. */
 export interface Misfit {
-  /** `spec.ports[0].port`. */
+  /** The field path, such as `spec.ports[0].port`. */
   readonly path: string
-  /** `a list`, `an integer`. */
+  /** The expected type, such as `a list` or `an integer`. */
   readonly expected: string
   readonly found: Json
 }
 
-/** A field that the type does not have. The server drops it, or rejects the object under strict field validation. */
+/**
+ * A field that the type does not have. The API server drops it, or rejects the object under strict field validation.
+ */
 export interface UnknownField {
-  /** `spec.selektor`. */
+  /** The field path, such as `spec.selektor`. */
   readonly path: string
-  /** The field of the type that is nearest, if one is near. */
+  /** The known field with the most similar name, if this looks like a typo. */
   readonly meant?: string
 }
 
-/** An object whose shape was checked. */
+/** The result of `checkShape`. */
 export interface CheckedShape {
-  /** The object without its null fields, which the API takes as absent; unknown fields are kept. */
+  /** A copy of the object without its null fields, which the API treats as absent. Unknown fields are kept. */
   readonly object: JsonObject
   readonly misfits: readonly Misfit[]
   readonly unknown: readonly UnknownField[]
 }
 
 /**
- * Checks the fields of a type, all the way down.
+ * Checks an object's fields recursively against an API type.
  *
- * @param typeName - as in the field tables, `core.Service`
+ * @param typeName - the type's name in the field tables, such as `core.Service`
  */
 export function checkShape(value: JsonObject, typeName: string): CheckedShape {
   return shapeOf(decodeFields(value, typeName, { messageOf, isAsStored: false }))
 }
 
-/** As `checkShape`, but the kinds that the generators read come out as they do there. */
+/** Like `checkShape`, but normalizes the kinds in `networkTypes` to their stored form, as the generators do. */
 export function checkStoredShape(value: JsonObject, typeName: string): CheckedShape {
   const decoded = decodeNetworkObject(value)
   return decoded === undefined ? checkShape(value, typeName) : shapeOf(decoded)

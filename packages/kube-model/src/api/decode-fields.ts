@@ -1,4 +1,6 @@
-// An object held against the field table of its type: a copy as Go would decode it, and what does not fit. Never throws.
+// Decodes a JSON object against the field table of its API type, as the API server's Go decoder would. It returns a
+// copy of the object, the values of the wrong type and the unknown fields, and never throws. Used by `checkShape` and
+// by the generators' input handling.
 
 import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
@@ -8,7 +10,10 @@ import { discoveryTypes } from './tables/discovery.ts'
 import { metaTypes } from './tables/meta.ts'
 import { networkingTypes } from './tables/networking.ts'
 
-/** A value of the wrong type. In a map, `steps` lead to the map and `key` is the entry. */
+/**
+ * A value of the wrong type, at the path `steps`. For a map entry, `steps` is the path of the map and `key` is the
+ * entry's key.
+ */
 export interface WrongValue {
   readonly steps: FieldPath
   readonly key: string | undefined
@@ -16,7 +21,7 @@ export interface WrongValue {
   readonly value: Json
 }
 
-/** A field that its type lacks. `steps` lead to its parent, which may have the `known` fields. */
+/** An unknown field. `steps` is the path of its parent, and `known` lists the fields that the parent's type has. */
 export interface StrayField {
   readonly steps: FieldPath
   readonly name: string
@@ -24,7 +29,10 @@ export interface StrayField {
   readonly known: ReadonlyMap<string, Field>
 }
 
-/** The copy has no null fields. Unknown fields are kept. */
+/**
+ * The result of decoding. `object` is a copy without null fields, in which unknown fields are kept. `misfits` are the
+ * type errors.
+ */
 export interface Decoded {
   readonly object: JsonObject
   readonly misfits: WrongValue[]
@@ -33,7 +41,10 @@ export interface Decoded {
 
 interface Terms {
   readonly messageOf: MessageOf
-  /** As in storage, an empty optional field is absent, and a null in a list is an empty item. */
+  /**
+   * Normalizes the copy to the stored form: an empty optional field is dropped, and a null list item becomes an empty
+   * item.
+   */
   readonly isAsStored: boolean
 }
 
@@ -41,7 +52,7 @@ interface Decoding extends Terms, Omit<Decoded, 'object'> {
   readonly steps: (string | number)[]
 }
 
-/** The type of each kind that the generators decode. */
+/** The API type name of each kind that the generators decode. */
 export const networkTypes: ReadonlyMap<string, string> = new Map([
   ['ConfigMap', 'core.ConfigMap'],
   ['Secret', 'core.Secret'],
@@ -61,13 +72,17 @@ const networkTerms: Terms = {
   isAsStored: true,
 }
 
-/** `undefined` for a kind that is not among `networkTypes`. */
+/** Decodes an object to its stored form. Returns `undefined` for a kind that is not in `networkTypes`. */
 export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): Decoded | undefined {
   const typeName = networkTypes.get(String(kind))
   return typeName === undefined ? undefined : decodeFields(value, typeName, networkTerms)
 }
 
-/** @param typeName - as in the field tables, `core.Service` */
+/**
+ * Decodes an object as the given API type.
+ *
+ * @param typeName - the type's name in the field tables, such as `core.Service`
+ */
 export function decodeFields(value: JsonObject, typeName: string, { messageOf, isAsStored }: Terms): Decoded {
   const decoding: Decoding = { messageOf, isAsStored, steps: [], misfits: [], unknown: [] }
   return { object: decodeMessage(value, typeName, decoding), misfits: decoding.misfits, unknown: decoding.unknown }
@@ -76,7 +91,7 @@ export function decodeFields(value: JsonObject, typeName: string, { messageOf, i
 function decodeMessage(given: JsonObject, typeName: string, decoding: Decoding): JsonObject {
   const { steps } = decoding
   const known = decoding.messageOf(typeName).byName
-  // A claim inside a StatefulSet may name its type too.
+  // `apiVersion` and `kind` are allowed at the top level, and in the PersistentVolumeClaim templates of a StatefulSet.
   const namesType = steps.length === 0 || typeName === 'core.PersistentVolumeClaim'
   const result: JsonObject = {}
   for (const name of Object.keys(given)) {
@@ -99,7 +114,7 @@ function decodeMessage(given: JsonObject, typeName: string, decoding: Decoding):
 
 function decodeValue(value: Json, type: FieldType, decoding: Decoding, key?: string): Json {
   const { steps, isAsStored } = decoding
-  // COMPAT: Go also takes a list of numbers for bytes.
+  // COMPAT: Go also accepts a list of numbers for a byte slice.
   if (type.kind === 'bytes' && Array.isArray(value) && value.every((one) => (one ?? 0) === (Number(one) & 255)))
     return btoa(value.map((one) => String.fromCharCode(Number(one))).join(''))
   if (!fits(value, type)) {
@@ -119,7 +134,7 @@ function decodeValue(value: Json, type: FieldType, decoding: Decoding, key?: str
   }
   if (type.kind !== 'map') return value
   const result: JsonObject = {}
-  // COMPAT: Go reads a null in a map of texts as an empty text.
+  // COMPAT: Go decodes a null value in a string map as an empty string.
   for (const [name, item] of Object.entries(value as JsonObject))
     if (item !== undefined) setKey(result, name, decodeValue(item ?? zeroOf(type.of) ?? null, type.of, decoding, name))
   return result
@@ -131,7 +146,7 @@ function zeroOf({ kind }: FieldType): Json | undefined {
   return kind === 'message' || kind === 'map' ? {} : undefined
 }
 
-/** Go's `omitempty`. */
+/** Reports whether Go's `omitempty` would drop the value. */
 function isOmitted(value: Json, { type, isPointer, isAlwaysWritten }: Field): boolean {
   if (isPointer || isAlwaysWritten) return false
   return type.kind === 'list' || type.kind === 'map' ? Object.keys(value ?? {}).length === 0 : !value

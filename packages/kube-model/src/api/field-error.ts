@@ -1,42 +1,46 @@
-// Causes of a 422 in the words of apimachinery `field.Error`.
+// Builds validation errors with the reasons and messages of apimachinery's `field.Error`. The validators return them,
+// and mini-apiserver sends them as the causes of a 422 response.
 
 import type { Json } from './json.ts'
 
-/** One entry of `details.causes`: a field that is wrong. */
+/** A validation error for one field, as it appears in a Status object's `details.causes`. */
 export interface Cause {
   readonly reason?: string
   readonly message: string
   readonly field: string
 }
 
-/** A value that must be there is not. */
+/** Builds the error for a missing value. */
 export function required(field: string, detail: string = ''): Cause {
   return { reason: 'FieldValueRequired', message: `Required value${detail === '' ? '' : `: ${detail}`}`, field }
 }
 
-/** A value that is wrong. */
+/** Builds the error for an invalid value. */
 export function invalidValue(field: string, value: Json | undefined, detail: string): Cause {
   return { reason: 'FieldValueInvalid', message: `Invalid value: ${quoteValue(value)}: ${detail}`, field }
 }
 
-/** A word that is none of the allowed ones (printed sorted, as the original does). */
+/**
+ * Builds the error for a value outside an enumeration. The allowed values are listed in sorted order, as by the API
+ * server.
+ */
 export function notSupported(field: string, value: Json | undefined, allowed: readonly string[]): Cause {
   const words = [...allowed].sort().map((word) => JSON.stringify(word))
   const list = words.length === 0 ? '' : `: supported values: ${words.join(', ')}`
   return { reason: 'FieldValueNotSupported', message: `Unsupported value: ${quoteValue(value)}${list}`, field }
 }
 
-/** A field that may not be set here. */
+/** Builds the error for a field that must not be set. */
 export function forbiddenField(field: string, detail: string): Cause {
   return { reason: 'FieldValueForbidden', message: `Forbidden: ${detail}`, field }
 }
 
-/** A second use of a value that must be unique. */
+/** Builds the error for a repeated value that must be unique. */
 export function duplicate(field: string, value: Json | undefined): Cause {
   return { reason: 'FieldValueDuplicate', message: `Duplicate value: ${quoteValue(value)}`, field }
 }
 
-/** Too many bytes. */
+/** Builds the error for a value that exceeds a size in bytes. */
 export function tooLong(field: string, maxBytes: number): Cause {
   return { reason: 'FieldValueTooLong', message: `Too long: may not be more than ${maxBytes} bytes`, field }
 }
@@ -45,7 +49,10 @@ function quoteValue(value: Json | undefined): string {
   return JSON.stringify(value ?? '')
 }
 
-/** The server quotes the whole value, be it a spec of a hundred lines; its end says what is wrong. */
+/**
+ * Cuts the middle out of a long message. The API server quotes the whole invalid value, which may be an entire spec,
+ * and gives the reason at the end.
+ */
 export function shortened(message: string): string {
   return message.length > 240 ? `${message.slice(0, 80)}…${message.slice(-120)}` : message
 }

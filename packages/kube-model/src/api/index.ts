@@ -1,5 +1,5 @@
-// The field tables and checks of an API server, for mini-apiserver and for those who read objects without a server.
-// Not covered by the compatibility promise.
+// The API server's field tables and validation, for mini-apiserver and for tools that read manifests without a server.
+// These exports are internal and may change in any release.
 
 export { type ApiObject, keyOfObject, printTime, storageKey, withoutUndefined } from './api-object.ts'
 export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'
