@@ -1,5 +1,5 @@
-// The most frequent change: only EndpointSlices differ. As in the daemon, the backends then get their new endpoints, and
-// no Ingress is translated again.
+// The fast path of `generateNginx` for the most frequent change, in which only EndpointSlices differ from the previous
+// call. As in the daemon, the backends get their new endpoints and no Ingress is translated again.
 
 import { type ClusterSnapshot, objectKey, serviceNameLabel } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
@@ -9,7 +9,10 @@ import type { Model } from '../read/model/model.ts'
 import { withEndpoints } from '../read/translate/backends.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 
-/** The model of `before` with the slices of `snapshot`; `undefined` if more than endpoints may depend on them. */
+/**
+ * Updates `model`, which was built from `before`, with the EndpointSlices of `snapshot`. Returns `undefined` if the
+ * change may affect more than endpoints, so that a full translation is needed.
+ */
 export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot: ClusterSnapshot): Model | undefined {
   const { options } = model
   const { gone, added } = changedObjects(before.endpointSlices, snapshot.endpointSlices)
@@ -19,7 +22,7 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
     ),
   )
   if (options.tcpServices || options.udpServices || options.sslPassthrough) return undefined
-  // A default backend answers only while it has endpoints, and while the usual backend has none.
+  // The Service of a `default-backend` annotation is used only while it has endpoints and the main backend has none.
   const substitutes = substitutesIn(model)
   if ([options.defaultBackendService ?? '', ...substitutes].some((key) => changed.has(key))) return undefined
 
@@ -29,7 +32,8 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
     if (old.service === undefined || !changed.has(objectKey(old.service.namespace, old.service.name))) continue
     const now = withEndpoints(old, { snapshot, options }, slicesOf)
     if (substitutes.size > 0 && (old.endpoints.length === 0) !== (now.endpoints.length === 0)) return undefined
-    // `withEndpoints` takes an endpoint with the cluster IP for a sign of service-upstream, but a slice may have listed it.
+    // `withEndpoints` assumes that an endpoint equal to the cluster IP means `service-upstream`, but a slice may have
+    // listed that address.
     if (now === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
     backends[at] = now
   }

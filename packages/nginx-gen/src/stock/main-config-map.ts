@@ -1,5 +1,6 @@
-// The ConfigMap that the option `configMap` names. It may protect every host, so where it is missing, or a key that decides
-// about access cannot be used, every request gets 503. A controller would keep its last good version; here there is none.
+// Finds and checks the main ConfigMap (the option `configMap`) for `generateNginx`. That ConfigMap may protect every
+// host, so every request gets 503 if it is missing or one of its access settings is unusable. A controller would keep
+// the last good version, but `generateNginx` has none.
 
 import { type ConfigMap, type ObjectRef, type Problem, quoteFound } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
@@ -7,14 +8,17 @@ import type { ReadObjects } from '@kubewire/kube-model/internal/input'
 import { parseSettings, settingOf } from '../read/config-map/parse.ts'
 import { entriesOf, isMapping, scalarText } from './unread-values.ts'
 
-/** What is translated in the place of the user's ConfigMap. */
+/** The ConfigMap to translate: the user's, possibly repaired, or one that denies every request. */
 export interface MainConfigMap {
   readonly configMap: ConfigMap
-  /** Each says what happens now, and replaces a problem of the same object and path. */
+  /** Each problem states the resulting behaviour, and replaces an earlier problem with the same object and path. */
   readonly problems: readonly Problem[]
 }
 
-/** The default of these admits clients that the intended value may not; a deny list loses its invalid entries. */
+/**
+ * Keys for which an invalid value could admit more clients than intended, by falling back to the default or by dropping
+ * entries of a deny list.
+ */
 const openingKeys: readonly string[] = [
   'allow-snippet-annotations',
   'block-cidrs',
@@ -27,12 +31,17 @@ const openingKeys: readonly string[] = [
   'use-proxy-protocol',
 ]
 
-/** Whether a key of the ConfigMap has a say in who is admitted. */
+/** Reports whether a ConfigMap key affects which clients are admitted. */
 export function decidesAccess(key: string): boolean {
   return settingOf(key)?.protective === true || openingKeys.includes(key)
 }
 
-/** @param reference - `namespace/name`, as the user wrote it */
+/**
+ * Returns the main ConfigMap to translate. If the user's has values of the wrong type, numbers and booleans are read as
+ * text.
+ *
+ * @param reference - `namespace/name`, as the user wrote it
+ */
 export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfigMap {
   const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
   const object = { kind: 'ConfigMap', namespace, name: name ?? 'unnamed' }
@@ -90,10 +99,10 @@ function closed(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
   }
 }
 
-/** The effect of `denyingAll`. */
+/** Describes the effect of `denyingAll`, for messages. */
 export const allDenied = 'every request gets 503'
 
-/** What stands in for a main ConfigMap that cannot be applied. */
+/** Returns a replacement for an unusable main ConfigMap, which makes every server return 503. */
 export function denyingAll(object: ObjectRef): ConfigMap {
   return configMapOf(object, { 'server-snippet': 'return 503;' })
 }

@@ -1,4 +1,5 @@
-// Names that nothing reads. What they were meant to do is not known, so each gets a warning with the nearest known name.
+// Warnings of `generateNginx` for input that silently has no effect: misspelled annotations and options, and access
+// rules that are blank or incomplete. A misspelled name is not corrected; the warning suggests the nearest known one.
 
 import { type Ingress, nearestWord, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { isAccessRule, misspeltOptions } from '@kubewire/kube-model/internal'
@@ -7,7 +8,10 @@ import { retiredAnnotations } from '../read/annotations/retired.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
 
-/** The unknown annotations under the prefix, and the protections under a similar one, of Ingresses that are served. */
+/**
+ * Returns a warning for each unknown annotation under `prefix`, and for each access-restricting annotation under a
+ * similar but wrong prefix.
+ */
 export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
   const known = annotations.flatMap(({ names }) => names)
   const protections = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
@@ -35,12 +39,18 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
   })
 }
 
-/** Other controllers have annotations of the same names, such as `alb.ingress.kubernetes.io/auth-type`. */
+/**
+ * Reports whether `found` looks like a mistake for `prefix`. Unrelated prefixes do not count, because other controllers
+ * use the same names, such as `alb.ingress.kubernetes.io/auth-type`.
+ */
 function isLikePrefix(found: string, prefix: string): boolean {
   return found.includes('nginx') || prefix.endsWith(found) || nearestWord(found, [prefix]) !== undefined
 }
 
-/** The allow lists and logins that are begun but, as in ingress-nginx, keep nobody out. */
+/**
+ * Returns a warning for each allow list or authentication setting that is blank or incomplete and so, as in
+ * ingress-nginx, restricts nothing.
+ */
 export function blankAccessRules(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
   return ingresses.flatMap((ingress) => {
     const all = ingress.metadata?.annotations ?? {}
@@ -54,7 +64,7 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       effect: 'ignored',
     })
     const lacksType = Boolean(all[`${prefix}/auth-secret`]) && !all[`${prefix}/auth-type`]
-    // These two are reported where they deny.
+    // When blank, these deny access, and translation already reports that.
     const denying = ['allowlist-source-range', ...(all[`${prefix}/auth-type`]?.trim() ? ['auth-secret'] : [])]
     const blank = Object.keys(all)
       .filter((key) => key.startsWith(`${prefix}/`) && all[key]?.trim() === '' && isAccessRule(key))
@@ -65,14 +75,14 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
   })
 }
 
-/** The options of `generateNginx`, and the other flags of the controller. */
+/** The option names that `generateNginx` recognizes: its own, and the other options of the controller. */
 export const optionNames: readonly string[] = [
   ...Object.keys(defaultExtendedOptions),
   ...`isPreview resolvers previous keyMatches nginxVersion allowedLocalPorts allowsUnsafeSnippets backlog hostOwnership
   hostOwnersConfigMap maxServerBlocks maxPasswordCost`.split(/\s+/),
 ]
 
-/** The misspelt options, and those that name an object without its namespace. */
+/** Returns a warning for each misspelled option, and for each option that names an object without its namespace. */
 export function optionProblems(options: Partial<ControllerOptions>): readonly Problem[] {
   const unqualified = (['defaultCertificate', 'defaultBackendService'] as const)
     .filter((name) => options[name] && !/^[^/]+\/[^/]+$/.test(options[name]))

@@ -1,4 +1,6 @@
-// The mistakes in one Ingress or ConfigMap after which it would admit more clients than its author meant.
+// Finds the mistakes in an Ingress or ConfigMap that would admit more clients than its author intended, such as an
+// allow list under `labels` or a misspelled `host` field. No API server validates the input of `generateNginx`, so it
+// uses these checks to deny such an object's paths.
 
 import type { ConfigMap, Ingress } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
@@ -16,7 +18,10 @@ import { isAccessAnnotation } from '../read/translate/denial.ts'
 import { decidesAccess } from './main-config-map.ts'
 import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'
 
-/** What `readObjects` asks about each object. */
+/**
+ * Returns the callback with which `readObjects` checks each object. It reports whether the object has access rules,
+ * which of them are misplaced, and which other mistakes would weaken them.
+ */
 export function protectionsUnder(
   annotationsPrefix: string = defaultExtendedOptions.annotationsPrefix,
 ): FindProtections {
@@ -48,7 +53,7 @@ export function protectionsUnder(
       ({ field }) => isProtected || misplaced.length > 0 || narrowingFields.includes(field),
     )
     const mistakes = [...unset, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
-    // These say which requests its protections apply to.
+    // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
     const scope = [
       `${prefix}use-regex`,
       `${prefix}rewrite-target`,
@@ -59,10 +64,13 @@ export function protectionsUnder(
   }
 }
 
-/** Without one of these, any Ingress takes requests that it was not meant to. */
+/** Fields that narrow which requests an Ingress matches. Losing one is a mistake even without access rules. */
 const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingressClassName']
 
-/** The fields that say where an Ingress applies, which it lacks although it has them misspelt or elsewhere. */
+/**
+ * Returns the routing fields (`host`, `path`, …) that an Ingress lacks because they are misspelled or in the wrong
+ * place.
+ */
 function lostFields(decoded: Decoded, ingress: Ingress): readonly (Fault & { readonly field: string })[] {
   const unknown = [...decoded.unknown, ...straysInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
@@ -82,14 +90,17 @@ function lostFields(decoded: Decoded, ingress: Ingress): readonly (Fault & { rea
   }
   return unknown.flatMap((stray) => {
     const field = [meantField(stray), stray.name].find((name) => isMissing[name ?? ''] === true)
-    // A path without a type is a prefix.
+    // A missing `pathType` means Prefix, so only a lost `Exact` matters.
     if (field === undefined || stray.value === null || (field === 'pathType' && stray.value !== 'Exact')) return []
     const message = field === stray.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
     return { field, steps: [...stray.steps, stray.name], message }
   })
 }
 
-/** The labels and annotations that may be fields. None of them is in an Ingress that an API server accepts. */
+/**
+ * Returns the labels and annotations that may be misplaced fields. None of these can occur in an Ingress that an API
+ * server accepts.
+ */
 function straysInMetadata({ misfits }: Decoded, { metadata, spec }: Ingress): Decoded['unknown'] {
   const known = new Map()
   const strays = misfits.flatMap(({ steps, key, value }) =>
@@ -105,7 +116,10 @@ function straysInMetadata({ misfits }: Decoded, { metadata, spec }: Ingress): De
   return strays
 }
 
-/** An API server rejects these, and here their requests would go to another Ingress. */
+/**
+ * Returns an error for each rule without paths, and each path that can match no request. An API server rejects these;
+ * here the requests would go to another Ingress.
+ */
 function unmatchedPaths({ spec }: Ingress): readonly Fault[] {
   return (spec?.rules ?? []).flatMap(({ http }, i) => {
     const steps = ['spec', 'rules', i, 'http', 'paths']

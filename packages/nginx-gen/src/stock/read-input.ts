@@ -1,5 +1,6 @@
-// The objects of `generateNginx` as a snapshot. No API server has rejected the mistakes in them, so whatever is dropped here
-// leaves a denial behind.
+// Turns the objects passed to `generateNginx` into a snapshot for translation. No API server has validated them. So a
+// malformed object that may have restricted access is not simply dropped: it is replaced with one that denies the
+// affected requests.
 
 import {
   type ClusterSnapshot,
@@ -19,20 +20,24 @@ import { defaultExtendedOptions } from '../read/model/extended-options.ts'
 import { mainConfigMap } from './main-config-map.ts'
 import { standIns } from './stand-ins.ts'
 
-/** What is translated. */
+/** The snapshot and options to translate, and the problems found while preparing them. */
 export interface StockInput {
   readonly snapshot: ClusterSnapshot
   readonly flags: Partial<ControllerOptions>
   readonly problems: readonly Problem[]
 }
 
-/** Puts a denial in the place of each protection that could not be read. */
+/**
+ * Builds the snapshot. It adds the assumed IngressClass, and denying replacements for an unusable main ConfigMap and
+ * for unreadable Ingresses with access rules.
+ */
 export function readInput(input: ReadObjects, given: Partial<ControllerOptions>): StockInput {
   const main = (given.configMap ?? '') === '' ? undefined : mainConfigMap(input, given.configMap)
   const flags = main === undefined ? given : { ...given, configMap: keyOf(main.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
-  // The class is also needed by an Ingress that could not be read.
+  // The empty Ingress ensures that the class is assumed even if no Ingress could be read, since the replacements need
+  // it.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
   const read = indexObjects([...withDefaultClass(input.objects), ...classes])
   const snapshot = { ...read, configMaps: withObjects(read.configMaps, main ? [main.configMap] : []).configMaps }
@@ -47,17 +52,22 @@ export function readInput(input: ReadObjects, given: Partial<ControllerOptions>)
   return { snapshot: { ...snapshot, ingresses }, flags, problems }
 }
 
-/** The problems of reading, each with the effect that it has now. */
+/**
+ * Merges the problems of parsing with those of `readInput`, whose version of the same problem states the final effect.
+ */
 export function inputProblems(read: ReadObjects, { problems }: StockInput): readonly Problem[] {
   return [...new Map([...read.problems, ...problems].map((problem) => [causeOf(problem), problem])).values()]
 }
 
-/** Objects of one kind, of which `added` replace those of their names. */
+/** Indexes objects of one kind. Objects in `added` replace those of the same name. */
 function withObjects(objects: Iterable<KubeObject>, added: readonly KubeObject[]): ClusterSnapshot {
   return indexObjects([...new Map([...objects, ...added].map((object) => [keyOf(object), object])).values()])
 }
 
-/** Objects without any IngressClass are a selection of kinds. Among others, a missing one may be a mistake. */
+/**
+ * Warns about an assumed IngressClass, but only if the input has other IngressClasses. If it has none, the user
+ * probably omitted that kind on purpose.
+ */
 function missingClasses(objects: readonly Ingress[], assumed: readonly KubeObject[]): readonly Problem[] {
   if (!objects.some(({ kind }) => kind === 'IngressClass')) return []
   return assumed
@@ -72,7 +82,7 @@ function missingClasses(objects: readonly Ingress[], assumed: readonly KubeObjec
     }))
 }
 
-/** Equal for two problems that differ only in their effect. */
+/** Returns a key that is equal for two problems that differ only in their effect. */
 function causeOf({ object, path, message, position }: Problem): string {
   return JSON.stringify([printRef(object), path, message, position])
 }

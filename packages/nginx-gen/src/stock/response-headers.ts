@@ -1,6 +1,8 @@
-// `more_set_headers` and `more_clear_headers` in nginx's own directives: the backend's header is hidden, and ours added.
-// The module's directives add up from block to block. A block with an `add_header` of its own inherits none, and the
-// same holds for `proxy_hide_header`, so such a block repeats those of its parents.
+// Replaces `more_set_headers` and `more_clear_headers` with directives of stock nginx, for `generateNginx`. Each header
+// is hidden from the backend's response (`proxy_hide_header`) and then added (`add_header`).
+//
+// Inheritance differs. The headers-more directives accumulate through nested blocks, whereas a block with its own
+// `add_header` or `proxy_hide_header` inherits none. Such a block must therefore repeat those of its parents.
 
 import {
   type Block,
@@ -14,7 +16,7 @@ import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainTree } from '../language/syntax/plain.ts'
 import { oncePerTerms } from '../read/model/once-per-object.ts'
 
-/** An empty value removes the header. */
+/** A response header. An empty value removes the header. */
 interface Header {
   readonly name: string
   readonly value: string
@@ -22,22 +24,27 @@ interface Header {
 
 interface Inherited {
   readonly headers: readonly Header[]
-  /** The `add_header` and `…_hide_header` directives that were in the configuration already. */
+  /** The `add_header` and `*_hide_header` directives that the enclosing blocks already had. */
   readonly native: ConfigTree
 }
 
 const moduleDirectives = ['more_set_headers', 'more_clear_headers']
 const hideDirectives = ['proxy_hide_header', 'grpc_hide_header', 'fastcgi_hide_header']
 const nativeDirectives = ['add_header', ...hideDirectives]
-/** nginx writes these itself, so `add_header` would send them twice. */
+/** nginx writes these headers itself, so `add_header` would duplicate them. */
 const writtenByNginx = /^(?:server|date|content-length|connection|transfer-encoding)$/i
 
-/** Whether `withoutHeadersMore` can replace a directive. Its options and wildcards have no equivalent. */
+/**
+ * Reports whether `withoutHeadersMore` can replace a directive. The module's options and wildcards have no equivalent.
+ */
 export function hasStockForm({ name, args }: PlainNode): boolean {
   return moduleDirectives.includes(name) && args.every((text) => /^\w[\w-]*\s*(?::|$)/.test(text))
 }
 
-/** The tree with the same response headers, except that nginx keeps its `Server` header. */
+/**
+ * Returns a tree that sends the same response headers without the headers-more module, except that nginx's `Server`
+ * header stays.
+ */
 export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
   return tree.map((node) => (isScope(node) ? rewrite(node, { headers: [], native: [] }) : node))
 }
@@ -58,7 +65,8 @@ function rewrite(scope: Block, inherited: Inherited): Block {
     .filter((node) => !isNamed(node, moduleDirectives))
     .map((node) => (isScope(node) ? (node.name === 'server' ? rewriteServer : rewrite)(node, passed) : node))
 
-  // An `if` cannot hide a header, so its location does. One that returns has no backend.
+  // An `if` block cannot hide headers, so its location does that for it. An `if` with `return` reaches no backend and
+  // is skipped.
   const conditional = children
     .filter(isScope)
     .filter((node) => node.name === 'if' && named(node.children, ['return']).length === 0)
@@ -71,7 +79,7 @@ function rewrite(scope: Block, inherited: Inherited): Block {
   const hidden = lastOfEachName([...headers, ...conditional]).flatMap(({ name }) =>
     hideDirectives.map((hide) => directive(hide, literal(name))),
   )
-  // An empty value sends nothing, and stops the inheritance of a header that this block removes.
+  // An empty `add_header` sends nothing, but stops this block from inheriting a header that it removes.
   const stop = added.length === 0 ? own.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
   const all = [...repeated, ...added, ...stop, ...hidden]
   return { ...scope, children: [...(scope.name === 'if' ? named(all, ['add_header']) : all), ...rest] }

@@ -1,4 +1,5 @@
-// What an Ingress that cannot be read was meant to protect: its annotations, hosts and paths, as far as they can be told.
+// Recovers the annotations, hosts and paths of a malformed Ingress, as far as possible. stand-ins.ts uses them to deny
+// the requests that the Ingress was meant to protect.
 
 import type { Ingress, IngressPath, KubeObject } from '@kubewire/kube-model'
 import { isAccessRule, isOtherGroup } from '@kubewire/kube-model/internal'
@@ -6,21 +7,25 @@ import type { Unread } from '@kubewire/kube-model/internal/input'
 import { inspect } from '../read/translate/select.ts'
 import { entriesOf, fieldOf, isMapping, itemsOf, jsonText, matchesNoRequest, scalarText } from './unread-values.ts'
 
-/** A rule. Its hosts or its paths are `undefined` where they cannot be told. The host `''` is the catch-all. */
+/**
+ * A recovered rule. `hosts` or `paths` is `undefined` if it could not be determined. The host `''` is the catch-all.
+ */
 export interface SalvagedRule {
   readonly hosts: readonly string[] | undefined
   readonly paths: readonly IngressPath[] | undefined
 }
 
-/** An Ingress without rules, and what is known of them. */
+/**
+ * A recovered Ingress. `ingress` has its metadata, class and TLS entries, and `rules` has what is known of its rules.
+ */
 export interface Salvaged {
   readonly ingress: Ingress
   readonly rules: readonly SalvagedRule[]
-  /** Without them, it is not known whether the Ingress has access rules. */
+  /** Whether all annotations could be read. If not, the Ingress may have access rules that were not found. */
   readonly hasAllAnnotations: boolean
 }
 
-/** `undefined` if it does not look like an Ingress. */
+/** Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress. */
 export function salvageIngress({ source, kind: meant, protections }: Unread): Salvaged | undefined {
   if (typeof source === 'string') return salvageDocument(source)
   const [metadata, spec] = [fieldOf(source, 'metadata'), fieldOf(source, 'spec')]
@@ -63,7 +68,7 @@ function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly s
   const hasLost = (...fields: string[]): boolean => fields.some((field) => lost.includes(field))
   if (!hasLost('spec', 'rules', 'host'))
     return hasLost('http', 'paths', 'path') ? rules.map(({ hosts }) => ({ hosts, paths: undefined })) : rules
-  // A host may stand anywhere.
+  // The structure is broken, so host names are searched for in the whole object.
   const hosts = hostsIn({ ...source, metadata: { ...source.metadata, annotations: {}, labels: {}, managedFields: [] } })
   return [{ hosts: hosts.length > 0 ? hosts : undefined, paths: undefined }]
 }
@@ -91,7 +96,7 @@ function salvagePath(entry: unknown): IngressPath | undefined {
   return isPlain({ http: { paths: [salvaged] } }) ? salvaged : undefined
 }
 
-/** A document that is not YAML, or lacks its kind. Only the hosts that it mentions can be told. */
+/** Recovers an Ingress from a document that is not valid YAML or has no kind. Only its hosts can be determined. */
 function salvageDocument(text: string): Salvaged | undefined {
   if (!/\brules"?\s*:/.test(text) || !/\b(?:Ingress|paths)\b/.test(text)) return undefined
   const hosts = hostsIn([...text.matchAll(/\bhost"?\s*:\s*([^\s,]+)/g)].map(([, value]) => value))
@@ -106,7 +111,7 @@ function hasUnreadSnippet(annotations: unknown): boolean {
   return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof (value ?? '') !== 'string')
 }
 
-/** The domain names anywhere in a value, such as `a.example` in `[https://a.example/]`. */
+/** Returns the domain names that occur anywhere in a value, such as `a.example` in `[https://a.example/]`. */
 function hostsIn(value: unknown): readonly string[] {
   const text = jsonText(value).replaceAll(/\\[a-z]/g, ' ')
   return text.match(/(?:\*\.)?(?:[a-z0-9][\w-]*\.)+[a-z](?:[\w-]*[a-z0-9])?/gi) ?? []

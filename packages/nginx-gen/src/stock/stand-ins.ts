@@ -1,5 +1,7 @@
-// Denials for the Ingresses with access rules that never reach the translation whole: those that cannot be read, those with
-// an invalid host or path, and those whose class is a slip from ours. Their requests would otherwise go to another Ingress.
+// Builds replacements for Ingresses with access rules that would be dropped before translation: those that are
+// malformed, have an invalid host or path, or have a class that looks like a typo of the served one. Each replacement
+// ("denial") rejects the requests for the same paths, which would otherwise reach another, unprotected Ingress. Called
+// by read-input.ts.
 
 import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -12,13 +14,16 @@ import { type Salvaged, type SalvagedRule, salvageIngress } from './salvage-ingr
 
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
 
-/** A denial, which replaces an Ingress of its name, and the problem that caused it. */
+/** A denial, which replaces any Ingress of the same name, and the problem that made it necessary. */
 export interface StandIn {
   readonly denial: Ingress
   readonly problem: Problem
 }
 
-/** The snapshot has the Ingresses that could be read. */
+/**
+ * Returns the denials for the `unread` objects, and for the Ingresses in the snapshot that are invalid or have a
+ * mistyped class.
+ */
 export function standIns(unread: readonly Unread[], context: Context): readonly StandIn[] {
   const { snapshot, options } = context
   const { value: served, problems: invalid } = selectIngresses(snapshot, options)
@@ -49,7 +54,10 @@ export function standIns(unread: readonly Unread[], context: Context): readonly 
   })
 }
 
-/** Tells whether the class of an Ingress is undeclared, and is a slip from ours or one that an API server rejects. */
+/**
+ * Returns a predicate for Ingresses that were probably meant for this controller. Their class is not declared, and
+ * either looks like a typo of the served class or would be rejected by an API server.
+ */
 function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
   const declared = [...ingressClasses].filter(({ spec }) => spec?.controller === options.controllerClass)
   const ours = [options.ingressClass, ...declared.map(keyOf)]
@@ -67,7 +75,10 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
   }
 }
 
-/** `ngnix` is a slip from `nginx`. Sibling classes differ in a number or a short word: `nginx2`, `nginx-a` and `nginx-b`. */
+/**
+ * Reports whether `name` looks like a typo of `own`, as `ngnix` does for `nginx`. Names that differ in a number or
+ * short word (`nginx2`, or `nginx-a` and `nginx-b`) are taken to be separate classes.
+ */
 function isSlip(name: string, own: string): boolean {
   const [words = [], ownWords = []] = [name, own].map((text): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? [])
   if (words.join('') === ownWords.join('')) return name !== own
@@ -75,7 +86,7 @@ function isSlip(name: string, own: string): boolean {
   return /^[a-z]{4}/.test(differing) && isOneEditAway(name.trim().toLowerCase(), own)
 }
 
-/** The Ingresses that are served. */
+/** The Ingresses that are served, by namespace, and their rules by host. */
 interface Neighbours {
   readonly byNamespace: ReadonlyMap<string | undefined, readonly Ingress[]>
   readonly byHost: ReadonlyMap<string, readonly NonNullable<NonNullable<Ingress['spec']>['rules']>[number][]>
@@ -113,11 +124,15 @@ function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): In
   const usual = denialOf(own, context)
   if (usual === undefined && hasAllAnnotations) return undefined
   const closesHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
-  // Of the two guards, this one holds whatever the other Ingresses of the host say.
+  // Blocks the whole hosts as broken client certificates would. Unlike a `server-snippet`, this does not depend on the
+  // host's other Ingresses.
   return closesHosts ? strictDenialOf(own, context, 'client-certificates') : usual
 }
 
-/** Rules that may not be ours. They cover only hosts that are served, and take no path from an Ingress that has it. */
+/**
+ * Returns the rules to deny when the host or class of an Ingress is uncertain. They cover only hosts that are already
+ * served, and skip the paths that a served Ingress defines.
+ */
 function guessedRules(
   { hosts = [], paths }: SalvagedRule,
   { byHost }: Neighbours,
@@ -134,12 +149,12 @@ function hostsOf({ spec }: Ingress): readonly string[] {
   return spec?.rules?.map(({ host = '' }) => host) ?? ['']
 }
 
-/** The hosts of the rules that could take its requests. */
+/** Returns the rule hosts that could match requests for `host`: the catch-all, the host itself, and its wildcards. */
 function patternsFor(host: string): readonly string[] {
   return ['', host, ...[...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`)]
 }
 
-/** A name that could not be read must not replace an Ingress that is served, nor another denial. */
+/** Renames the Ingress until its name is unique. A guessed name must not replace a served Ingress or another denial. */
 function withFreeName(salvaged: Salvaged, taken: Set<string>): Salvaged {
   let { ingress } = salvaged
   while (taken.has(keyOf(ingress)))

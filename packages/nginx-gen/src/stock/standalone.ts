@@ -1,12 +1,17 @@
-// Removes from the controller's configuration what only the controller provides or uses: modules, files outside the
-// directory, its status port and its self-signed certificate. Snippets stay as they are.
+// Adapts the controller's nginx configuration to run on its own, for `generateNginx`. It removes what only the
+// controller provides or uses: modules, files outside the directory, the status server and the self-signed certificate.
+// Snippets are not changed.
 
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import type { Model } from '../read/model/model.ts'
 import { oncePerTerms } from '../read/model/once-per-object.ts'
 
-/** @param defaultCertificate - the path that the tree has for it, whether or not the model has one */
+/**
+ * Returns the tree without the parts that depend on the controller.
+ *
+ * @param defaultCertificate - the path by which the tree refers to the default certificate, even if the model has none
+ */
 export function standalone(tree: ConfigTree, model: Model, defaultCertificate: string): ConfigTree {
   const terms: Terms = {
     statusAddress: `127.0.0.1:${model.options.statusPort}`,
@@ -22,7 +27,7 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
   })
 }
 
-/** What a server depends on. */
+/** The inputs, other than the server itself, that determine how a server is adapted. */
 interface Terms {
   readonly statusAddress: string
   readonly missingCertificate: string | undefined
@@ -36,7 +41,10 @@ const standaloneServer = oncePerTerms((server: Block, terms: Terms): Block | [] 
     : withoutDefaultCertificate(server, terms, terms.missingCertificate)
 })
 
-/** A host without a certificate rejects the handshake. If no host has one, the HTTPS port stays closed. */
+/**
+ * Removes the missing default certificate from a server, which then rejects TLS handshakes unless it has its own. If no
+ * host has a certificate, the HTTPS listeners are removed instead.
+ */
 function withoutDefaultCertificate(server: Block, { hasCertificates }: Terms, path: string): Block {
   const isTlsListener = (node: ConfigNode): boolean => has(node, 'listen', 'ssl')
   const children = server.children.filter(

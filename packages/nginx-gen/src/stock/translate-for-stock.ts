@@ -1,5 +1,6 @@
-// Translates without the snippets that stock nginx would reject. The controller finds those with `nginx -t`; here they
-// are predicted, and their Ingresses are quarantined in the same way.
+// Translates a snapshot for `generateNginx`, without the snippets that stock nginx would reject. The controller finds
+// those with `nginx -t`; here they are predicted. As in the controller, an affected Ingress is not served, and its
+// paths are denied if it may have access rules.
 
 import {
   type ClusterSnapshot,
@@ -23,7 +24,7 @@ import { hasStockForm } from './response-headers.ts'
 const ofAddedModule = /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
 const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|global-auth)-snippet$/
 
-/** `problems` names each object that was taken out. */
+/** Translates without Lua. The result's `problems` name each Ingress or ConfigMap that was removed or replaced. */
 export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<ControllerOptions>): Translation {
   const translation = translateWith(snapshot, { ...flags, balancing: 'static', metrics: false })
   const faults = [...moduleFaults(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
@@ -36,14 +37,15 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
     const { object } = own[0] as Problem
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
     const denial = ingress && standIn(ingress, own, translation.value)
-    // What the administrator wrote for all hosts may be what protects them.
+    // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
     if (ingress === undefined) configMaps.push(denyingAll(object))
     else if (denial === undefined) ingresses.delete(keyOf(ingress))
     else ingresses.set(keyOf(ingress), denial)
     problems.push(...own.map((fault) => ({ ...fault, fallback: ingress === undefined ? allDenied : effectOf(denial) })))
   }
   const left = snapshotOf([...ingresses.values(), ...configMaps])
-  // Another snippet may use a variable that one of these defined. Each round has fewer snippets.
+  // Translates again, because another snippet may use a variable that a removed one defined. Each round has fewer
+  // snippets, so this ends.
   const rest = translateForStock({ ...snapshot, ingresses: left.ingresses, configMaps: left.configMaps }, flags)
   return { ...rest, problems: [...problems, ...rest.problems] }
 }
@@ -77,7 +79,10 @@ function moduleFaults(snapshot: ClusterSnapshot, { value: { options, settings },
   return faults
 }
 
-/** nginx would reject an unknown directive, which may be a misspelt `deny`. */
+/**
+ * Returns the Ingress that denies the paths of a faulty one, if needed. A snippet that nginx cannot read always counts
+ * as an access rule, because it may contain a misspelled `deny`.
+ */
 function standIn(ingress: Ingress, faults: readonly Problem[], model: Model): Ingress | undefined {
   const unreadable = faults.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
   if (unreadable.length === 0) return denialOf(ingress, model)

@@ -1,36 +1,40 @@
-// What can still be told from a value of the wrong type.
+// Lenient accessors for parsed YAML of unknown shape. The other files of this directory use them to extract information
+// from malformed objects.
 
-/** Whether it is a mapping in YAML. */
+/** Reports whether a value is a YAML mapping: an object that is not an array. */
 export function isMapping(value: unknown): value is { readonly [key: string]: unknown } {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The entries of a mapping; none for another value. */
+/** Returns the entries of a mapping, or an empty list for any other value. */
 export function entriesOf(value: unknown): readonly [string, unknown][] {
   return isMapping(value) ? Object.entries(value) : []
 }
 
-/** A field of a mapping; `undefined` for `null`, and for another value. */
+/** Returns a field of a mapping, or `undefined` if the field is `null` or the value is not a mapping. */
 export function fieldOf(value: unknown, key: string): unknown {
   return isMapping(value) ? (value[key] ?? undefined) : undefined
 }
 
-/** The items of a list. Another value counts as one item, as if its dash was forgotten. */
+/** Returns the items of a list. Any other value counts as a single item, as if its YAML dash had been forgotten. */
 export function itemsOf(value: unknown): readonly unknown[] {
   return value === undefined ? [] : [value].flat()
 }
 
-/** The text of a string, or of a number or boolean whose quotes were forgotten. */
+/** Returns a string, number or boolean as text, as if it had been quoted. Returns `undefined` for other values. */
 export function scalarText(value: unknown): string | undefined {
   return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : undefined
 }
 
-/** Whether an API server rejects the path, because no request has it once nginx has normalised that. */
+/**
+ * Reports whether a path can match no request after nginx normalizes the URI, as with `/a//b`. An API server rejects
+ * such paths.
+ */
 export function matchesNoRequest(path: string, pathType: unknown): boolean {
   return (pathType === 'Exact' || pathType === 'Prefix') && /\/\/|\/\.\.?(?:\/|$)|%2f/i.test(path)
 }
 
-/** The value as JSON; empty if it has none, as when it contains itself. */
+/** Returns a value as JSON, or an empty string if it cannot be serialized, for example because it is circular. */
 export function jsonText(value: unknown): string {
   try {
     return JSON.stringify(value) ?? ''

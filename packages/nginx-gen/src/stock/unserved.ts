@@ -1,4 +1,5 @@
-// Warnings for what ingress-ts would serve and stock nginx does not. None of them lets a request past an access rule.
+// Warnings of `generateNginx` for features that ingress-ts supports and stock nginx does not. None of these gaps lets a
+// request bypass an access rule.
 
 import { type KubeObject, type ObjectRef, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
@@ -9,7 +10,7 @@ import type { Model } from '../read/model/model.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'
 import { defaultCertificateId } from '../read/model/tls.ts'
 
-/** `objects` are the ones that were translated. */
+/** Returns a warning for each unsupported feature that `objects`, the input of the translation, use. */
 export function unservedProblems(
   objects: readonly KubeObject[],
   { value: model, accepted }: Translation,
@@ -40,7 +41,10 @@ export function unservedProblems(
   ]
 }
 
-/** The controller falls back to a certificate of its own, which stock nginx does not have. */
+/**
+ * Corrects the stated effect of a certificate problem. The controller falls back to a self-signed certificate, but
+ * stock nginx has none.
+ */
 export function withCertificateEffect(problem: Problem, { tls }: Model): Problem {
   const isRejected = problem.code === 'NGX_CERTIFICATE' && tls.defaultCertificate === undefined
   return isRejected ? { ...problem, fallback: 'a host without a certificate rejects HTTPS connections' } : problem
@@ -59,7 +63,7 @@ function backendProblems(backend: Backend): readonly Problem[] {
   return problems
 }
 
-/** For an annotation or a key of the ConfigMap. */
+/** Returns the warnings for one annotation or ConfigMap key. */
 function settingProblems(
   object: ObjectRef,
   key: string,
@@ -93,7 +97,10 @@ function certificateProblems({ servers, tls }: Model): readonly Problem[] {
     })
 }
 
-/** Lua redirects to HTTPS if the name in the request has a certificate. Without it, the server block decides. */
+/**
+ * Warns about names whose HTTPS redirect differs from ingress-ts. With Lua it depends on whether the requested name has
+ * a certificate; without Lua it is the same for the whole server block.
+ */
 function redirectProblems({ host, aliases, certificate, locations }: Server, { tls }: Model): readonly Problem[] {
   const hasCertificate = (name: string): boolean =>
     name !== catchAllHost && [name, name.replace(/^[^.]+/, '*')].some((one) => Object.hasOwn(tls.hosts, one))

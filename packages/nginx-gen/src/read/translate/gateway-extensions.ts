@@ -1,4 +1,6 @@
-// ExtensionRef filters: a ConfigMap whose keys are annotation names, read by the code that reads annotations.
+// Reads the ExtensionRef filters of Gateway API routes, for gateway.ts and gateway-policy.ts. Such a filter names a
+// ConfigMap whose keys are annotation names. Its entries are parsed as the annotations of a synthetic Ingress, so they
+// mean the same as on an Ingress.
 
 import { type ConfigMap, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type GatewayReference, isFault } from '@kubewire/kube-model/gateway'
@@ -21,15 +23,15 @@ import type { IngressReader } from './read-ingress.ts'
 
 const namesOf = ({ annotations }: Family<unknown>): readonly string[] => annotations.flatMap(({ names }) => names)
 
-/** The annotations that decide who may pass. A Gateway can set them too. */
+/** The annotations that control access. A Gateway's `parametersRef` can set them too. */
 export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, sourceRanges]
   .flatMap(namesOf)
   .filter((name) => !/^auth-(snippet|keepalive)/.test(name))
 
-/** Together they ask for TLS without verification. */
+/** The two keys that together enable TLS to the backend without verification. */
 const unverifiedKeys = ['backend-protocol', 'proxy-ssl-verify']
 
-/** The annotations that an ExtensionRef can carry. */
+/** The annotations that an ExtensionRef may set. */
 export const extensionAnnotations: readonly string[] = [
   ...accessAnnotations,
   ...namesOf(rateLimit),
@@ -47,7 +49,7 @@ export const extensionAnnotations: readonly string[] = [
   ...['proxy-connect-timeout', 'proxy-read-timeout', 'proxy-send-timeout', 'rewrite-target', 'x-forwarded-prefix'],
 ]
 
-/** What some ExtensionRef filters amount to. */
+/** The combined settings of a list of ExtensionRef filters. */
 export interface RouteExtension {
   readonly features: FeatureValues
   readonly files: readonly ConfigFile[]
@@ -57,7 +59,10 @@ export interface RouteExtension {
 
 const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
 
-/** Reads the ConfigMaps. Whatever an Ingress would only be warned about is a fault here: no setting may be lost. */
+/**
+ * Reads and merges the ConfigMaps of `references`. Anything that would only be a warning on an Ingress is an error
+ * here, so that no setting is silently dropped.
+ */
 export function readExtension(
   context: ReadContext,
   reader: IngressReader,
@@ -78,7 +83,8 @@ export function readExtension(
     const entries = Object.entries(configMap.data ?? {})
     if (entries.length === 0) return invalid(`${label} has no data`)
     for (const [key, value] of entries) {
-      // Many Ingresses still have this retired key beside their other cookie keys. It never protected anything.
+      // Ignores this retired key, which many Ingresses still have among their cookie annotations. It never restricted
+      // access.
       if (key === 'session-cookie-hash') continue
       if (!extensionAnnotations.includes(key))
         return invalid(`${label}: the key ${quoteFound(key)} is not supported in an ExtensionRef`)
@@ -106,7 +112,7 @@ export function readExtension(
   return isFault(read) ? read : { ...read, configMaps, skipsVerification }
 }
 
-/** Reads the entries of the ConfigMaps with these `names` as annotations. */
+/** Parses ConfigMap entries as annotations. `names` lists the ConfigMaps, for messages and rate limit zones. */
 export function readAnnotations(
   { options }: ReadContext,
   reader: IngressReader,
@@ -119,7 +125,7 @@ export function readAnnotations(
   if (empty !== undefined) return invalid(`${label}: ${empty} is empty`)
   const prefix = `${options.annotationsPrefix}/`
   const annotations = Object.fromEntries([...values].map(([key, value]) => [prefix + key, value]))
-  // The name identifies rate-limit zones; no Ingress has a colon in its name.
+  // The synthetic Ingress's name identifies its rate limit zones. The colon keeps it distinct from any real Ingress.
   const {
     features,
     files,
@@ -135,6 +141,7 @@ export function readAnnotations(
   return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
 }
 
+/** Records under `givenKeys` which access annotations were set explicitly. Equal results share one object. */
 function withGivenKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
   const keys = [...accessAnnotations, passCertificateKey].filter((key) => values.has(key))
   const variant = `given ${keys}`
@@ -143,11 +150,12 @@ function withGivenKeys(features: FeatureValues, values: ReadonlyMap<string, stri
   return marked
 }
 
-/** Why nginx rejected a Secret, a ConfigMap or a regex. */
+/** Returns nginx's error message if it rejected the Secret, ConfigMap or regex with this key. */
 export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: string): string | undefined {
   return lookUp === undefined ? options.gateway?.rejected?.[key] : lookUp(key)
 }
 
+/** Returns a required key that is missing although other keys of basic or external authentication are set. */
 function lackingKey(values: ReadonlyMap<string, string>): string | undefined {
   const uses = ({ annotations }: Family<unknown>): boolean =>
     annotations.some(({ names: [name] }) => name.startsWith('auth-') && values.has(name))
@@ -156,12 +164,15 @@ function lackingKey(values: ReadonlyMap<string, string>): string | undefined {
   )
 }
 
-/** Without what only Ingresses imply: the HTTPS redirect and a body limit. An unlimited body is streamed, not stored. */
+/**
+ * Removes the defaults that apply only to Ingresses: the HTTPS redirect and the body size limit. Without a limit,
+ * request bodies are streamed instead of buffered. `given` has the keys that were set explicitly.
+ */
 export function withRouteDefaults(
   features: FeatureValues,
   given: ReadonlyMap<string, string> = new Map(),
 ): FeatureValues {
-  // Equal settings stay one object, so that they are rendered once.
+  // Equal settings share one object, so that they are rendered only once.
   const variant = `${given.has('proxy-request-buffering')} ${given.has('proxy-body-size')}`
   const known = variantsOf(features).get(variant)
   if (known !== undefined) return known

@@ -1,5 +1,6 @@
-// The ConfigMaps that `parametersRef` of a GatewayClass and of a Gateway name. The class decides what a Gateway may set.
-// What a Gateway sets for its routes is in gateway-policy.ts.
+// Reads the ConfigMaps that the `parametersRef` of a GatewayClass and of a Gateway name. They configure the Gateway's
+// Service and its trusted proxies, and the class's `gateway-keys` decides which keys a Gateway may set. Used when
+// Gateways are resolved and their Services are planned. gateway-policy.ts reads the keys that apply to routes.
 
 import { parseCidr, quoteFound } from '@kubewire/kube-model'
 import {
@@ -22,7 +23,7 @@ const oneOf = (...words: readonly string[]) =>
     ([item = '', ...rest]: readonly string[]): boolean => words.includes(item) && rest.length === 0,
   ] as const
 
-/** Each key, with what it expects. */
+/** The known keys, each with a description of its valid values and a function that validates them. */
 const keys: Readonly<Record<string, readonly [expected: string, holds: (items: readonly string[]) => boolean]>> = {
   'service-type': oneOf('ClusterIP', 'NodePort', 'LoadBalancer'),
   'external-traffic-policy': oneOf('Local', 'Cluster'),
@@ -34,10 +35,13 @@ const keys: Readonly<Record<string, readonly [expected: string, holds: (items: r
   'use-forwarded-proto': oneOf('true', 'false'),
 }
 
-/** A Gateway may set these unless its class does. The others change who reaches it, or which address its clients have. */
+/**
+ * The keys that a Gateway may set by default, unless its class sets them. The others affect who can reach it, or which
+ * client address it sees.
+ */
 const openKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
-/** The keys that are on, and lack the proxies that they would believe. */
+/** Returns the enabled keys that require `trusted-proxies`, if that is not set. */
 function untrustedKeys(values: Entries['values']): readonly string[] {
   if (values.has('trusted-proxies')) return []
   return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
@@ -48,15 +52,15 @@ function untrustedFault(values: Entries['values'], path: string): Fault | undefi
   return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
 }
 
-/** The valid entries of a ConfigMap, and its first mistake. */
+/** The valid entries of a ConfigMap, and its first error. */
 interface Entries {
   readonly values: ReadonlyMap<string, readonly string[]>
   readonly fault: Fault | undefined
-  /** Whether a restriction of who may connect is among the invalid entries. */
+  /** Whether an entry that restricts source ranges is invalid. */
   readonly lacksRanges?: boolean
 }
 
-/** The parameters of a class, or those of one of its Gateways. */
+/** Returns the parameters of a GatewayClass, merged with those of `gateway` if it is given, or the first error. */
 export function readParameters(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
@@ -92,14 +96,17 @@ export function readParameters(
   }
 }
 
-/** The parameters of a Gateway that was accepted. */
+/** Returns the parameters of an accepted Gateway, or no parameters if they are invalid. */
 export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): GatewayParameters {
   const gatewayClass = snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? '')
   const found = readParameters(snapshot, options, gatewayClass, gateway)
   return isFault(found) ? {} : found
 }
 
-/** The entry that keeps the last good parameters of a class in the record of ports, for all replicas and across restarts. */
+/**
+ * Returns the entry that stores a class's last good parameters in the ConfigMap of Gateway ports, where they survive
+ * restarts and all replicas see them. Returns no entry if the class has no usable parameters.
+ */
 export function lastGoodEntry(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
@@ -114,7 +121,10 @@ function lastGoodKey({ metadata }: GatewayClass): string {
   return `class.${metadata?.name}`.slice(0, 253)
 }
 
-/** After a mistake, the valid entries apply over the last good ones. Source ranges that never applied deny. */
+/**
+ * Reads the parameters of a class. If they have an error, the valid entries are applied over the last good ones. The
+ * result is unusable if the source ranges are invalid and there are no earlier ones.
+ */
 function classEntries(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
@@ -131,7 +141,7 @@ function classEntries(
   return { values, fault, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
 }
 
-/** A new Gateway does not start with parameters that its class no longer states. */
+/** Reports whether a Gateway already has a port. Only such a Gateway may use the last good parameters of its class. */
 function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
   const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
   return gateway.spec?.listeners.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
@@ -169,7 +179,7 @@ function readConfigMap(
       fault ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
     else values.set(key, items)
   }
-  // A misspelled key counts too.
+  // The regex also catches a misspelled key.
   return { values, fault, lacksRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)) }
 }
 

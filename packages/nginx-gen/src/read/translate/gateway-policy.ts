@@ -1,5 +1,6 @@
-// What the `parametersRef` of a Gateway sets for all its routes: access rules with the keys of an ExtensionRef, and
-// compression with those of the controller's ConfigMap. gateway-parameters.ts reads the other keys.
+// Reads a Gateway's policy: the keys of its `parametersRef` ConfigMap that apply to all its routes. These are access
+// rules, with the same keys as an ExtensionRef filter, and compression, with the keys of the main ConfigMap. Used by
+// gateway.ts; gateway-parameters.ts reads the other keys.
 
 import { type ConfigMap, keyOf, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type Gateway, isFault } from '@kubewire/kube-model/gateway'
@@ -11,22 +12,25 @@ import type { ReadContext } from './drafts.ts'
 import { accessAnnotations, readAnnotations, rejectionOf } from './gateway-extensions.ts'
 import type { IngressReader } from './read-ingress.ts'
 
-/** `gzip-disable` is left out: it is a regex that nginx would run. */
+/** `gzip-disable` is excluded, because nginx would run its value as a regex. */
 const compressionKeys = Object.keys(compressionSettings).filter((key) => key !== 'gzip-disable')
 
-/** Whether a key of a Gateway's ConfigMap is for its routes. */
+/** Reports whether a key of a Gateway's ConfigMap belongs to the policy. */
 export function isPolicyKey(key: string): boolean {
   return accessAnnotations.includes(key) || compressionKeys.includes(key)
 }
 
-/** A policy, and what nginx loads for it. */
+/** A policy, with the files that it needs and the ConfigMap that it came from. */
 export interface ReadPolicy {
   readonly policy: GatewayPolicy
   readonly files: readonly ConfigFile[]
   readonly configMap: ConfigMap
 }
 
-/** `undefined` if the Gateway sets nothing for its routes. `readParameters` reports a broken reference. */
+/**
+ * Returns a Gateway's policy or its first error, or `undefined` if it has none. `readParameters` reports a broken
+ * reference.
+ */
 export function readPolicy(
   context: ReadContext,
   reader: IngressReader,
@@ -51,18 +55,18 @@ export function readPolicy(
   return { policy: { source, features: read.features, compression }, files: read.files, configMap }
 }
 
-/** The same, and `undefined` for a Gateway that a mistake in its policy has rejected. */
+/** Like `readPolicy`, but returns `undefined` instead of an error. */
 export function acceptedPolicy(context: ReadContext, reader: IngressReader, gateway: Gateway): ReadPolicy | undefined {
   const read = readPolicy(context, reader, gateway)
   return isFault(read) ? undefined : read
 }
 
-/** Whether a policy asks clients who they are, which only HTTP can. */
+/** Reports whether a policy requires authentication, which is possible only for HTTP. */
 export function authenticates({ features }: GatewayPolicy): boolean {
   return isGiven(features, 'auth-url', 'auth-type')
 }
 
-/** The controller's settings with these entries, or the first mistake. */
+/** Returns `defaults` overridden by `entries`, or a message for the first invalid entry. */
 function readCompression(
   entries: ReadonlyMap<string, string>,
   defaults: CompressionSettings,
@@ -81,7 +85,10 @@ function readCompression(
   return Object.fromEntries(values) as unknown as CompressionSettings
 }
 
-/** A longer name does not fit a bucket of nginx's hash of types, and nginx would reject the configuration. */
+/**
+ * Matches up to 64 media types. A name longer than 46 characters does not fit a bucket of nginx's types hash, so nginx
+ * would reject the configuration.
+ */
 const mediaTypes = /^[\w.+/*-]{1,46}(?: +[\w.+/*-]{1,46}){0,63}$/
 
 const mostBytes = 2 ** 30

@@ -1,4 +1,9 @@
-// Places the listeners of Gateways on ports of nginx.
+// Maps the listeners of Gateways to nginx ports, and builds the HTTP and HTTPS ports of the model. Used when Gateways
+// are translated and their Services are planned.
+//
+// A "socket" here is the name of a port that listeners can share. It is `http` or `https` for a Gateway on the address
+// of the Ingresses. A Gateway with its own Service has its own socket names, and a ConfigMap records the nginx port of
+// each.
 
 import { type ClusterSnapshot, type ConfigMap, deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
 import {
@@ -19,7 +24,7 @@ import type { GatewayParameters, GatewayPolicy, GatewayPort } from '../model/gat
 import type { Certificate } from '../model/tls.ts'
 import { parametersOf } from './gateway-parameters.ts'
 
-/** The socket of a listener: a scheme on the address of the Ingresses, else a name of its own. */
+/** Returns the socket name of a listener, or the reason why the address of the Ingresses cannot serve it. */
 export function listenerSocket(
   options: ControllerOptions,
   gatewayOptions: GatewayOptions,
@@ -30,7 +35,7 @@ export function listenerSocket(
   if (listener.protocol === 'TLS' && [443, options.httpsPort].includes(listener.port)) {
     const prefix = 'on the address shared with Ingresses, a TLS listener needs'
     if (!options.sslPassthrough) return { reason: 'PortUnavailable', message: `${prefix} --enable-ssl-passthrough` }
-    // A broader one would take the hosts of other namespaces before nginx sees a request.
+    // A wildcard or missing hostname would intercept the hosts of other namespaces before nginx sees a request.
     const isExact = listener.hostname?.startsWith('*') === false
     return isExact ? 'https' : { reason: 'UnsupportedValue', message: `${prefix} a hostname without a wildcard` }
   }
@@ -54,7 +59,10 @@ export function listenerSocket(
   return listener.protocol.toLowerCase()
 }
 
-/** The socket that the clients of a rejected listener reach. Its port decides, because its protocol may be the mistake. */
+/**
+ * Returns the socket that the clients of a rejected listener would reach. Only the port is used, because the protocol
+ * may be what is wrong.
+ */
 export function reachedSocket(
   { httpPort, httpsPort }: ControllerOptions,
   gatewayOptions: GatewayOptions,
@@ -66,7 +74,10 @@ export function reachedSocket(
   return [80, httpPort].includes(listener.port) ? 'http' : undefined
 }
 
-/** The listeners of an accepted Gateway that need a port, by socket. One whose certificate is missing keeps its port. */
+/**
+ * Groups the accepted listeners of an accepted Gateway by socket. A listener whose certificate is missing keeps its
+ * port.
+ */
 export function listenersBySocket({
   conditions,
   listeners,
@@ -81,12 +92,18 @@ export function listenersBySocket({
   )
 }
 
-/** The TLS listeners beside HTTPS have a port of nginx of their own, in front of that of HTTPS. */
+/**
+ * Returns the socket name for TLS listeners that share a port with HTTPS. They get their own nginx port, in front of
+ * the HTTPS one.
+ */
 export function passthroughSocket(httpsSocket: string): string {
   return `${httpsSocket}/TLS`
 }
 
-/** Socket → port of nginx. The keys of the ConfigMap are the ports, so no port can be given twice. */
+/**
+ * Parses the ConfigMap of ports into a map from socket name to nginx port. Its keys are the ports, so none can be
+ * assigned twice.
+ */
 export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<string, number> {
   return new Map(
     Object.entries(configMap?.data ?? {})
@@ -95,7 +112,9 @@ export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<str
   )
 }
 
-/** Adds what a port needs to the model, and returns its name there. */
+/**
+ * Adds the certificates, files and policy that a port needs to the model, and returns what the port refers to them by.
+ */
 export interface PortResources {
   certificate(secret: Secret): Certificate
   caFile(bundles: readonly ConfigMap[]): string
@@ -103,16 +122,16 @@ export interface PortResources {
   policy(gateway: Gateway): GatewayPolicy | undefined
 }
 
-/** A socket of a Gateway, and the port of nginx for it. */
+/** One socket of a Gateway, with its listeners and its nginx port. */
 export interface PlacedSocket {
   readonly gateway: ResolvedGateway
   readonly socket: string
   readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
-  /** `undefined` on the address of the Ingresses. */
+  /** `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
 }
 
-/** The sockets that nginx serves. A Gateway that is still waiting for its ports has none. */
+/** Returns the sockets that nginx serves, skipping those that have no port assigned yet. */
 export function placedSockets(
   gateways: readonly ResolvedGateway[],
   snapshot: ClusterSnapshot,
@@ -131,7 +150,7 @@ export function placedSockets(
   )
 }
 
-/** The HTTP and HTTPS ports. */
+/** Builds the model's HTTP and HTTPS ports for all Gateways. */
 export function gatewayPorts(
   gateways: readonly ResolvedGateway[],
   snapshot: ClusterSnapshot,
@@ -167,7 +186,10 @@ export function gatewayPorts(
     })
 }
 
-/** Whether the files leave the address of a Gateway open, and nothing in it needs a Service. */
+/**
+ * For offline tools: reports whether a Gateway could share the address of the Ingresses, because the options do not
+ * decide that and nothing in the Gateway needs its own Service.
+ */
 function isAssumedShared(
   { assumedClasses, shared = [], serviceType }: GatewayOptions,
   { object, listeners }: ResolvedGateway,
@@ -179,7 +201,10 @@ function isAssumedShared(
   return listeners.every(fits) && !Object.values(parameters).some(Boolean)
 }
 
-/** Of several certificates, a listener shows the one that lists the SNI, else the first. */
+/**
+ * Maps server names to certificates. A listener with several certificates presents the one that lists the SNI name, or
+ * else the first.
+ */
 function certificatesByName(
   listeners: readonly ResolvedListener[],
   resources: PortResources,
@@ -203,7 +228,10 @@ function certificatesByName(
   }
 }
 
-/** The id of the best certificate for each type of key. Without one for the name, those with the names of the first count. */
+/**
+ * Returns the id of the best certificate for `name`, for each key type. If none covers the name, the candidates are
+ * those with the same names as the first certificate.
+ */
 function certificatesFor(name: string, all: readonly Certificate[]): readonly string[] {
   const valid = [
     ...all.filter(({ facts }) => facts.dnsNames.includes(name)),

@@ -1,4 +1,5 @@
-// The TLS, TCP and UDP ports of Gateways, and the route that gets the connections of each server name.
+// Builds the model's TLS, TCP and UDP ports of Gateways, and decides which route receives the connections for each
+// server name. Used when Gateways are translated.
 
 import { compareText, parseIp, refOf } from '@kubewire/kube-model'
 import {
@@ -32,7 +33,7 @@ type RoutesOf = (listener: ResolvedListener) => readonly ResolvedRoute[]
 
 type StreamsBase = Pick<Base, 'context' | 'reader'>
 
-/** Why a TLS, TCP or UDP listener cannot be served under the parameters of its Gateway. */
+/** Returns an error for a TLS, TCP or UDP listener whose Gateway requires authentication, which only HTTP supports. */
 export function streamListenerFault(
   { context, reader }: StreamsBase,
   gateway: Gateway,
@@ -45,7 +46,7 @@ export function streamListenerFault(
   return { reason: 'UnsupportedProtocol', message }
 }
 
-/** The ports that nginx serves, but for those that have HTTPS too. */
+/** Builds the TLS, TCP and UDP ports, except those that are shared with HTTPS (see `gatewayPassthrough`). */
 export function gatewayStreams(
   gateways: readonly ResolvedGateway[],
   base: StreamsBase,
@@ -63,7 +64,10 @@ export function gatewayStreams(
   })
 }
 
-/** The TLS listeners on HTTPS ports. On the shared address, they get no name for which `isTaken` holds. */
+/**
+ * Builds the TLS listeners that share a port with HTTPS. On the address of the Ingresses, names for which `isTaken` is
+ * true are skipped.
+ */
 export function gatewayPassthrough(
   gateways: readonly ResolvedGateway[],
   base: StreamsBase,
@@ -72,7 +76,7 @@ export function gatewayPassthrough(
   isTaken: (hostname: string) => boolean,
 ): readonly GatewayPassthrough[] {
   const { snapshot, options } = base.context
-  // A cluster IP can stand in nginx.conf, since it does not change with the endpoints.
+  // The cluster IP is preferred: it does not change with the endpoints, so it can be written to nginx.conf.
   const backendOf = ({ service, port }: ServiceBackend): StreamBackend => {
     const { clusterIP = '', type } = service.spec ?? {}
     const endpoints =
@@ -135,7 +139,10 @@ function streamOf(
   }
 }
 
-/** A name belongs to its most specific listener, even a broken one, and there to the most specific hostname of the oldest route. */
+/**
+ * Maps each server name to its route. A name belongs to its most specific listener, even a rejected one. Within that
+ * listener, the route with the most specific hostname wins, and then the oldest.
+ */
 function routesByName(
   { gateway, accepted: listeners }: PlacedSocket,
   routesOf: RoutesOf,

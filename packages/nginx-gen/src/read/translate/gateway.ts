@@ -1,4 +1,6 @@
-// Adds Gateway API to a translation: resolves the objects with what nginx can do, and collects what their routes need.
+// Adds Gateway API objects to a translation. It runs kube-model's resolver with callbacks that describe what nginx
+// supports, and collects the backends, certificates and files that the resulting routes need. Used by the controller's
+// pipeline and by offline translation.
 
 import { type ConfigMap, compareText, groupBy, type KubeObject, quoteFound, type Secret } from '@kubewire/kube-model'
 import {
@@ -46,24 +48,24 @@ import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
 import { createCertificateStore } from './tls.ts'
 
-/** ExtensionRef filters that were read, by `extensionKey`. */
+/** The ExtensionRef filters that have been read, or their errors, keyed by `extensionKey`. */
 export type Extensions = Map<string, RouteExtension | Fault>
 
-/** Whether Gateway API is on and one of its kinds exists. */
+/** Reports whether Gateway API is enabled and at least one of its resource kinds exists. */
 export function servesGateways({ options, snapshot }: ReadContext): boolean {
   const kinds: GatewaySnapshot = snapshot
   return options.gateway !== undefined && Object.values(gatewayKinds).some((name) => kinds[name] !== undefined)
 }
 
-/** The Gateway API objects of a snapshot, before the owners of their hostnames are known. */
+/** The resolved Gateway API objects of a snapshot, before host ownership is decided. */
 export interface ReadGateways {
   readonly resolution: GatewayResolution
   readonly extensions: Extensions
-  /** The routes and listeners on the address of the Ingresses. */
+  /** The routes and listeners on the address of the Ingresses, with the host names that they claim. */
   readonly claimants: readonly Claimant[]
 }
 
-/** Resolves the objects; `undefined` where Gateway API is off or has no objects. */
+/** Resolves the Gateway API objects of the snapshot. Returns `undefined` unless `servesGateways` is true. */
 export function readGateways(context: ReadContext, reader: IngressReader): ReadGateways | undefined {
   const {
     snapshot,
@@ -86,7 +88,9 @@ export function readGateways(context: ReadContext, reader: IngressReader): ReadG
   return { resolution, extensions, claimants: [...claimants, ...shared.flatMap(listenerClaimants)] }
 }
 
-/** The model with Gateways, and with the backends, files and certificates that they use. */
+/**
+ * Returns the model with `gateway` set, and with the Gateways' backends, files and certificates merged into its lists.
+ */
 export function withGatewayParts(
   model: Model,
   gateway: GatewayModel,
@@ -101,7 +105,10 @@ export function withGatewayParts(
   }
 }
 
-/** What nginx can do, for the resolver. The ExtensionRef filters that it reads are added to `extensions`. */
+/**
+ * Returns the resolver's options, which describe what nginx supports. Its callbacks add the ExtensionRef filters that
+ * they read to `extensions`.
+ */
 export function resolveOptions(context: ReadContext, reader: IngressReader, extensions: Extensions): ResolveOptions {
   const gatewayOptions = context.options.gateway as GatewayOptions
   const { controllerName, assumedClasses, assumesCertificates } = gatewayOptions
@@ -178,7 +185,7 @@ export class Resources implements PortResources {
   readonly certificates: Certificate[] = []
   readonly files: ConfigFile[] = []
   readonly loaded: Set<KubeObject> = new Set()
-  /** Without their endpoints. */
+  /** The backends by name. Their endpoints are filled in later. */
   readonly backends: Map<string, Backend> = new Map()
   readonly features: Record<string, FeatureValues>
   readonly #context: ReadContext
@@ -211,7 +218,7 @@ export class Resources implements PortResources {
     this.backends.set(backend.name, backend)
   }
 
-  // The resolver passes on only Secrets that `checkCertificate` accepted.
+  // The cast is safe: the resolver passes only Secrets that `checkCertificate` accepted.
   readonly certificate = (secret: Secret): Certificate => {
     const certificate = readSecret(this.#context, secret) as Certificate
     this.certificates.push(certificate)

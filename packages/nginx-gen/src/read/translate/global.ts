@@ -1,5 +1,6 @@
-// What the ConfigMaps and Secrets named by settings hold: header maps, Diffie-Hellman parameters.
-// Second-order input (CVE-2025-15566): checked like an annotation.
+// Reads the data that the main ConfigMap refers to: global request and response headers, Diffie-Hellman parameters and
+// the session ticket key. Called by model-parts.ts. The content of a referenced ConfigMap is untrusted too
+// (CVE-2025-15566), so it is validated like an annotation.
 
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
 import { decodeBase64, decodeBase64Bytes } from '../../language/encoding/base64.ts'
@@ -11,7 +12,10 @@ import type { GlobalFeatures } from '../model/model.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 
-/** Resolves the references of the main ConfigMap. */
+/**
+ * Resolves the references of the main ConfigMap, and returns the values with the files that they need. Invalid entries
+ * are skipped and added to `problems`.
+ */
 export function globalFeatures(
   context: ReadContext,
   problems: Problem[],
@@ -46,7 +50,7 @@ function headerMap(
     return []
   }
   const more = (variable: string): boolean => isDefinedVariable(variable, { options, settings })
-  // A YAML block scalar ends in a line break.
+  // Values are trimmed, because a YAML block scalar ends with a line break.
   return sortedEntries(configMap.data)
     .map(([header, value]) => [header, value.trim()] as const)
     .filter(([header, value]) => {
@@ -65,7 +69,10 @@ function headerMap(
     })
 }
 
-/** Whether a value with nginx variables can stand in a header: `$` only before a variable's name. */
+/**
+ * Reports whether `value` is safe in a header: one line of limited length, whose variables are built in or accepted by
+ * `more`.
+ */
 function isHeaderValue(value: string, more: (variable: string) => boolean): boolean {
   return value.length <= 3000 && !controlCharacters.test(value) && unknownVariable(value, more) === undefined
 }
@@ -83,7 +90,10 @@ function dhParamFile({ settings, snapshot, options }: ReadContext, problems: Pro
   return { name: `dhparam-${hashText(`${reference}\0${content}`)}.pem`, content, isSecret: true }
 }
 
-/** nginx takes 48 or 80 bytes (ngx_http_ssl_module, ssl_session_ticket_key). */
+/**
+ * Returns the file for `ssl-session-ticket-key`. nginx requires 48 or 80 bytes (ngx_http_ssl_module,
+ * ssl_session_ticket_key).
+ */
 function ticketKeyFile({ settings, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {
   const content = settings['ssl-session-ticket-key']
   if (content === '') return undefined

@@ -1,4 +1,5 @@
-// What Ingresses ask of a whole host: the first that sets something wins.
+// Merges the host-wide settings of all Ingresses that share a host, for finish-server.ts. For each setting, the oldest
+// Ingress that sets it wins.
 
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { proxyTls } from '../annotations/proxy-tls.ts'
@@ -10,12 +11,15 @@ import { oncePerObject } from '../model/once-per-object.ts'
 import type { Server } from '../model/server.ts'
 import type { ReadIngress } from './drafts.ts'
 
-/** Settings of a whole host, as the model has them. */
+/** The settings that apply to a whole host. */
 export type HostWishes = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServerCiphers' | 'proxyTls' | 'snippet'> & {
   readonly wantsPassthrough: boolean
 }
 
-/** The wishes of all Ingresses of a host, oldest first; one whose authority cannot be used closes the whole host. */
+/**
+ * Merges the settings of a host's Ingresses, given oldest first. If any has an unusable client CA Secret, the whole
+ * host is denied.
+ */
 export function joinedWishes(ingresses: readonly ReadIngress[]): HostWishes {
   const all = ingresses.map(({ features }) => wishesOf(features))
   const [only] = all
@@ -31,7 +35,9 @@ export function joinedWishes(ingresses: readonly ReadIngress[]): HostWishes {
   }
 }
 
-/** What one Ingress asks of its hosts. Thousands have the same values. */
+/**
+ * Returns the host-wide settings of one Ingress. It is memoized, because thousands of Ingresses share the same values.
+ */
 const wishesOf = oncePerObject((features: FeatureValues): HostWishes => {
   const { ciphers, prefersServerCiphers, passthrough } = featureOf(features, serverWishes)
   const tls = featureOf(features, proxyTls)

@@ -1,4 +1,4 @@
-// What the annotations of one Ingress say, by itself: for tools that want to know which annotation a setting comes from.
+// Resolves the annotations of a single Ingress, for tools that need to know which Ingress a setting comes from.
 
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
 import type { FeatureValues } from '../model/location.ts'
@@ -6,11 +6,11 @@ import type { Model } from '../model/model.ts'
 import { readIngress } from './read-ingress.ts'
 
 /**
- * Reads the annotation families of one Ingress as the translation of `model` does.
+ * Resolves the annotations of one Ingress in the same way as the translation that produced `model`.
  *
- * @param snapshot - what its annotations may name
- * @param model - whose settings and flags count
- * @returns the values by family name, as in `Location.features`
+ * @param snapshot - the Secrets, ConfigMaps and Services that the annotations may refer to
+ * @param model - supplies the ConfigMap settings and the options
+ * @returns the values by annotation family name, as in `Location.features`
  */
 export function ingressFeatures(ingress: Ingress, snapshot: ClusterSnapshot, model: Model): FeatureValues {
   const { settings, options } = model

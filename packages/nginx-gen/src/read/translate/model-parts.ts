@@ -1,5 +1,6 @@
-// The three steps of a translation: what holds for the whole cluster, the hosts and backends of some Ingresses, and the
-// model that joins them.
+// The three steps of translating objects into a `Model`. `translateBase` reads the cluster-wide settings,
+// `translateHosts` builds the servers and backends of a set of Ingresses, and `modelOf` joins the two. They are
+// separate so that the controller can retranslate only the hosts that changed.
 
 import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-model'
 import { snippets } from '../annotations/snippets.ts'
@@ -24,18 +25,18 @@ import { createIngressReader, type IngressReader } from './read-ingress.ts'
 import { buildServers } from './servers.ts'
 import { type CertificateStore, createCertificateStore, tlsModel } from './tls.ts'
 
-/** What follows from the flags and the main ConfigMap. */
+/** The part of a translation that depends only on the flags and the main ConfigMap. */
 export interface Base {
   readonly context: ReadContext
   readonly reader: IngressReader
   /** A model without hosts and backends. */
   readonly model: Model
   readonly settingProblems: readonly Problem[]
-  /** About the objects that flags and settings name. */
+  /** Problems with the objects that flags and ConfigMap keys refer to. */
   readonly referenceProblems: readonly Problem[]
 }
 
-/** Translates the main ConfigMap, whose `data` is given, and what it and the flags name. */
+/** Translates the main ConfigMap, given as `data`, and the objects that it and the flags refer to. */
 export function translateBase(
   snapshot: ClusterSnapshot,
   options: ExtendedOptions,
@@ -43,7 +44,8 @@ export function translateBase(
 ): Base {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const { value: given, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
-  // The controller limits old workers by their memory. A serial reload would wait for them forever.
+  // By default, old workers get no shutdown timeout, because the controller limits them by their memory use instead.
+  // With serial reloads they need one, or the next reload could wait forever.
   const keepsWorkers =
     options.host !== undefined && data?.['worker-shutdown-timeout'] === undefined && !given['enable-serial-reloads']
   const settings = keepsWorkers ? { ...given, 'worker-shutdown-timeout': '0' } : given
@@ -58,7 +60,7 @@ export function translateBase(
   return { context, reader, model, settingProblems: problems, referenceProblems }
 }
 
-/** The hosts of some Ingresses. */
+/** The servers and www redirects that a set of Ingresses produces. */
 export interface Hosts {
   readonly ingresses: readonly ReadIngress[]
   readonly servers: readonly FinishedServer[]
@@ -68,7 +70,10 @@ export interface Hosts {
   }[]
 }
 
-/** Translates accepted Ingresses, oldest first. The catch-all server and `fallback`, the default backend, are always there. */
+/**
+ * Builds the servers and backends of accepted Ingresses, given oldest first. The result always includes the catch-all
+ * server and `fallback`, the default backend.
+ */
 export function translateHosts(
   accepted: readonly ReadIngress[],
   { context, reader }: Base,
@@ -87,7 +92,7 @@ export function translateHosts(
   return { ingresses, servers: withDistinctAliases(servers, redirects), redirects, backends }
 }
 
-/** A name that redirects is no alias, and an alias of several hosts stays with the first. */
+/** Removes the aliases that are already the source of a www redirect, or an alias of an earlier server. */
 function withDistinctAliases(
   servers: readonly FinishedServer[],
   redirects: Hosts['redirects'],
@@ -99,7 +104,7 @@ function withDistinctAliases(
   })
 }
 
-/** The model of these hosts, which must be in order. */
+/** Combines the base with translated hosts into a model. The servers must already be sorted. */
 export function modelOf({ model, context }: Base, { ingresses, servers, redirects }: Hosts): Model {
   const tls = tlsModel(servers, redirects, model.tls.defaultCertificate)
   return {
@@ -145,7 +150,7 @@ function defaultCertificate(
   return undefined
 }
 
-/** Without Lua certificates are read from disk. */
+/** Returns the certificate files for nginx to read from disk. They are needed only without Lua. */
 function certificateFiles({ certificates }: TlsModel, { options }: ReadContext): readonly ConfigFile[] {
   if (hasLua(options)) return []
   return certificates.map(({ id, certificate, key }) => {

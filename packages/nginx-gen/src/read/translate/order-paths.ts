@@ -1,4 +1,5 @@
-// Locations of a server in the order of the file, Prefix paths split, expressions spread over the host.
+// Turns the paths of one host into nginx locations, for finish-server.ts. It sorts them, splits each Prefix path into
+// two locations, and makes all of them regexes if any one needs that.
 // Source: ingress-nginx 1.15 controller/location.go, controller.go (sort), template buildLocation.
 
 import { compareText, type Problem, quoteFound } from '@kubewire/kube-model'
@@ -8,7 +9,7 @@ import { featureOf } from '../model/annotation.ts'
 import type { Location, LocationMatch } from '../model/location.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
-/** The finished locations of a server and whether they are matched by expressions. */
+/** Returns the locations of a server in file order, and whether they are matched as regexes. */
 export function orderPaths(
   host: string,
   drafts: readonly LocationDraft[],
@@ -22,15 +23,18 @@ export function orderPaths(
   for (const { path, pathType } of drafts) if (pathType === 'Exact') exact.add(path)
   const locations: Split[] = []
   for (const draft of sorted) addSplit(draft, exact, locations)
-  // COMPAT: asked of the split paths: for /foo with the target /foo the block of /foo/ has a rewrite (template
-  // enforceRegexModifier runs after updateServerLocations).
+  // COMPAT: this is checked after splitting. So `/foo` with the rewrite target `/foo` forces regexes, because the
+  // target differs from `/foo/` (template enforceRegexModifier runs after updateServerLocations).
   const usesRegex = locations.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
   const usable = usesRegex ? locations.filter((split) => isUsable(split, host, problems)) : locations
   const finished = usable.map(({ draft, path, pathType }) => finish(draft, path, pathType, usesRegex))
   return { locations: withoutTwins(finished), usesRegex }
 }
 
-/** An expression that nginx cannot compile would stop every change; the path of another Ingress made it one. */
+/**
+ * Reports whether a path compiles as a regex, and adds a problem if not. Another Ingress of the host can turn a plain
+ * path into a regex, and an invalid one would block every reload.
+ */
 function isUsable({ draft, path }: Split, host: string, problems: Problem[]): boolean {
   if (isUsablePattern(path)) return true
   problems.push({
@@ -50,12 +54,15 @@ interface Split {
   readonly pathType: 'Exact' | 'Prefix'
 }
 
-/** Longest first, then descending; equal paths stay in the order of age. */
+/** Sorts longest path first, then in descending order. Equal paths stay in order of age. */
 function comparePaths(a: LocationDraft, b: LocationDraft): number {
   return byteLength(b.path) - byteLength(a.path) || compareText(b.path, a.path)
 }
 
-/** A Prefix path matches whole elements: `/foo/` by prefix and `/foo` exactly. */
+/**
+ * Adds the locations for one path. A Prefix path matches whole segments, so `/foo` becomes the prefix `/foo/` and the
+ * exact `/foo`.
+ */
 function addSplit(draft: LocationDraft, exact: ReadonlySet<string>, locations: Split[]): void {
   const { path, pathType } = draft
   if (path === '/' || pathType === 'Exact' || forcesRegex(featureOf(draft.features, rewrite), path)) {
@@ -86,7 +93,7 @@ function finish(draft: LocationDraft, path: string, pathType: 'Exact' | 'Prefix'
   }
 }
 
-/** nginx refuses a file with one location twice; the first in the order of the file keeps it. */
+/** Removes duplicate locations, which nginx would reject. The first in file order is kept. */
 function withoutTwins(locations: readonly Location[]): readonly Location[] {
   if (locations.length <= fewLocations) {
     return locations.some(hasTwinBefore) ? locations.filter((one, at, all) => !hasTwinBefore(one, at, all)) : locations
@@ -98,7 +105,7 @@ function withoutTwins(locations: readonly Location[]): readonly Location[] {
   })
 }
 
-/** Up to so many are compared with each other, which is cheaper than a text for each. */
+/** Up to this many locations, comparing all pairs is cheaper than building a key for each. */
 const fewLocations = 8
 
 function hasTwinBefore({ route }: Location, at: number, all: readonly Location[]): boolean {

@@ -1,4 +1,6 @@
-// One Ingress → the values of every annotation family, or its refusal. What is wrong with one Ingress stays with it.
+// Reads one Ingress: it runs every annotation family (group of related annotations) and returns their values, or marks
+// the Ingress as rejected. An error in one Ingress never affects another. Used by model-parts.ts, and for the
+// ExtensionRef filters of routes.
 
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
@@ -15,22 +17,28 @@ import { whyIngressTooLarge } from './expanded-size.ts'
 import { namespaceOf, Reading } from './reading.ts'
 import { ruleParts } from './rule-parts.ts'
 
-/** Reads Ingresses under one ConfigMap. A last good version is exempt from the risk level and the word blocklist. */
+/**
+ * Reads an Ingress under fixed ConfigMap settings. `isLastGood` marks an earlier version that is still being served,
+ * which is exempt from the risk level and the word blocklist.
+ */
 export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ReadIngress
 
-/** An Ingress that changes leaves the text of its old values behind; they are forgotten once they outnumber the others. */
+/**
+ * Changed Ingresses leave stale cache entries behind. A cache is cleared when it exceeds twice the number of Ingresses
+ * plus this margin.
+ */
 const spareFeatures = 100
 
 /**
- * Makes a reader. Families without an annotation in the Ingress are resolved once for all, and equal values become one
- * object, so that what has equal settings is rendered once. `undefined` reads the built-in catch-all location.
+ * Creates a reader. Families for which an Ingress has no annotation are resolved only once, and equal values share one
+ * object, so that equal settings are rendered once. Pass `undefined` to read the built-in catch-all location.
  */
 export function createIngressReader(context: ReadContext): IngressReader {
   const defaults = resolveAll(new Reading({}, context))
   const catchAll = new Reading(undefined, context)
   const builtIn = resultOf(undefined, resolveAll(catchAll), catchAll)
   const byValues = new Map<string, FeatureValues>()
-  /** Only values that follow from the text of the annotations alone. */
+  /** Caches values by annotation text. It holds only those that depend on nothing else. */
   const byText = new Map<string, FeatureValues>()
   const read = (ingress: Ingress, isLastGood: boolean): ReadIngress => {
     const annotations = textOf(ingress.metadata?.annotations, context.options.annotationsPrefix)
@@ -46,7 +54,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
     reading.checkUnapplied(context.unapplied ?? [])
     const changed = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
     const text = JSON.stringify(changed, (_, value: unknown) => (value === undefined ? '\0' : value))
-    // What was read from ConfigMaps is copied like the annotations.
+    // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
     reading.checkSize(Math.max(byteLength(annotations), reading.isTextAlone() ? 0 : byteLength(text)))
     const features =
       byValues.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
@@ -63,7 +71,10 @@ export function createIngressReader(context: ReadContext): IngressReader {
   }
 }
 
-/** The reading of a denial. It names no backend, so it changes none that other Ingresses use. */
+/**
+ * Makes all paths of a denial, the replacement for a rejected Ingress (see denial.ts), return 503. They use the default
+ * backend, so the denial affects no backend that other Ingresses use.
+ */
 function denying(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
   const denied = 'the Ingress is rejected'
   const closing = {
@@ -78,7 +89,7 @@ function denying(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIn
   return { ...reading, denied, features, paths, problems: [] }
 }
 
-/** Our annotations as one text; lengths keep two of them apart. */
+/** Joins the annotations that have `prefix` into a cache key. The lengths make the key unambiguous. */
 function textOf(annotations: { readonly [name: string]: string } | undefined, prefix: string): string {
   let text = ''
   for (const [name, value] of Object.entries(annotations ?? {})) {
@@ -87,12 +98,12 @@ function textOf(annotations: { readonly [name: string]: string } | undefined, pr
   return text
 }
 
-/** What a reading found besides values. */
+/** The results of reading an Ingress, other than its values. */
 type Findings = Pick<ReadIngress, 'denied' | 'problems' | 'isRefused' | 'files'>
 
 const cleanReading: Findings = { denied: undefined, problems: [], isRefused: false, files: [] }
 
-/** Reads one Ingress by itself. */
+/** Reads a single Ingress with a new reader. For many Ingresses, use `createIngressReader`. */
 export function readIngress(ingress: Ingress | undefined, context: ReadContext): ReadIngress {
   return createIngressReader(context)(ingress)
 }

@@ -1,5 +1,5 @@
-// The annotations of one Ingress while its families read them: finding and parsing each value, the checks of the ConfigMap,
-// and the problems found.
+// The state of reading one Ingress's annotations, for read-ingress.ts. It looks up and parses values for the annotation
+// families, applies the ConfigMap's restrictions (risk level, word blocklist), and collects the problems.
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -19,7 +19,7 @@ import { denialIn, hostGuardOf } from './denial.ts'
 import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 
-/** Families and annotations by annotation name, aliases included. */
+/** All annotation families, with indexes by annotation name that include aliases. */
 interface Known {
   readonly all: readonly Family<unknown>[]
   readonly families: ReadonlyMap<string, Family<unknown>>
@@ -38,7 +38,10 @@ const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
   }
 })
 
-/** Collects what is found while one Ingress is read. */
+/**
+ * Provides the `AnnotationReader` and `ResolveContext` for one Ingress, and collects the problems and files that
+ * result.
+ */
 export class Reading {
   readonly problems: Problem[] = []
   readonly files: ConfigFile[] = []
@@ -49,7 +52,7 @@ export class Reading {
   readonly #values: { readonly [name: string]: string }
   readonly #prefix: string
   readonly #known: Known
-  /** Names of our annotations in the Ingress, without prefix, sorted. */
+  /** The sorted names of the Ingress's annotations that have the controller's prefix, without that prefix. */
   readonly #names: readonly string[]
   readonly #captures: ReadonlySet<string>
   readonly #seen = new Set<Annotation<unknown>>()
@@ -67,6 +70,7 @@ export class Reading {
       .sort()
     const namespace = namespaceOf(ingress)
     const key = ingress === undefined ? '' : `${namespace}/${ingress.metadata?.name ?? ''}`
+    // Records that a family read more than the annotations, so its result cannot be reused for other Ingresses.
     const asked = (): void => {
       this.#looksAtIngress = true
     }
@@ -117,7 +121,7 @@ export class Reading {
     return limit ?? value
   }
 
-  /** Whether the same annotations would say the same in every other Ingress. */
+  /** Reports whether the result depends only on the annotation text, so that it can be reused for other Ingresses. */
   isTextAlone(): boolean {
     const isClean = this.problems.length === 0 && this.files.length === 0 && !this.isRefused
     return isClean && this.denied === undefined && !this.#looksAtIngress
@@ -127,7 +131,7 @@ export class Reading {
     return this.#known.all
   }
 
-  /** Families with an annotation in the Ingress, in registry order. */
+  /** Returns the families that have an annotation in the Ingress, in registry order. */
   families(): readonly Family<unknown>[] {
     const present = new Set(this.#names.map((name) => this.#known.families.get(name)))
     return present.size === 0 ? [] : this.#known.all.filter((family) => present.has(family))
@@ -137,6 +141,7 @@ export class Reading {
     return family.resolve(this.reader, this.context)
   }
 
+  /** Rejects the Ingress if an annotation exceeds `annotations-risk-level`, and warns about retired annotations. */
   checkRisks(): void {
     const { settings } = this.context
     for (const name of this.#names) {
@@ -156,14 +161,17 @@ export class Reading {
     }
   }
 
-  /** Denies where a protection of the ConfigMap is missing; the problem is reported once, on the ConfigMap. */
+  /**
+   * Denies the Ingress's paths if one of `keys`, the ConfigMap's access restrictions that could not be applied, would
+   * protect it. The problem is reported once, on the ConfigMap.
+   */
   checkUnapplied(keys: readonly string[]): void {
     const key = keys.find((one) => !one.startsWith('global-auth-') || usesGlobalAuth(this.reader))
     if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
   }
 
   checkSize(annotationBytes: number): void {
-    // A denial has no settings to copy, so it grows only with the object, which the API server limits.
+    // A denial (see denial.ts) has no settings to copy, so its size is bounded by the API server's limit on objects.
     if (denialIn(this.#ingress ?? {}) !== undefined) return
     const message =
       this.#captures.size > budgets.captureNames
@@ -210,7 +218,8 @@ export class Reading {
         ? ''
         : ' (accepted with --enable-annotation-validation=false)'
     const message = `expected ${annotation.value.expected}, got ${quoteFound(text)}${remedy}`
-    // COMPAT: without validation ingress-nginx ignores what it cannot parse.
+    // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Access restrictions are still
+    // enforced here.
     if (annotation.invalid === 'refuse' && (this.context.options.validatesAnnotations || annotation.protective))
       this.#refuse('NGX_ANNOTATION_VALUE', annotation, message)
     else if (annotation.invalid === 'deny') this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
@@ -279,7 +288,7 @@ export class Reading {
   }
 }
 
-/** Its namespace, or `default`. */
+/** Returns the namespace of an Ingress, or `default` if it has none. */
 export function namespaceOf(ingress: Ingress | undefined): string {
   return ingress?.metadata?.namespace ?? 'default'
 }

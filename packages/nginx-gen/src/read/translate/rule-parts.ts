@@ -1,23 +1,24 @@
-// What the rules of one Ingress ask for, before anything else is known: hosts, backends, locations. Computed once per
-// reading, since nearly all of thousands of Ingresses are the same from one translation to the next.
+// Extracts the hosts, backend references and locations from the rules of one Ingress, without looking at other objects.
+// read-ingress.ts stores the result with the Ingress, because nearly all of thousands of Ingresses are unchanged
+// between translations.
 
 import type { Ingress, IngressBackend, IngressPath, ObjectRef } from '@kubewire/kube-model'
 import { qualifiedBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { catchAllHost } from '../model/server.ts'
 
-/** Where an Ingress names the backend of what its rules leave open. */
+/** The field that names the backend for requests that match no rule of the Ingress. */
 export const defaultBackendField = 'spec.defaultBackend'
 
-/** A backend that an Ingress names. */
+/** A reference from an Ingress to a backend. `path` is the field that contains it. */
 export interface Mention {
   readonly backend: IngressBackend
   readonly path: string
-  /** `undefined` when it is no Service. */
+  /** The backend's name in the model. `undefined` if the backend is not a Service. */
   readonly name: string | undefined
 }
 
-/** A location while the model is built. Drafts are replaced, never changed: those of a rule are shared by all translations. */
+/** A location under construction. It must be replaced rather than mutated, because later translations reuse it. */
 export interface LocationDraft {
   readonly path: string
   readonly pathType: 'Exact' | 'Prefix'
@@ -25,30 +26,33 @@ export interface LocationDraft {
   readonly serviceName: string
   readonly servicePort: string
   readonly ingress: ObjectRef | undefined
-  /** Field of that Ingress. */
+  /** The field of `ingress` that defines the location. */
   readonly field: string
   readonly isDefaultBackend: boolean
   readonly denied: string | undefined
   readonly features: FeatureValues
 }
 
-/** A path of a rule as a location. */
+/** One path of a rule: its host and its location. */
 export interface PlannedPath {
   readonly host: string
   readonly location: LocationDraft
 }
 
-/** What the rules of an Ingress ask for. */
+/** The hosts, backends and paths of an Ingress's rules. */
 export interface RuleParts {
-  /** In order, each once for neighbouring rules. */
+  /** The hosts in rule order. Consecutive rules with the same host give one entry. */
   readonly hosts: readonly string[]
-  /** In the order of the Ingress; those named again are left out, those that are no Service are not. */
+  /**
+   * The backend references in order of appearance. Repeated Service ports are listed once; other backends are all
+   * listed.
+   */
   readonly mentions: readonly Mention[]
-  /** In the order of the rules. */
+  /** The paths in rule order. */
   readonly paths: readonly PlannedPath[]
 }
 
-/** Takes the rules apart. */
+/** Extracts the hosts, backend references and locations of an Ingress. */
 export function ruleParts({ spec }: Ingress, reading: Reading): RuleParts {
   const { ref, denied, features } = reading
   const hosts: string[] = []
@@ -92,21 +96,24 @@ export function ruleParts({ spec }: Ingress, reading: Reading): RuleParts {
   return { hosts, mentions, paths }
 }
 
-/** What the backend names of an Ingress depend on. */
+/** The inputs, other than the Service port, that determine a backend's name. */
 export interface BackendScope {
   readonly namespace: string
-  /** Backend names that several Services share. */
+  /** The backend names that collide between Services, and so need a suffix (see backend-identity.ts). */
   readonly ambiguous?: ReadonlySet<string>
 }
 
-/** What of a reading is in each of its locations. */
+/** The properties of an Ingress that are copied into each of its locations. */
 interface Reading extends BackendScope {
   readonly ref: ObjectRef
   readonly denied: string | undefined
   readonly features: FeatureValues
 }
 
-/** A backend with the texts that follow from it: most paths of an Ingress have the one of the path before. */
+/**
+ * A backend with its computed name and port. It is reused, because most paths have the same backend as the previous
+ * one.
+ */
 interface NamedBackend {
   readonly backend: IngressBackend | undefined
   readonly name: string | undefined
@@ -123,17 +130,17 @@ function isSameBackend(a: IngressBackend | undefined, b: IngressBackend | undefi
   return one.name === other.name && one.port?.number === other.port?.number && one.port?.name === other.port?.name
 }
 
-/** Host of a rule: an absent one is the catch-all. */
+/** Returns the host of a rule in lower case, or the catch-all host if it has none. */
 export function hostOf(rule: { readonly host?: string }): string {
   return rule.host ? rule.host.toLowerCase() : catchAllHost
 }
 
-/** Path and type of a rule path after normalisation (reference: an empty path is `/`, other types are Prefix). */
+/** Normalizes a rule's path: an empty path becomes `/`, and every type other than Exact becomes Prefix. */
 export function normalPath(path: IngressPath): { readonly path: string; readonly pathType: 'Exact' | 'Prefix' } {
   return { path: path.path || '/', pathType: path.pathType === 'Exact' ? 'Exact' : 'Prefix' }
 }
 
-/** Name of the backend of a Service port; `undefined` when the backend is no Service. */
+/** Returns the model's name for a backend, `namespace-service-port`, or `undefined` if it is not a Service. */
 export function backendName(
   { namespace, ambiguous }: BackendScope,
   backend: IngressBackend | undefined,
@@ -144,7 +151,7 @@ export function backendName(
   return ambiguous?.has(name) ? qualifiedBackendName(name, namespace, service.name) : name
 }
 
-/** Port of an Ingress backend as text: number, else name, else empty. */
+/** Returns the port number of an Ingress backend as text, or else its port name, or else an empty string. */
 export function portText(backend: IngressBackend | undefined): string {
   const port = backend?.service?.port
   return port?.number ? String(port.number) : (port?.name ?? '')

@@ -1,5 +1,7 @@
-// Which Ingresses are ours: class, namespace, catch-all, deep inspection. Their order decides every conflict.
-// Source: ingress-nginx 1.15 internal/ingress/controller/store, reference: class filtering.
+// Selects the Ingresses that this controller serves, by class, namespace, `--disable-catch-all` and a check for
+// malicious text (`--deep-inspect`). It also defines their order, which decides every conflict between them. Used by
+// translation, the webhook and the offline tools.
+// Source: ingress-nginx 1.15 internal/ingress/controller/store.
 
 import {
   type ClusterSnapshot,
@@ -19,10 +21,13 @@ import type { NginxProblemCode } from '../../problem-codes.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 
-/** Annotation that named the class before `spec.ingressClassName`. */
+/** The annotation that named an Ingress's class before `spec.ingressClassName` existed. */
 export const classAnnotation = 'kubernetes.io/ingress.class'
 
-/** Ours, oldest first; of equal age the higher `namespace/name` first (the original's order). */
+/**
+ * Returns the Ingresses that the controller serves, with a problem for each one of its class that it rejects. They are
+ * sorted as in ingress-nginx: oldest first, and then by descending `namespace/name`.
+ */
 export function selectIngresses(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
@@ -33,7 +38,7 @@ export function selectIngresses(
   return withProblems(selected.sort(compareIngresses), problems)
 }
 
-/** Says whether an Ingress is selected; one that is rejected adds a problem. */
+/** Returns a predicate that reports whether an Ingress is served. If it rejects an Ingress, it adds to `problems`. */
 export function createSelector(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
@@ -51,7 +56,10 @@ export function createSelector(
   }
 }
 
-/** Whether the controller serves this Ingress's class; the three rules of the reference in their order. */
+/**
+ * Returns a predicate that reports whether an Ingress belongs to this controller's class. `spec.ingressClassName`
+ * decides first, then the class annotation, and otherwise `watchWithoutClass`.
+ */
 export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions): (ingress: Ingress) => boolean {
   const classes = new Set<string>()
   for (const one of snapshot.ingressClasses) {
@@ -69,7 +77,7 @@ export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions):
   }
 }
 
-/** Whether the controller watches this namespace, by name or by labels. */
+/** Returns a predicate that reports whether the controller watches a namespace, by name or by labels. */
 export function watchedNamespace(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
@@ -85,29 +93,30 @@ export function watchedNamespace(
   }
 }
 
-/** Oldest first; of equal age the higher `namespace/name` first. */
+/** Orders Ingresses oldest first, and those of equal age by descending `namespace/name`. */
 export function compareIngresses(one: Ingress, other: Ingress): number {
   return compareAges(ageOf(one), ageOf(other))
 }
 
-/** What orders Ingresses. */
+/** The sort key of an Ingress. */
 export interface IngressAge {
   readonly createdMs: number
   readonly key: string
 }
 
-/** The age of an Ingress. */
+/** Returns the sort key of an Ingress. */
 export const ageOf: (ingress: Ingress) => IngressAge = oncePerObject((ingress: Ingress) => ({
   createdMs: creationTimeMs(ingress) ?? 0,
   key: `${ingress.metadata?.namespace ?? ''}/${ingress.metadata?.name ?? ''}`,
 }))
 
-/** The order of `compareIngresses`. */
+/** Compares sort keys in the order of `compareIngresses`. */
 export function compareAges(one: IngressAge, other: IngressAge): number {
   return one.createdMs - other.createdMs || compareText(other.key, one.key)
 }
 
-// Deep inspection of the original: texts that only an attack holds.
+// The patterns of ingress-nginx's deep inspection: text that suggests configuration injection or access to sensitive
+// files.
 const hostile: readonly RegExp[] = [
   /alias.*;/s,
   /root.*;/s,
@@ -118,13 +127,16 @@ const hostile: readonly RegExp[] = [
 
 const controlCharacter = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/
 
-/** What deep inspection found, and where. */
+/** An invalid field that `inspect` found. */
 export interface Finding {
   readonly path: string
   readonly message: string
 }
 
-/** The first text of an Ingress that is no plain host, path or name. */
+/**
+ * Returns the first host, path or name of an Ingress that is malformed or looks malicious, or `undefined` if there is
+ * none.
+ */
 export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): Finding | undefined {
   if (isPlain(ingress)) return undefined
   for (const { path, text, kind } of inspected(ingress)) {
@@ -143,7 +155,7 @@ export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deep
   return undefined
 }
 
-// Most Ingresses hold nothing but plain names and paths, and nothing is to be told of them.
+// A fast path: most Ingresses contain only simple names and paths, which need no further inspection.
 const plainName = /^[A-Za-z0-9-]{0,1024}$/
 const plainHost = /^[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9-]{1,63}){1,9}(?<![-.])$/
 const plainPath = /^\/[A-Za-z0-9-]{0,500}(?:\/[A-Za-z0-9-]{0,500})?$/

@@ -1,5 +1,5 @@
-// Servers and their locations from the rules of ordinary Ingresses. "First" means first by age; the first that claims
-// a host, path and type has it. Canary Ingresses never make a server or a location.
+// Builds a server for each host, with its locations, from the rules of non-canary Ingresses. Called by model-parts.ts.
+// If several Ingresses have the same host, path and path type, the oldest wins.
 // Source: ingress-nginx 1.15 controller.go createServers and getBackendServers.
 
 import type { Problem } from '@kubewire/kube-model'
@@ -15,7 +15,7 @@ import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
 import { backendName, type LocationDraft, portText } from './rule-parts.ts'
 
-/** Builds the servers; `builtIn` is what the catch-all location is read from. */
+/** Builds the server drafts by host. `builtIn` supplies the settings of the catch-all server's default `/` location. */
 export function buildServers(
   ingresses: readonly ReadIngress[],
   backends: ReadonlyMap<string, BackendDraft>,
@@ -36,7 +36,7 @@ export function buildServers(
   return servers
 }
 
-/** Ingresses of each host, oldest first; hosts in the order in which they are first named. */
+/** Groups Ingresses by host, oldest first. Hosts are in order of first appearance. */
 function ingressesByHost(ordinary: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress[]> {
   const byHost = new Map<string, ReadIngress[]>()
   for (const one of ordinary) {
@@ -49,6 +49,7 @@ function ingressesByHost(ordinary: readonly ReadIngress[]): ReadonlyMap<string, 
   return byHost
 }
 
+/** Gives the catch-all server's `/` to the oldest Ingress that has a default backend and no rules. */
 function openCatchAll(ordinary: readonly ReadIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
   const catchAll = servers.get(catchAllHost)
   for (const one of ordinary) {
@@ -60,7 +61,7 @@ function openCatchAll(ordinary: readonly ReadIngress[], servers: ReadonlyMap<str
   }
 }
 
-/** An Ingress with a default backend and no rule serves the root of the catch-all server. */
+/** Returns the catch-all server's `/` location, served by the default backend of `one`. */
 function catchAllOf(one: ReadIngress, root: LocationDraft, backend: string): LocationDraft {
   const { redirect, rewrite } = root.features
   const { defaultBackend } = one.ingress.spec ?? {}
@@ -73,7 +74,8 @@ function catchAllOf(one: ReadIngress, root: LocationDraft, backend: string): Loc
     serviceName: defaultBackend?.service?.name ?? '',
     servicePort: portText(defaultBackend),
     denied: one.denied,
-    // COMPAT: its redirects, that to https among them, and rewrites do not apply there (controller.go createServers).
+    // COMPAT: the Ingress's rewrites and redirects, including that to HTTPS, do not apply here (controller.go
+    // createServers).
     features: {
       ...one.features,
       redirect,
@@ -108,12 +110,12 @@ function newServer(host: string, root: LocationDraft, ingresses: readonly ReadIn
   return { host, locations: [root], ingresses, redirectsFromWww: false }
 }
 
-/** Further names of a host: those of its first Ingress that has any, in one spelling, but no hosts of their own. */
+/** Returns the aliases of a server, without those that are hosts with a server of their own. */
 export function aliasesOf(server: ServerDraft, servers: ReadonlyMap<string, ServerDraft>): readonly string[] {
   return wantedAliases(server).names.filter((alias) => !servers.has(alias))
 }
 
-/** The aliases that a host asks for, and the Ingress that does. */
+/** Returns the oldest Ingress of a server that has `server-alias`, and its aliases, normalized and sorted. */
 export function wantedAliases(server: ServerDraft): {
   readonly by: ReadIngress | undefined
   readonly names: readonly string[]
@@ -162,13 +164,16 @@ function takenByCanary(one: ReadIngress, path: string, backend: string): Problem
   }
 }
 
-/** The position of each path and type in `locations`, which starts with the root. */
+/** Returns a server's index from path type and path to the position in `locations`. Position 0 is the root. */
 const placesOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
 
+/**
+ * Adds a location to a server and returns true, or reports a conflict if an older Ingress has the same path and type.
+ */
 function placePath(server: ServerDraft, placed: LocationDraft, problems: Problem[]): boolean {
   const { path, pathType } = placed
-  // The original compares with the first location of the path only and so writes some blocks twice, which stops
-  // every later change; we keep the first of each path and type.
+  // ingress-nginx compares only with the first location of the same path, so it can write a block twice, which blocks
+  // every later reload. This keeps the first of each path and type.
   const places = placesOf(server)
   const at = places.get(`${pathType} ${path}`) ?? server.locations.length
   places.set(`${pathType} ${path}`, at)
@@ -201,6 +206,6 @@ function gatherAffinity(
     if (Object.hasOwn(locations, host)) locations[host]?.push(path)
     else locations[host] = [path]
   }
-  // COMPAT: the cookie's details are those of the last Ingress (controller.go getBackendServers).
+  // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers).
   backend.affinity = { ...wish.cookie, mode: 'balanced', locations }
 }

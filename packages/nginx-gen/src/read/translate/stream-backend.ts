@@ -1,11 +1,11 @@
-// The backend of a TCP or UDP stream.
+// Builds the backend of a TCP or UDP stream, for both the stream ConfigMaps and Gateway API routes.
 
 import { refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import type { StreamBackend } from '../model/stream.ts'
 import type { ReadContext } from './drafts.ts'
 import { endpointsOf, type SlicesOf } from './endpoints.ts'
 
-/** The backend of a Service port. */
+/** Returns the backend for a Service port, with its ready endpoints. */
 export function streamBackend(
   service: Service,
   port: ServicePort,

@@ -1,5 +1,7 @@
-// TCP and UDP services of the two ConfigMaps: `port: namespace/service:port[:PROXY[:PROXY]]`.
-// Source: ingress-nginx 1.15 controller.go getStreamServices; reference: TCP and UDP services.
+// Reads the ConfigMaps of `--tcp-services-configmap` and `--udp-services-configmap`, whose entries have the form `port:
+// namespace/service:port[:PROXY[:PROXY]]`. The first `PROXY` accepts the PROXY protocol, and the second sends it.
+// Called when the cluster is translated.
+// Source: ingress-nginx 1.15 controller.go getStreamServices.
 
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
 import type { StreamService } from '../model/stream.ts'
@@ -7,7 +9,7 @@ import type { ReadContext } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import { streamBackend } from './stream-backend.ts'
 
-/** Exposed ports, TCP first, by number. */
+/** Returns the exposed ports: TCP before UDP, each sorted by number. Invalid entries are added to `problems`. */
 export function streamServices(
   context: ReadContext,
   slicesOf: SlicesOf,
@@ -41,7 +43,7 @@ function servicesOf(
   return services.sort((a, b) => a.port - b.port)
 }
 
-/** The port of an entry, still without endpoints. */
+/** Parses one entry, without its endpoints. Returns a message if it is invalid. */
 function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context: ReadContext): StreamService | string {
   const port = /^[0-9]{1,5}$/.test(key) ? Number(key) : 0
   if (port < 1 || port > 65535) return `expected a port number, got ${quoteFound(key)}`
@@ -59,13 +61,16 @@ function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context:
     service: { kind: 'Service', namespace, name },
     servicePort,
     acceptsProxyProtocol: isProxy(accepts),
-    // COMPAT: with a further word behind it the second one does not count (getStreamServices).
+    // COMPAT: the second `PROXY` is ignored if another field follows it (getStreamServices).
     sendsProxyProtocol: isProxy(sends) && rest.length === 0,
     endpoints: [],
   }
 }
 
-/** In the daemon a port stays open whatever happens to its Service, since closing it would end every UDP session. */
+/**
+ * Adds the endpoints to an entry, or returns a message if its Service is unusable. A running controller keeps the port
+ * open even then, because closing it would end every UDP session.
+ */
 function withBackend(
   entry: StreamService,
   context: ReadContext,

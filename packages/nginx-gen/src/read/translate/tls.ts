@@ -1,5 +1,6 @@
-// Which certificate each host serves. What cannot be used falls back to the default certificate, with a problem.
-// Source: ingress-nginx 1.15 controller.go createServers (SSL part) and extractTLSSecretName; reference: TLS.
+// Reads TLS Secrets and chooses the certificate for each host. Used when servers and Gateway listeners are built. A
+// host whose Secret is unusable gets the default certificate, and a problem is reported.
+// Source: ingress-nginx 1.15 controller.go createServers (SSL part) and extractTLSSecretName.
 
 import { compareText, type ObjectRef, type Problem, refOf, type Secret } from '@kubewire/kube-model'
 import { decodeBase64 } from '../../language/encoding/base64.ts'
@@ -12,14 +13,14 @@ import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'
 import type { ReadContext, ReadIngress } from './drafts.ts'
 
-/** Certificates by Secret, each read once. */
+/** Looks up certificates by Secret. Each Secret is parsed only once. */
 export interface CertificateStore {
-  /** The certificate of a Secret, or why there is none. */
+  /** Returns the certificate in a Secret, or a message that says why it is unusable. */
   read(namespace: string, name: string): Certificate | string
   has(namespace: string, name: string): boolean
 }
 
-/** Reads Secrets on demand, so that only those that are referenced are ever looked at. */
+/** Creates a store that parses Secrets on demand, so that unreferenced ones are never read. */
 export function createCertificateStore(context: ReadContext): CertificateStore {
   return {
     has: (namespace, name) => context.snapshot.secrets.get(name, namespace) !== undefined,
@@ -30,12 +31,15 @@ export function createCertificateStore(context: ReadContext): CertificateStore {
   }
 }
 
-/** The certificate and key of a Secret, or why they cannot be used. */
+/** Returns the certificate and key in a Secret, or a message that says why they are unusable. */
 export function readPair(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): Certificate | string {
   return secretReader(options.keyMatches ?? keyMatches)(secret)
 }
 
-/** Id of the certificate that `host` serves; `undefined` when no Ingress of the host has a `tls` section. */
+/**
+ * Returns the certificate for `host` from the first of its Ingresses that has a `tls` section, or
+ * `defaultCertificateId` if that gives no usable one. Returns `undefined` if none has a `tls` section.
+ */
 export function certificateOf(
   host: string,
   ingresses: readonly ReadIngress[],
@@ -61,7 +65,7 @@ export function certificateOf(
   return undefined
 }
 
-/** The certificates of all servers, aliases and redirects. */
+/** Collects the certificates of all servers, aliases and www redirects. */
 export function tlsModel(
   servers: readonly { readonly server: Server; readonly certificate: Certificate | string | undefined }[],
   redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[],
@@ -88,7 +92,7 @@ export function tlsModel(
   }
 }
 
-/** Another name of a server has the certificate only where that covers it. */
+/** Returns a server's certificate for one of its other names, or `undefined` if it does not cover that name. */
 function aliasCertificate(
   alias: string,
   certificate: Certificate | string | undefined,
@@ -98,11 +102,15 @@ function aliasCertificate(
   return found !== undefined && coversHost(found.facts, alias) ? certificate : undefined
 }
 
+/**
+ * Returns the name of the Secret for `host`: that of the `tls` entry that lists it, or else the first whose certificate
+ * does.
+ */
 function secretFor(host: string, one: ReadIngress, store: CertificateStore): string | undefined {
   const tls = one.ingress.spec?.tls ?? []
   const listed = listedSecrets(tls).get(host.toLowerCase())
   if (listed !== undefined) return listed
-  // COMPAT: here the Common Name does not count (extractTLSSecretName).
+  // COMPAT: only subject alternative names count here, not the Common Name (extractTLSSecretName).
   const covering = tls.find(({ secretName }) => {
     const found = secretName ? store.read(one.namespace, secretName) : ''
     return typeof found !== 'string' && listsHost(found.facts, host)
@@ -110,7 +118,7 @@ function secretFor(host: string, one: ReadIngress, store: CertificateStore): str
   return covering?.secretName
 }
 
-/** Host → the Secret of the first entry that lists it. */
+/** Maps each host to the Secret name of the first `tls` entry that lists it. */
 const listedSecrets = oncePerObject(
   (tls: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]) =>
     new Map(
