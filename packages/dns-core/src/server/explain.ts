@@ -1,4 +1,5 @@
-// Runs a question through a listener with the observer on and tells, plugin by plugin, what happened and why.
+// Traces a query through a listener's plugin chain, and describes what each plugin did. `dns explain` prints the
+// result.
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { ChainObserver } from '../chain/chain.ts'
@@ -13,11 +14,13 @@ import type { Answer, Listener } from './dns-server.ts'
 
 /** How a query was handled: each plugin that ran, and the result. */
 export interface QueryExplanation extends Explanation {
-  /** `forwarded`: an upstream would answer it, but none was reached. */
+  /** The kind of result. `forwarded` means that an upstream would answer the query, but none was reached. */
   readonly outcome: 'records' | 'no records' | 'failure' | 'forwarded' | 'transfer' | 'no reply'
   /** The zone of the server block that handled the query; absent if none matches the name. */
   readonly zone?: Name
-  /** The name at which a chain of aliases ends without records, because only an upstream knows them. */
+  /**
+   * The last CNAME target, if the answer ends there without records, as it does when only an upstream could resolve it.
+   */
   readonly openAlias?: string
 }
 
@@ -31,17 +34,20 @@ interface OpenStep extends Pick<Explanation, 'kind' | 'name'> {
 
 /**
  * Runs a query and reports each plugin that ran, in order, with its result. A plugin that another one called is nested
- * inside it. The result is a promise only if a plugin waits. If no upstream is reached, it names those that would answer.
+ * inside it. The result is a promise only if a plugin waits. If no upstream is reached, the explanation names the
+ * upstreams that would answer.
  *
  * @example
  * const server = createDnsServer(serverPlans(corefile, options).value, plainPorts({ snapshot }))
- * console.log(printExplanation(await explainQuery(server.listeners[0], queryOf('tea.shop.svc.cluster.local.', rrType.A))))
+ * console.log(printExplanation(await explainQuery(server.listeners[0], queryOf('tea.shop.svc.cluster.local.',
+ * rrType.A))))
  */
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: OpenStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
   const stack: OpenStep[] = [root]
   const asked: Query[] = [query]
-  // The servers that a failing step did not reach; kept beside the steps, which are printed as they are.
+  // The upstreams that each failing step could not reach. They are not stored in the steps, because those are returned
+  // to the caller.
   const unreached = new Map<OpenStep, readonly string[]>()
   const failing = new Set<OpenStep>()
   let thrown: string | undefined
@@ -75,7 +81,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       thrower.what = 'throws an exception'
     },
   }
-  // A step that fails without servers of its own passes on what the last one inside it met.
+  // A failing step without upstreams of its own inherits those of its last failing inner step.
   const unreachedInside = ({ steps }: OpenStep): readonly string[] | undefined => {
     const last = steps.findLast((step) => failing.has(step))
     return last === undefined ? undefined : unreached.get(last)
@@ -100,7 +106,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   })
 }
 
-/** The name of a server block as CoreDNS prints it at startup, such as `example.org.:53` or `tls://.:853`. */
+/** Returns the name of a server block as CoreDNS prints it at startup, such as `example.org.:53` or `tls://.:853`. */
 export function blockName({ scheme, port }: Pick<Listener, 'scheme' | 'port'>, zone: Name): string {
   return `${scheme === 'dns' ? '' : `${scheme}://`}${zone}:${port}`
 }

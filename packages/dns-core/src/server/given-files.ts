@@ -1,16 +1,17 @@
-// The option `files` of `createResolver` and `queryDns` as a file system: paths, globs and directories.
+// An in-memory file system over the `files` option of `createResolver` and `queryDns`. It supports reading files,
+// listing directories and the globs of `import`.
 
 import type { Ports } from '../chain/plugin.ts'
 import type { ImportFiles } from '../corefile/expand-imports.ts'
 
-/** Texts by path. */
+/** The file access that plugins and the Corefile parser need. */
 export interface GivenFiles extends Pick<Ports, 'readFile' | 'fileStamp' | 'listDirectory'> {
   readonly imports: ImportFiles
-  /** The paths, globs and directories that were asked for and matched nothing. */
+  /** The paths, globs and directories that were requested but matched no file. */
   readonly missing: ReadonlySet<string>
 }
 
-/** Relative paths start at the directory of the Corefile. */
+/** Creates the file system from file contents by path. Relative paths are relative to the Corefile's directory. */
 export function givenFiles(files: { readonly [path: string]: string }): GivenFiles {
   const texts = new Map(Object.entries(files).map(([path, text]) => [cleanPath(path), text]))
   const missing = new Set<string>()
@@ -43,7 +44,7 @@ export function givenFiles(files: { readonly [path: string]: string }): GivenFil
   }
 }
 
-/** Without `.`, `..` and repeated slashes. */
+/** Normalizes a path by resolving `.` and `..` and removing repeated slashes. */
 function cleanPath(path: string): string {
   const parts: string[] = []
   for (const part of path.split('/')) {

@@ -1,5 +1,6 @@
-// Which replies of a server block may be repeated as pre-encoded responses. Only the plugins that run before the one
-// that answered have a say.
+// Determines, when dns-server.ts starts a server block, which of its replies may be stored as pre-encoded responses
+// (see hot/). Such a response bypasses the plugin chain, so every plugin that runs before the answering one must allow
+// that.
 
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -7,7 +8,10 @@ import { hasZoneUnder, type Name } from '../message/name.ts'
 import { withMaxUdpSize } from '../message/query.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 
-/** Repetition of replies from the kubernetes plugin. `blockZones` are those of all blocks of the listener. */
+/**
+ * Returns the conditions for pre-encoding the kubernetes plugin's replies, or `{}` if that is not possible.
+ * `blockZones` are the zones of all blocks of the listener.
+ */
 export function clusterSourceOf(
   plugins: readonly NamedPlugin[],
   blockZones: readonly Name[],
@@ -28,20 +32,24 @@ export function clusterSourceOf(
   return { hot: { index: source.index, options, isShuffled: shuffles(steps), nowMs, zones, skipped } }
 }
 
-/** What `autopath` and the cache may assume about the names that a search list makes. */
+/**
+ * Like `clusterSourceOf`, for the plugins after `autopath`. It lets `autopath` and the cache recognize search-list
+ * names that cannot exist.
+ */
 export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => number): Pick<ServerFacts, 'searched'> {
   const at = plugins.findIndex(({ name }) => name === 'autopath')
-  // These queries stay in their server block, whatever zones the others have.
+  // The queries of `autopath` stay in their server block, so the zones of other blocks do not matter.
   const { hot } = at < 0 ? {} : clusterSourceOf(plugins.slice(at + 1), [], nowMs)
   return hot === undefined ? {} : { searched: hot }
 }
 
-/** Repetition of replies from the cache. */
+/** Returns the conditions for pre-encoding the cache's replies, or `{}` if an earlier plugin prevents it. */
 export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
   const before = handlersOf(plugins.slice(0, at))
-  // A plugin between the two would see other names than the one that the client asked.
+  // `autopath` is allowed only directly before the cache. A plugin between them would see names other than the
+  // client's.
   const needsCondition = before.at(-1)?.name === 'autopath'
   const steps = needsCondition ? before.slice(0, -1) : before
   if (!steps.every(maySkip)) return {}
@@ -60,6 +68,7 @@ function shuffles(steps: readonly NamedPlugin[]): boolean {
   return steps.some(({ name }) => name === 'loadbalance')
 }
 
+/** Combines the bypassed plugins into one. A query or suffix qualifies only if it does for each of them. */
 function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = steps.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
   const maxUdpBytes = steps.find(({ plugin }) => plugin.maxUdpBytes !== undefined)?.plugin.maxUdpBytes
@@ -73,7 +82,7 @@ function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): Sk
       !hasZoneUnder(suffix, blockZones) && steps.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {
       const logger = logging?.loggerFor?.(query, reply)
-      // `bufsize` runs before `log`.
+      // `bufsize` runs before `log`, so the logged query must have the capped size.
       return logger && maxUdpBytes !== undefined ? (asked) => logger(withMaxUdpSize(asked, maxUdpBytes)) : logger
     },
   }

@@ -1,5 +1,5 @@
-// The zone indexes of one resolver. The next resolver takes them over and applies what has changed, as the daemon does.
-// If the earlier one is asked after that, it builds its own again.
+// Makes the `previous` option of `createResolver` cheap: a new resolver takes over the zone indexes of the previous
+// one, and applies only the changed objects. If the previous resolver is queried again, it rebuilds its indexes.
 
 import { type ClusterSnapshot, emptySnapshot, type KubeObject, keyOf, objectKey } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
@@ -7,13 +7,13 @@ import type { WatchRequest } from '../kube/cluster-view.ts'
 import { createZoneIndex, type ZoneIndex } from '../kube/zone-index.ts'
 import { applyObject, watchedCollections } from './plain-ports.ts'
 
-/** An index, and the objects that it holds. */
+/** An index, and the snapshot that it currently reflects. */
 interface Filled {
   readonly index: ZoneIndex
   readonly snapshot: ClusterSnapshot
 }
 
-/** One index for each watch request of a Corefile. */
+/** The indexes of one resolver, one for each watch request of its Corefile. */
 export class KeptIndexes {
   readonly #snapshot: ClusterSnapshot
   readonly #filled = new Map<string, Filled>()
@@ -22,12 +22,15 @@ export class KeptIndexes {
   constructor(snapshot: ClusterSnapshot, before?: KeptIndexes) {
     this.#snapshot = snapshot
     if (before === undefined) return
-    // An index that `before` never opened belongs to an older Corefile.
+    // Skip indexes that `before` never opened, because they belong to an older Corefile.
     for (const [key, filled] of before.#filled) if (filled.snapshot === before.#snapshot) this.#filled.set(key, filled)
     before.#filled.clear()
   }
 
-  /** A view that always shows this resolver's objects. It is the port `sharedIndex`. */
+  /**
+   * Implements `Ports.sharedIndex`. The returned index always reflects this resolver's objects, even after a later
+   * resolver takes over the underlying one.
+   */
   open(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void } {
     const key = JSON.stringify([request, keepsZones])
     const own = (): ZoneIndex => this.#index(key, request, keepsZones)
@@ -62,7 +65,8 @@ export class KeptIndexes {
     for (const [kind, collection] of watchedCollections) {
       if (request.kinds[kind] === undefined) continue
       const { gone, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
-      // A changed object is removed first: the index would ignore one with the same resourceVersion.
+      // Remove a changed object before adding it again, because the index ignores an update with the same
+      // resourceVersion.
       for (const object of gone) applyObject(index, request, kind, nameOf(object), 0)
       for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, 0)
     }
@@ -70,7 +74,10 @@ export class KeptIndexes {
     return index
   }
 
-  /** An index lists in the order of changes, and answers have the order of the objects. */
+  /**
+   * Sorts values into the order of the input objects. The index lists them in order of change, which must not affect
+   * answers.
+   */
   #inOrder<T extends ReturnType<typeof nameOf>>(collection: keyof ClusterSnapshot, values: Iterable<T>): readonly T[] {
     const list = [...values]
     if (list.length < 2) return list

@@ -1,4 +1,4 @@
-// Every forward zone of the kubernetes plugins of a server with its records, for printing.
+// Lists and prints the records of a server's cluster zones, for `dns render` and library users.
 
 import { listZone } from '../kube/zone-listing.ts'
 import { isReverseName } from '../kube/zone-options.ts'
@@ -14,7 +14,10 @@ export interface ListedZone {
   readonly records: readonly DnsRecord[]
 }
 
-/** Lists the zones of all kubernetes plugins, reverse zones left out; the same records as a zone transfer. */
+/**
+ * Lists the zones of all kubernetes plugins, with the same records as a zone transfer. Zones below in-addr.arpa and
+ * ip6.arpa are omitted.
+ */
 export function listClusterZones(server: DnsServer, localAddresses: readonly string[] = []): readonly ListedZone[] {
   const zones = new Map<Name, ListedZone>()
   for (const { plugin } of server.blocks.flatMap((block) => block.plugins)) {

@@ -1,5 +1,5 @@
-// Which server blocks answer on which addresses. As in CoreDNS, an address is served by the blocks that bind it, and
-// blocks without `bind` serve every other address.
+// Groups server blocks into listeners for dns-server.ts. As in CoreDNS, an address is served by the blocks that bind
+// it, and blocks without `bind` serve all other addresses.
 
 import type { Ports } from '../chain/plugin.ts'
 import type { BlockKey } from '../corefile/directive.ts'
@@ -7,9 +7,9 @@ import { parseGoIp } from '../kube/go-ip.ts'
 import type { ServerPlan } from '../plan/server-plans.ts'
 import type { BindConfig } from '../plugins/settings.ts'
 
-/** The addresses of one scheme and port that have the same blocks. */
+/** The addresses of one scheme and port that are served by the same blocks. */
 export interface ListenerGroup<B> extends Pick<BlockKey, 'scheme' | 'port'> {
-  /** Empty means all addresses. */
+  /** The bind addresses. An empty list means all addresses. */
   readonly bind: string[]
   readonly members: { readonly zone: BlockKey['zone']; readonly block: B }[]
 }
@@ -41,7 +41,7 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
 }
 
 function addressesOf({ plugins, bind }: ServerPlan, ports: Ports): readonly string[] {
-  // As in Go, the unspecified address of either family means all addresses of both.
+  // As in Go, `0.0.0.0` and `::` each mean all addresses of both families.
   if (bind.length === 0 || bind.some((text) => ['0.0.0.0', '::'].includes(parseGoIp(text) ?? ''))) return ['']
   const resolve = (name: string): readonly string[] => ports.interfaceAddresses?.(name) ?? [parseGoIp(name) ?? name]
   const config = plugins.find(({ definition }) => definition.name === 'bind')?.config as BindConfig | undefined

@@ -1,4 +1,5 @@
-// A Corefile's plain DNS listener without sockets, for `queryDns` and `createResolver`.
+// Starts a Corefile without sockets, for `queryDns` and `createResolver`. Only one plain DNS listener is used. Missing
+// files and variables, and features that need a network, are reported as problems.
 
 import type { Problem } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -11,36 +12,55 @@ import type { FileConfig } from '../plugins/file/file.ts'
 import { createDnsServer, type DnsServer, type Listener } from './dns-server.ts'
 import { givenFiles } from './given-files.ts'
 
-/** What a Corefile can refer to. */
+/** The files, environment variables and custom plugins that a Corefile can use. Each defaults to none. */
 export interface OfflineOptions {
-  /** Files that the Corefile names or imports, such as zone and hosts files, by path. */
+  /**
+   * The contents of the files that the Corefile names or imports, such as zone and hosts files, by path. A missing file
+   * is reported in `problems`.
+   */
   readonly files?: { readonly [path: string]: string }
-  /** The environment variables for `{$NAME}` in the Corefile. */
+  /**
+   * The environment variables for `{$NAME}` in the Corefile. A missing variable is empty, and is reported in
+   * `problems`.
+   */
   readonly env?: { readonly [name: string]: string | undefined }
-  /** Your own plugins, made with `definePlugin` or `createPlugins`. */
+  /**
+   * Custom plugins, made with `definePlugin` or `createPlugins`. Each runs in the server blocks that have its
+   * directive.
+   */
   readonly plugins?: readonly PluginDefinition<unknown>[]
 }
 
-/** A started server. */
+/** A running server without sockets. */
 export interface OfflineServer {
-  /** One reply, several for a zone transfer, or none for a dropped query. */
+  /** Answers a query with one reply, several for a zone transfer, or none if the query is dropped. */
   ask(query: Query): Promise<readonly Reply[]>
-  /** The files and variables that the Corefile names and the caller did not pass. */
+  /** Warnings about files and variables that the Corefile names but the caller did not pass. */
   readonly missing: readonly Problem[]
-  /** What needs a network: forwarding, and the other listeners. */
+  /** Warnings about what does not work offline: forwarding, other listeners, and plugins that could not start. */
   readonly unserved: readonly Problem[]
   close(): void
 }
 
 const resolvConf = '/etc/resolv.conf'
 
-/** Every machine has these, and most Corefiles read them without needing them for the cluster's names. */
+/**
+ * Not reported as missing: every machine has these files, and most Corefiles read them without needing them for cluster
+ * names.
+ */
 const machineFiles = ['/etc/hosts', resolvConf]
 
-/** These fail to start only for lack of a file, and leave the names of the other plugins intact. */
+/**
+ * A start error of these plugins is only a warning. It is caused by a missing file, and does not affect the other
+ * plugins' names.
+ */
 const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
 
-/** @throws Error when the Corefile or a zone file is invalid, or one of `plugins` cannot start */
+/**
+ * Parses the Corefile and starts its plugins.
+ *
+ * @throws Error when the Corefile or a zone file is invalid, or one of `plugins` cannot start
+ */
 export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {
   const { plugins, env } = options
   const { imports, missing, ...filePorts } = givenFiles(definedOptions(options.files))

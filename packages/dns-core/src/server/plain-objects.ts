@@ -1,11 +1,15 @@
-// Feeds plugins that read the cluster without an API server.
+// Simulates watches offline: feeds a fixed set of objects to plugins that call `Ports.watchObjects`. `plainPorts` and
+// the test-case runner use it.
 
 import { type ClusterSnapshot, type KubeObject, keyOf, matchesSelector, parseSelector } from '@kubewire/kube-model'
 import type { ObjectSink } from '../chain/plugin.ts'
 import { collectionNameOf } from '../extension/watched-kinds.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
-/** A kind that a snapshot does not hold comes from `others`. Without those it is unknown, so it never syncs. */
+/**
+ * Feeds a resource's objects to a sink and marks it synced. A kind that snapshots do not contain is taken from
+ * `others`. If that is `undefined`, the sink never syncs.
+ */
 export function fillSink(
   resource: WatchedResource,
   sink: ObjectSink,
@@ -22,14 +26,17 @@ export function fillSink(
   sink.markSynced()
 }
 
-/** Whether an object has the resource's kind, and no other API group. */
+/** Reports whether an object has the resource's kind and, if it has an `apiVersion`, its API group. */
 export function isOfResource({ kind, group }: WatchedResource, object: KubeObject): boolean {
   return (
     object.kind === kind && (object.apiVersion === undefined || (object.apiVersion.split('/').at(-2) ?? '') === group)
   )
 }
 
-/** An object outside the scope is removed, as the API server would report it. The sink gets a copy, which it freezes. */
+/**
+ * Passes a change to a sink as a watch would: an object outside the namespace or selector is deleted. The sink gets a
+ * copy, because it freezes its objects.
+ */
 export function applyToSink(resource: WatchedResource, sink: ObjectSink, key: string, object?: KubeObject): void {
   const { namespace, labels } = object?.metadata ?? {}
   const isInScope =

@@ -1,5 +1,5 @@
-// Ports without a world: a clock that stands, a snapshot instead of a cluster, files from a map. For the command line,
-// tests and examples; the daemon has its own.
+// An offline implementation of `Ports`, the interface through which plugins do I/O. It has a fixed clock, a snapshot
+// instead of an API server, and files from a map. The CLI, tests and examples use it, while the daemon has its own.
 
 import {
   type ClusterSnapshot,
@@ -20,26 +20,26 @@ import { unansweredServices } from './unanswered.ts'
 /** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
   readonly snapshot?: ClusterSnapshot
-  /** For plugins that read kinds which a snapshot does not hold, such as custom resources. */
+  /** Objects of kinds that a snapshot does not contain, such as custom resources, for plugins that watch them. */
   readonly objects?: readonly KubeObject[]
-  /** Milliseconds since the epoch, default 0; serials come from it. */
+  /** The fixed time in milliseconds since the epoch, from which SOA serials are derived. The default is 0. */
   readonly nowMs?: number
-  /** Addresses of the server, for the name servers of a zone. */
+  /** The server's own addresses, used for the NS records of the cluster's zone. The default is none. */
   readonly localAddresses?: readonly string[]
-  /** Texts of files by path. */
+  /** The contents of files, by path. */
   readonly files?: { readonly [path: string]: string }
 }
 
 /**
- * Ports for offline use: a fixed snapshot, files from a map, a stopped clock and no network.
- * `problems` names the objects that get no records, such as a Service without its Namespace.
+ * Returns `Ports` for offline use: a fixed snapshot, files from a map, a stopped clock and no network. `problems` names
+ * the objects that get no records, such as a Service without its Namespace.
  */
 export function plainPorts(world: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
   const { snapshot = emptySnapshot } = world
   return { problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)], ...portsOfWorld(world) }
 }
 
-/** The same without looking for problems. */
+/** Like `plainPorts`, but does not check the objects for problems. */
 export function portsOfWorld(world: PlainWorld): Ports {
   const { snapshot = emptySnapshot, nowMs = 0, localAddresses = [], files = {} } = world
   return {
@@ -84,7 +84,7 @@ export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot>
   ['ImportedSlice', 'endpointSlices'],
 ])
 
-/** The objects of a snapshot that a watch request selects, each with its kind. */
+/** Returns the objects of a snapshot that a watch request selects, each with its kind. */
 export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest): [WatchedKind, KubeObject][] {
   return [...watchedCollections].flatMap(([kind, name]) =>
     [...snapshot[name]].flatMap((object): [WatchedKind, KubeObject][] =>
@@ -93,7 +93,7 @@ export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest)
   )
 }
 
-/** Whether an object lies in the scope of a watch, as the API server would decide. */
+/** Reports whether an object matches the selectors of a watch, as the API server would decide. */
 export function isWatched(request: WatchRequest, kind: WatchedKind, object: KubeObject): boolean {
   const scope = request.kinds[kind]
   if (scope === undefined) return false

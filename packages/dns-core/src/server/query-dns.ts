@@ -1,4 +1,5 @@
-// One query against a Corefile and manifests, without a cluster or a network.
+// `queryDns`, the simplest entry point: it answers one query from a Corefile and manifests, without a cluster or a
+// network.
 
 import type { AnyObject, Problem } from '@kubewire/kube-model'
 import { appliedObjects, manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -16,7 +17,7 @@ import { printRecord } from '../zone/print-record.ts'
 import { type OfflineOptions, startOfflineServer } from './offline-server.ts'
 import { plainPorts } from './plain-ports.ts'
 
-/** The query, and the server that answers it. */
+/** The query to answer, and the Corefile and objects to answer it from. */
 export interface QueryDnsOptions extends OfflineOptions {
   /** The full name to look up. No search list is applied. */
   readonly name: string
@@ -32,7 +33,7 @@ export interface QueryDnsOptions extends OfflineOptions {
 
 /** A DNS response. Records are lines of a zone file, such as `web.example. 30 IN A 192.0.2.7`. */
 export interface DnsResponse {
-  /** Such as `NOERROR` or `NXDOMAIN`; `DROPPED` when the server sends no response. */
+  /** The response code, such as `NOERROR` or `NXDOMAIN`, or `DROPPED` if the server sends no response. */
   readonly rcode: string
   readonly answer: readonly string[]
   readonly authority: readonly string[]
@@ -74,7 +75,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const server = startOfflineServer(corefile, { ...ports, log, metrics: { ...ports.metrics, add } }, options)
   const problems = [...skipped, ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'), ...server.missing]
   try {
-    // Over TCP, a large response is not truncated.
+    // Use TCP, so that a large response is not truncated.
     const query = queryOf(absoluteName(name), number, { transport: 'tcp', client: { address: client, port: 53000 } })
     const sent = await server.ask(query)
     if (hasThrown) throw new Error(errors.join('\n'))
@@ -94,7 +95,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   }
 }
 
-/** The reply as a client decodes it. */
+/** Encodes and decodes a reply, to get exactly what a client would receive. */
 function asReceived(query: Query, reply: Reply): Reply {
   const message = decodeMessage(encodeReply(query, reply))
   if (message === undefined) throw new Error('the response is malformed on the wire: a record does not fit its type')

@@ -1,4 +1,5 @@
-// The Services that have no records because the objects lack what every cluster has.
+// Warns about Services that get no DNS records because the input lacks something that a real cluster would have, such
+// as a Namespace, a cluster IP or EndpointSlices. `createResolver` and `plainPorts` report these warnings.
 
 import {
   type ClusterSnapshot,
@@ -16,14 +17,20 @@ import {
 import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { recordFamily } from '../kube/go-ip.ts'
 
-/** The few objects of a snapshot that may lack records although their Namespace exists. */
+/**
+ * The objects with a missing or invalid address. Only these can lack records if their Namespace exists, so only these
+ * need a full check.
+ */
 export interface Suspects {
   readonly snapshot: ClusterSnapshot
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
 }
 
-/** It looks only at the objects that `before` lacks. */
+/**
+ * Finds the objects with a missing or invalid address. Given an earlier result, it examines only the objects that have
+ * changed.
+ */
 export function suspectsIn(snapshot: ClusterSnapshot, before?: Suspects): Suspects {
   const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
   const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
@@ -40,7 +47,10 @@ export function suspectsIn(snapshot: ClusterSnapshot, before?: Suspects): Suspec
   }
 }
 
-/** One warning for each, with the remedy. */
+/**
+ * Returns a warning for each Service or endpoint that gets no records. If `suspects` is given, only those objects are
+ * checked.
+ */
 export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
   suspects?: Suspects,

@@ -1,4 +1,5 @@
-// Test helper: a Corefile over a few objects, questions as text, replies as text. Never part of the published entry.
+// Helpers for this package's unit tests, which start a Corefile over a few objects and query it with plain text. They
+// are not published.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import type { AnyPluginDefinition, Ports } from '../chain/plugin.ts'
@@ -12,20 +13,20 @@ import { createDnsServer, type DnsServer } from '../server/dns-server.ts'
 import { type PlainWorld, plainPorts } from '../server/plain-ports.ts'
 import { printRecord } from '../zone/print-record.ts'
 
-/** What a test server stands in. */
+/** The objects, files and plugins of a test server. */
 export interface TestWorld extends Omit<PlainWorld, 'snapshot'> {
   readonly objects?: readonly KubeObject[]
   readonly plugins?: readonly AnyPluginDefinition[]
-  /** Replaces single ports. */
+  /** Overrides individual members of `Ports`. */
   readonly ports?: Partial<Ports>
 }
 
-/** Problems of a Corefile, as the daemon prints them. */
+/** Returns the problems of a Corefile, as the daemon prints them. */
 export function problemsOf(corefile: string): string[] {
   return planOf(corefile).problems.map(printCorefileProblem)
 }
 
-/** A server of a Corefile that must be right. */
+/** Starts a server. Throws if the Corefile has any problem. */
 export function testServer(corefile: string, world: TestWorld = {}): DnsServer {
   const { value, problems } = planOf(corefile, world.plugins)
   if (problems.length > 0) throw new Error(problems.map(printCorefileProblem).join('\n'))
@@ -33,7 +34,10 @@ export function testServer(corefile: string, world: TestWorld = {}): DnsServer {
   return createDnsServer(value, ports)
 }
 
-/** Asks the first listener `NAME TYPE [CLASS]`; the reply as one text: code, flags, records by section. */
+/**
+ * Sends the query `NAME TYPE [CLASS]` to the first listener, and returns the reply's code, flags and records as one
+ * line.
+ */
 export async function askServer(server: DnsServer, question: string, extra: Partial<Query> = {}): Promise<string> {
   const [name = '', type = 'A', classText = 'IN'] = question.split(' ')
   const query = queryOf(name, typeNumber(type) ?? 1, { class: classNumber(classText) ?? 1, ...extra })

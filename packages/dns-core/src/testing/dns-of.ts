@@ -1,4 +1,5 @@
-// Cluster DNS of some objects for tests: ask, and get what a client would see.
+// The entry point `@kubewire/dns-core/testing`, with which users' tests query the DNS that a set of objects would
+// produce.
 
 import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
@@ -11,8 +12,9 @@ import type { DnsUnderTest } from './match-answer.ts'
 export { type DnsUnderTest, dnsMatchers } from './match-answer.ts'
 
 /**
- * DNS over objects, with the Corefile of a cluster (`errors`, and `kubernetes` for cluster.local) unless another is given.
- * Addresses, endpoints and Namespaces that the objects lack are inferred, as by the command line.
+ * Returns a DNS server for the objects, to query with `ask` or the `toAnswer` matcher. The default Corefile has
+ * `errors`, and `kubernetes` for cluster.local. Missing addresses, endpoints and Namespaces are inferred, as in the
+ * CLI.
  *
  * @example
  * const reply = await dnsOf([service('shop/tea', { clusterIP: '10.96.4.4' })]).ask('tea.shop.svc.cluster.local. A')

@@ -1,4 +1,5 @@
-// One query against an expectation. The expectation is read in full first, so a typo always throws.
+// Implements the `toAnswer` matcher for vitest and jest. The expectation is validated before the query is sent, so a
+// typo throws even under `.not`.
 
 import { quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
@@ -10,18 +11,18 @@ import { printRecord } from '../zone/print-record.ts'
 /** Answers DNS queries as the cluster's DNS would, with no network. */
 export interface DnsUnderTest {
   /**
-   * The reply to `NAME TYPE`, or undefined when there is none.
+   * Sends the query `NAME TYPE`. Resolves to `undefined` if there is no reply.
    *
-   * @throws Error when the Corefile or the query cannot be read
+   * @throws Error when the Corefile or the query is invalid
    */
   ask(question: string, more?: Pick<DnsCaseQuery, 'transport' | 'edns' | 'client'>): Promise<SeenReply | undefined>
   /**
-   * The addresses behind a name such as `svc/shop/api` or `sts/shop/db`.
+   * Returns the addresses of an object such as `svc/shop/api` or `sts/shop/db`.
    *
    * @throws Error when there is no such object
    */
   addressesOf?(name: string): readonly string[]
-  /** Why the reply to a query may not be the one that a cluster gives, as far as that matters to an assertion. */
+  /** Returns the reason why a real cluster might answer differently, if that could change the assertion's result. */
   doubtAbout?(
     question: string,
     assertion?: { readonly isMet: boolean; readonly namesObject: boolean },

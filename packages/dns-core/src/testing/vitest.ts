@@ -1,10 +1,10 @@
-// Vitest matchers for names. Importing this file adds them: `import '@kubewire/dns-core/testing/vitest'`.
+// Registers the DNS matchers with vitest, as a side effect of `import '@kubewire/dns-core/testing/vitest'`.
 
 import { expect } from 'vitest'
 import type { ExpectedReply } from '../cases/dns-case.ts'
 import { dnsMatchers } from './match-answer.ts'
 
-/** What the matchers look like on `expect(…)`. */
+/** The matchers that this entry point adds to `expect(…)`. */
 export interface DnsMatchers {
   /**
    * Asserts how `dnsOf(objects)` answers the query `NAME TYPE`. It must be awaited.

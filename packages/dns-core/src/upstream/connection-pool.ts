@@ -1,5 +1,8 @@
-// The connections to one upstream over one transport. Each carries one query at a time, so concurrent UDP queries have
-// different source ports as well as random IDs (RFC 5452 §9.2). A connection is closed at its first timeout or error.
+// Pools the connections to one upstream over one transport. The daemon uses it to implement `Ports.exchange`, and
+// supplies the sockets.
+//
+// Each connection carries one query at a time, so concurrent UDP queries have different source ports as well as random
+// IDs (RFC 5452 §9.2). A connection is closed at its first timeout or error.
 
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/plugin.ts'
 import { type Place, WaitingList } from '../limits/waiting-list.ts'
@@ -14,31 +17,31 @@ import { exchangeFailure, readResponse } from './exchange-result.ts'
 export interface UpstreamSocket {
   /** Sends a copy of the message, as soon as the socket is connected. */
   send(message: Uint8Array): void
-  /** `undefined` before it is connected. */
+  /** Returns the local address, or `undefined` until the socket is connected. */
   localAddress(): PeerAddress | undefined
   close(): void
 }
 
-/** What a socket reports; never before `dial` has returned. @beta */
+/** The callbacks through which a socket reports to the pool. None may be called before `dial` has returned. @beta */
 export interface UpstreamEvents {
   onMessage(message: Uint8Array): void
   /** The socket failed, or the peer closed it. */
   onError(cause: unknown): void
-  /** The handshake is done, and the time for the response starts. It must be called if `maxHandshakes` is set. */
+  /** The handshake is complete, which starts the response timeout. It must be called if `maxHandshakes` is set. */
   onConnected?(): void
 }
 
-/** What a pool needs from outside. @beta */
+/** The sockets, timers and limits that a pool needs from its caller. @beta */
 export interface PoolPorts extends Pick<Ports, 'nowMs' | 'schedule'>, Pick<FailedExchange, 'network' | 'remote'> {
-  /** Further queries wait for a free connection (RFC 7766 §6.2.2). */
+  /** The maximum number of connections. Further queries wait for a free one (RFC 7766 §6.2.2). */
   readonly maxConnections: number
   /**
-   * Limits the handshakes that start together, so that a burst reuses the first connections. One that is waiting for a
-   * distant upstream stops counting after 20 ms. The default is no limit.
+   * Limits concurrent handshakes, so that a burst of queries reuses the first connections. A handshake stops counting
+   * after 20 ms, so that a distant upstream does not stall the queue. The default is no limit.
    */
   readonly maxHandshakes?: number
   dial(events: UpstreamEvents): UpstreamSocket
-  /** Sixteen unpredictable bits. */
+  /** Returns an unpredictable 16-bit message ID. */
   randomId(): number
   countUse(isReused: boolean): void
 }
@@ -63,19 +66,19 @@ interface Exchange {
   place: Place<Exchange> | undefined
 }
 
-/** A UDP source port is given up after this many queries, so that learning it is of little use to a spoofer. */
+/** A UDP socket is closed after this many queries, so that learning its source port is of little use to a spoofer. */
 const maxDatagramUses = 256
 const sweepIntervalMs = 1000
 const handshakeTurnMs = 20
 
-/** Exchanges queries over reused connections. @beta */
+/** Sends queries to one upstream over reused connections. @beta */
 export class ConnectionPool {
   private readonly ports: PoolPorts
   private readonly options: ExchangeOptions
-  /** Least recently used first. */
+  /** The idle connections, least recently used first. */
   private idle: Connection[] = []
   private readonly waiting = new Set<Exchange>()
-  /** Waiting or sent, oldest first. */
+  /** All unfinished exchanges, queued or sent, oldest first. */
   private readonly pending = new WaitingList<Exchange>()
   private readonly handshaking = new Set<Connection>()
   private openCount = 0
@@ -87,7 +90,10 @@ export class ConnectionPool {
     this.options = options
   }
 
-  /** Never rejects. With `maxHandshakes`, the queue, the handshake and the response each have a timeout of their own. */
+  /**
+   * Sends a query. The promise never rejects, because errors are results. With `maxHandshakes`, the queue, the
+   * handshake and the response each have their own timeout.
+   */
   exchange(query: Query, timeoutMs: number, acceptsEncoded = false): Promise<ExchangeResult> {
     return new Promise((resolve) => {
       const stopTimer = this.ports.schedule(timeoutMs, () => this.timeOut(exchange))
@@ -164,7 +170,7 @@ export class ConnectionPool {
 
   private takeIdle(): Connection | undefined {
     for (;;) {
-      // UDP rotates through all ports; TCP prefers the newest connection, so that spare ones expire.
+      // UDP rotates through all source ports. TCP prefers the most recently used connection, so that spare ones expire.
       const connection = this.ports.network === 'udp' ? this.idle.shift() : this.idle.pop()
       if (connection === undefined || this.isUsable(connection)) return connection
       this.retire(connection)
@@ -213,7 +219,8 @@ export class ConnectionPool {
     const { connection } = exchange
     this.waiting.delete(exchange)
     this.finish(exchange, exchangeFailure(timeoutText(this.describe(connection)), true))
-    // Connections that have not worked since this query was sent may be just as dead, as behind a NAT that lost its state.
+    // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
+    // NAT lost its state.
     while (connection !== undefined && this.idle[0] !== undefined && this.idle[0].usedMs <= connection.usedMs) {
       this.retire(this.idle[0])
       this.idle.shift()
@@ -225,7 +232,8 @@ export class ConnectionPool {
     const { connection, place, stopTimer, resolve } = exchange
     if (place !== undefined) this.pending.remove(place)
     stopTimer()
-    // An error can be known without any I/O. It waits a turn, so that unlimited retries cannot starve other queries.
+    // An error can occur without any I/O. Report it on the next turn of the event loop, so that unlimited retries
+    // cannot starve other queries.
     if (result.kind === 'error' && !result.isTimeout) this.ports.schedule(0, () => resolve(result))
     else resolve(result)
     if (connection === undefined) return

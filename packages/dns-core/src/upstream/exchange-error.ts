@@ -1,22 +1,22 @@
-// Why an exchange with an upstream failed, in the words of Go's net package: patterns of the errors plugin are written for
-// them (`.* i/o timeout$`).
+// Formats the upstream errors of connection-pool.ts like Go's net package, because existing Corefiles match them with
+// `errors` patterns such as `.* i/o timeout$`.
 
 import type { PeerAddress } from '../message/query.ts'
 
-/** What went wrong between two sides; `local` is absent before there is a connection. */
+/** The endpoints of a failed exchange. `local` is `undefined` if no connection was made. */
 export interface FailedExchange {
   readonly network: 'udp' | 'tcp'
   readonly local: PeerAddress | undefined
-  /** `ADDRESS:PORT` */
+  /** The upstream as `ADDRESS:PORT`. */
   readonly remote: string
 }
 
-/** `read udp 192.0.2.1:40000->192.0.2.53:53: i/o timeout` */
+/** Formats a timeout, such as `read udp 192.0.2.1:40000->192.0.2.53:53: i/o timeout`. */
 export function timeoutText(failed: FailedExchange): string {
   return `${placeOf(failed)}: i/o timeout`
 }
 
-/** `dial tcp 192.0.2.53:53: connect: connection refused` */
+/** Formats a socket error, such as `dial tcp 192.0.2.53:53: connect: connection refused`. */
 export function exchangeErrorText(cause: unknown, failed: FailedExchange): string {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const words = systemWords[code]
@@ -24,7 +24,7 @@ export function exchangeErrorText(cause: unknown, failed: FailedExchange): strin
   return `${placeOf(failed)}: ${failed.local === undefined ? 'connect' : 'read'}: ${words}`
 }
 
-/** An address and a port as one text, IPv6 in brackets. */
+/** Formats `ADDRESS:PORT`, with an IPv6 address in brackets. */
 function hostPort({ address, port }: PeerAddress): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
 }

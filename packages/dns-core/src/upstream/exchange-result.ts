@@ -1,4 +1,5 @@
-// The bytes that an upstream sent → the result of an exchange.
+// Converts the bytes of an upstream's response to an `ExchangeResult`, for the connection pool and the daemon's other
+// transports.
 
 import type { ExchangeResult } from '../chain/plugin.ts'
 import { decodeMessage, type Message } from '../wire/decode-message.ts'
@@ -7,8 +8,8 @@ import { scanResponse } from '../wire/scan-response.ts'
 import { upstreamReply } from '../wire/upstream-reply.ts'
 
 /**
- * Reads a response. A datagram that ends inside a record becomes an empty truncated reply, so that the client retries
- * over TCP (CoreDNS plugin/pkg/proxy).
+ * Decodes an upstream's response. A datagram that ends inside a record becomes an empty truncated reply, so that the
+ * client retries over TCP (CoreDNS plugin/pkg/proxy).
  *
  * @beta
  */
@@ -23,7 +24,7 @@ export function readResponse(bytes: Uint8Array, isDatagram: boolean, acceptsEnco
   return question === undefined ? { kind: 'reply', reply } : { kind: 'reply', reply, question, bytes }
 }
 
-/** An exchange without a reply. */
+/** Returns the result of a failed exchange. `wasCached` means that it failed on a reused connection. */
 export function exchangeFailure(error: string, isTimeout = false, wasCached = false): ExchangeResult {
   return { kind: 'error', error, isTimeout, wasCached }
 }

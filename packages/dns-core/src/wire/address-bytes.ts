@@ -1,6 +1,7 @@
-// Addresses ↔ bytes, without a library on the hot path. Spellings are trusted: they were checked when they came in.
+// Converts IP addresses between text and bytes for the wire codec, without a library because this is on the hot path.
+// The text is not validated, because callers have already done so.
 
-/** Writes a dotted quad at `offset`. */
+/** Writes an IPv4 address at `offset`. */
 export function writeIpv4(bytes: Uint8Array, offset: number, text: string): void {
   let value = 0
   let at = offset
@@ -14,7 +15,7 @@ export function writeIpv4(bytes: Uint8Array, offset: number, text: string): void
   bytes[at] = value
 }
 
-/** Writes an IPv6 address (any legal spelling, a dotted tail included) at `offset`. */
+/** Writes an IPv6 address at `offset`. It accepts any valid notation, including an embedded IPv4 address. */
 export function writeIpv6(bytes: Uint8Array, offset: number, text: string): void {
   bytes.fill(0, offset, offset + 16)
   const gap = text.indexOf('::')
@@ -26,14 +27,14 @@ export function writeIpv6(bytes: Uint8Array, offset: number, text: string): void
   for (const [i, group] of right.entries()) writeGroup(bytes, offset + 16 - 2 * (right.length - i), group)
 }
 
-/** Dotted quad of four bytes. */
+/** Formats the four bytes at `offset` as an IPv4 address. */
 export function readIpv4(bytes: Uint8Array, offset: number): string {
   return `${octets[bytes[offset] ?? 0]}${octets[bytes[offset + 1] ?? 0]}${octets[bytes[offset + 2] ?? 0]}${bytes[offset + 3]}`
 }
 
 const octets: readonly string[] = Array.from({ length: 256 }, (_, value) => `${value}.`)
 
-/** RFC 5952 text of sixteen bytes; an IPv4-mapped address keeps its dotted tail, as Go prints it. */
+/** Formats the 16 bytes at `offset` as an IPv6 address (RFC 5952). An IPv4-mapped address ends in dotted notation. */
 export function readIpv6(bytes: Uint8Array, offset: number): string {
   const groups: number[] = []
   for (let i = 0; i < 16; i += 2) groups.push(((bytes[offset + i] ?? 0) << 8) | (bytes[offset + i + 1] ?? 0))

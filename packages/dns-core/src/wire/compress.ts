@@ -1,17 +1,19 @@
-// Names on the wire with the compression that the original uses (miekg/dns): case-sensitive, names in SRV and NAPTR
-// data are written in full but may be pointed at later. Sizes, and so truncation, depend on exactly this.
+// Writes domain names in wire format, for the message encoders. Compression follows miekg/dns, the library of CoreDNS:
+// it is case-sensitive, and names in SRV and NAPTR data are written in full but can be pointer targets. Matching this
+// exactly keeps response sizes, and so truncation, identical.
 
-/** Offsets of names already written, by their presentation text from a label to the end. */
+/** The offset of each name suffix that has been written, for compression pointers. */
 export type NameOffsets = Map<string, number>
 
-/** Pointers reach the first 16 KiB only (RFC 1035 §4.1.4). */
+/** A pointer can address only the first 16 KiB of a message (RFC 1035 §4.1.4). */
 const maxPointer = 16384
 
 /**
- * Writes an absolute name and returns the offset behind it, or -1 when it does not fit before `limit` or on the wire.
+ * Writes an absolute name and returns the offset after it. Returns -1 if it would exceed `limit`, or a label is empty
+ * or too long.
  *
- * @param offsets - names written so far; `undefined` writes in full and remembers nothing
- * @param mayPoint - whether this name may be shortened (RFC 2782 and RFC 3597 forbid it for newer types)
+ * @param offsets - the names written so far; `undefined` disables compression
+ * @param mayPoint - whether this name may be compressed (RFC 2782 and RFC 3597 forbid it for newer types)
  */
 export function writeName(
   bytes: Uint8Array,
@@ -49,7 +51,10 @@ export function writeName(
   return at + 1
 }
 
-/** The common case in one pass: without escapes or compression, each dot becomes the length of the next label. */
+/**
+ * The fast path for a name without escapes or compression: copies it in one pass, replacing each dot with the next
+ * label's length.
+ */
 function writePlainName(bytes: Uint8Array, start: number, limit: number, name: string): number {
   if (start + name.length + 1 > limit) return -1
   let lengthAt = start

@@ -1,4 +1,5 @@
-// Bytes → a whole message: replies of upstreams, and queries that are not one plain question.
+// The full DNS message decoder. It is used for upstream responses, cached replies, and queries that contain records
+// such as OPT.
 
 import type { Edns } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
@@ -14,12 +15,12 @@ export interface Message {
   readonly questions: readonly { readonly name: string; readonly type: number; readonly class: number }[]
   readonly answer: readonly DnsRecord[]
   readonly authority: readonly DnsRecord[]
-  /** Without the OPT record. */
+  /** The additional section, excluding the OPT record. */
   readonly additional: readonly DnsRecord[]
   readonly edns?: Edns & { readonly extendedRcode: number }
 }
 
-/** Decodes a message, or `undefined` when it is malformed. Bytes behind the last record are ignored. */
+/** Decodes a message, or returns `undefined` if it is malformed. Bytes after the last record are ignored. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   if (bytes.length < 12) return undefined
   let at = 12
@@ -40,7 +41,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   }
   for (let index = 0; index < 3; index++) {
     const section = index === 0 ? message.answer : index === 1 ? message.authority : message.additional
-    // Records that the header promises and that are not there at all are no mistake (miekg/dns unpackRRslice).
+    // A message that ends before all the records that its header counts is accepted (miekg/dns unpackRRslice).
     for (let i = readUint16(bytes, 6 + 2 * index); i > 0 && at < bytes.length; i--) {
       const read = readRecord(bytes, at, questions[0]?.name)
       if (!read) return undefined
@@ -54,7 +55,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
 
 type Section = 'answer' | 'authority' | 'additional'
 
-/** The compression pointer to the name of the question, which most owner names are. */
+/** The compression pointer to the question's name, which is the owner name of most records. */
 const questionPointer = 0xc00c
 
 function readRecord(
@@ -76,7 +77,7 @@ function readRecord(
 }
 
 function readData(bytes: Uint8Array, at: number, end: number, type: number): RecordData | undefined {
-  // An empty RDATA is legal in updates only; it stays opaque whatever the type.
+  // Empty RDATA is valid only in updates, and is kept opaque for every type.
   if (at === end) return { kind: 'opaque', bytes: bytes.slice(at, end) }
   switch (type) {
     case rrType.A:

@@ -1,5 +1,5 @@
-// Bytes → one question, or what to do with bytes that are none. Checks and codes are the original's (miekg/dns
-// DefaultMsgAcceptFunc and CoreDNS core/dnsserver); no input throws.
+// Decodes a client's message into a `Query`, or decides how to reject it. The checks and response codes are those of
+// CoreDNS (miekg/dns DefaultMsgAcceptFunc and core/dnsserver). No input causes an exception.
 
 import { type PeerAddress, type Query, questionBytes, type Transport } from '../message/query.ts'
 import { opcode, rcode, rrType } from '../message/record-types.ts'
@@ -34,12 +34,12 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   if (readUint16(bytes, 4) !== 1 || answers > 1 || authorities > 1 || additionals > 2) {
     return refuse(bytes, rcode.FORMERR)
   }
-  // COMPAT: a header that promises a question with nothing behind it is a server failure (miekg/dns Unpack).
+  // COMPAT: a message that counts one question but ends after the header gets SERVFAIL (miekg/dns Unpack).
   if (bytes.length === 12) return refuse(bytes, rcode.SERVFAIL)
   if (answers + authorities + additionals > 0) return decodeLong(bytes, flags, arrival)
   const read = readName(bytes, 12)
   if (!read) return refuse(bytes, rcode.FORMERR)
-  // COMPAT: a question may end behind its name or its type; what is missing is 0 (miekg/dns unpackQuestion).
+  // COMPAT: a question may end after its name or its type, and the missing fields are 0 (miekg/dns unpackQuestion).
   const length = bytes.length - read.end
   if (length === 1 || length === 3) return refuse(bytes, rcode.FORMERR)
   const type = length === 0 ? 0 : readUint16(bytes, read.end)
@@ -48,6 +48,7 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   return { kind: 'query', query: queryFrom(bytes, flags, arrival, question, read.end + 4) }
 }
 
+/** Decodes a query that has records in addition to its question, usually an OPT record. */
 function decodeLong(bytes: Uint8Array, flags: number, arrival: Arrival): DecodedQuery {
   const message = decodeMessage(bytes)
   const question = message?.questions[0]
@@ -61,7 +62,7 @@ function decodeLong(bytes: Uint8Array, flags: number, arrival: Arrival): Decoded
   return { kind: 'query', query }
 }
 
-// One literal, so that all questions have one shape.
+// Builds every query from one object literal, so that V8 gives them all the same shape.
 function queryFrom(
   bytes: Uint8Array,
   flags: number,
@@ -73,7 +74,7 @@ function queryFrom(
   return {
     id: readUint16(bytes, 0),
     opcode: code,
-    // COMPAT: a NOTIFY is answered like a query, with RD cleared (miekg/dns SetReply).
+    // COMPAT: a NOTIFY is answered like a query, but with RD and CD cleared (miekg/dns SetReply).
     recursionDesired: code === opcode.QUERY && (flags & 0x100) !== 0,
     checkingDisabled: code === opcode.QUERY && (flags & 0x10) !== 0,
     authenticData: (flags & 0x20) !== 0,
@@ -87,7 +88,7 @@ function queryFrom(
   }
 }
 
-/** Bytes of the records beside the OPT record, names in full. */
+/** Returns the uncompressed size of a message's records, excluding OPT. */
 function recordBytes({ answer, authority, additional }: Message): number {
   const records = [...answer, ...authority, ...additional]
   if (records.length === 0) return 0
@@ -95,7 +96,9 @@ function recordBytes({ answer, authority, additional }: Message): number {
   return records.reduce((sum, record) => sum + writeRecord(target, 0, record), 0)
 }
 
-/** COMPAT: a question that could be read comes back where what follows it could not (miekg/dns server.go). */
+/**
+ * Returns FORMERR. COMPAT: the question is echoed if it is valid and only the rest is malformed (miekg/dns server.go).
+ */
 function refuseQuestion(bytes: Uint8Array): DecodedQuery {
   const header = encodeHeaderOnly(bytes, rcode.FORMERR)
   const end = (readName(bytes, 12)?.end ?? bytes.length) + 4

@@ -1,12 +1,12 @@
-// The OPT record of a reply (RFC 6891). In a reply it mirrors the query's size and DO bit; options of the query do
-// not come back (CoreDNS 1.15), only those that a plugin put into the reply.
+// Builds and writes the OPT record (RFC 6891) for the encoders. A reply mirrors the query's UDP size and DO bit. As in
+// CoreDNS 1.15, it does not echo the query's options, and has only those that a plugin or upstream set.
 
 import type { Query } from '../message/query.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { writeUint16 } from './write-record.ts'
 
-/** The OPT record that goes out with a reply. */
+/** The fields of an outgoing OPT record. */
 export interface ReplyOpt {
   readonly udpSize: number
   readonly extendedRcode: number
@@ -14,10 +14,10 @@ export interface ReplyOpt {
   readonly options: NonNullable<Reply['ednsOptions']>
 }
 
-/** The size a reply advertises to askers without EDNS when a plugin put options into it (CoreDNS SetEdns0). */
+/** The UDP size to advertise if a plugin adds options for a client without EDNS (CoreDNS SetEdns0). */
 const defaultUdpSize = 4096
 
-/** Decides on the OPT record of a reply: there is one when the query had one or a plugin made one. */
+/** Returns the OPT record for a reply, or `undefined` if neither the query nor a plugin requires one. */
 export function negotiateOpt(query: Query, reply: Reply): ReplyOpt | undefined {
   const { edns } = query
   const options = reply.ednsOptions ?? reply.repeatedOptions
@@ -25,18 +25,18 @@ export function negotiateOpt(query: Query, reply: Reply): ReplyOpt | undefined {
   return {
     udpSize: reply.udpSize ?? edns?.udpSize ?? reply.ednsSize ?? defaultUdpSize,
     extendedRcode: reply.rcode >> 4,
-    // COMPAT: the refusal of a version is a record of its own, without the asker's bit.
+    // COMPAT: a BADVERS response gets a new OPT record, which does not copy the query's DO bit.
     dnssecOk: reply.rcode !== rcode.BADVERS && (edns?.dnssecOk === true || reply.saysDnssecOk === true),
     options: options ?? [],
   }
 }
 
-/** Bytes that the OPT record takes: 11 plus its options. */
+/** Returns the size of an OPT record: 11 bytes plus its options. */
 export function optLength(opt: ReplyOpt | undefined): number {
   return opt === undefined ? 0 : opt.options.reduce((sum, option) => sum + 4 + option.data.length, 11)
 }
 
-/** Writes the OPT record; the caller has reserved `optLength`. Returns the offset behind it. */
+/** Writes an OPT record and returns the offset after it. The caller must have reserved `optLength` bytes. */
 export function writeOpt(bytes: Uint8Array, start: number, opt: ReplyOpt): number {
   bytes[start] = 0
   writeUint16(bytes, start + 1, rrType.OPT)

@@ -1,10 +1,10 @@
-// Names inside data that we otherwise pass on as bytes. Upstreams may have shortened them by pointers into their own
-// message (RFC 3597 §4), so they are written out before the bytes leave it.
+// Decompresses the names inside record data that decode-message.ts otherwise keeps as opaque bytes. An upstream may
+// compress them (RFC 3597 §4), and its pointers would be invalid in another message.
 
 import { writeName } from './compress.ts'
 import { readName } from './reader.ts'
 
-/** By type: how many bytes stand before the names, and how many names there are. */
+/** For each such type, the number of bytes before its names, and the number of names. */
 const layouts: ReadonlyMap<number, { readonly before: number; readonly names: number }> = new Map([
   [3, { before: 0, names: 1 }], // MD
   [4, { before: 0, names: 1 }], // MF
@@ -24,7 +24,9 @@ const layouts: ReadonlyMap<number, { readonly before: number; readonly names: nu
 
 const maxNameBytes = 255
 
-/** The data between `start` and `end` with its names in full; `undefined` when one of them is malformed. */
+/**
+ * Copies the record data from `start` to `end` with its names decompressed. Returns `undefined` if a name is malformed.
+ */
 export function copyData(bytes: Uint8Array, start: number, end: number, type: number): Uint8Array | undefined {
   const layout = layouts.get(type)
   if (layout === undefined) return bytes.slice(start, end)

@@ -1,4 +1,4 @@
-// A question → bytes, for upstreams, tests and probes.
+// Encodes a query in wire format, for upstream exchanges, probes and tests.
 
 import { type Query, questionBytes } from '../message/query.ts'
 import { writeName } from './compress.ts'

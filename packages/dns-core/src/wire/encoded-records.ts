@@ -1,4 +1,5 @@
-// Writes records that stayed in wire format, or decodes them after all.
+// Handles `Reply.encoded`, the records of a forwarded response that are relayed in wire format to avoid decoding them.
+// The writer copies them out, and plugins that need records can decode them.
 
 import type { EncodedRecords, Reply } from '../message/reply.ts'
 import { decodeMessage } from './decode-message.ts'
@@ -21,7 +22,7 @@ export function writeEncodedRecords(out: Uint8Array, encoded: EncodedRecords): v
   for (let at = questionEnd; at < end; at = skipRecord(out, at)) writeUint32(out, skipName(out, at) + 4, ttlSeconds)
 }
 
-/** The same reply with its records in its sections. */
+/** Returns the reply with its `encoded` records decoded into its sections. */
 export function withDecodedRecords(reply: Reply): Reply {
   if (reply.encoded === undefined) return reply
   const { encoded, ...header } = reply

@@ -1,11 +1,15 @@
-// The use of dns-packet at run time: data of record types that we have no codec of our own for. Its encoder
-// checks nothing and its decoder reads names as UTF-8, so what does not come back the same is refused.
+// Encodes and decodes the data of less common record types (CAA, TLSA, DNSSEC and others) with dns-packet, for
+// zone/rare-text.ts. dns-packet's encoder validates nothing and its decoder reads names as UTF-8, so data is rejected
+// unless it survives a round trip.
 
 import { type Answer, decode, encode } from 'dns-packet'
 import { typeName } from '../message/record-types.ts'
 import { Buffer } from './buffer.ts'
 
-/** Types of one layout go by the name dns-packet knows: CDS is a DS, SMIMEA a TLSA (RFC 7344, RFC 8162, RFC 4431). */
+/**
+ * Maps each type to the dns-packet type with the same layout, such as CDS to DS and SMIMEA to TLSA (RFC 7344, RFC 8162,
+ * RFC 4431).
+ */
 const layouts: { readonly [type: string]: RareKind } = {
   CAA: 'CAA',
   CDNSKEY: 'DNSKEY',
@@ -23,26 +27,29 @@ const layouts: { readonly [type: string]: RareKind } = {
   TLSA: 'TLSA',
 }
 
-/** Layouts of rare records. */
+/** The data layouts that are handled through dns-packet. */
 export type RareKind = 'CAA' | 'DNSKEY' | 'DS' | 'NSEC' | 'NSEC3' | 'RP' | 'RRSIG' | 'SSHFP' | 'TLSA'
 
-/** Data of a rare record the way dns-packet has it. Names come without their last dot, types as `UNKNOWN_65`. */
+/** Record data in dns-packet's form. Names have no final dot, and types are written like `UNKNOWN_65`. */
 export type RareData = { readonly [K in RareKind]: { readonly kind: K; readonly data: DataOf<K> } }[RareKind]
 
 type DataOf<K extends RareKind> = Extract<Answer, { readonly type: K }>['data']
 
-/** Bytes in front of the data in a message of one record whose owner is the root. */
+/** The offset of the record data in a message with a single record whose owner is the root. */
 const dataOffset = 12 + 1 + 10
 
 const maxDataBytes = 65_535
 
-/** The layout of a type; `undefined` when we and dns-packet know none. */
+/** Returns the layout of a type, or `undefined` if it is not handled here. */
 export function rareKind(type: number): RareKind | undefined {
   const name = typeName(type)
   return Object.hasOwn(layouts, name) ? layouts[name] : undefined
 }
 
-/** Data → bytes; `undefined` when the bytes would not say the same. The caller has checked names and numbers. */
+/**
+ * Encodes record data. Returns `undefined` if it does not survive a round trip. The caller must have validated names
+ * and numbers.
+ */
 export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined {
   const bytes = encodeOnce(kind, data)
   if (bytes === undefined) return undefined
@@ -52,8 +59,8 @@ export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined
 }
 
 /**
- * Bytes → data; `undefined` when they are malformed or dns-packet cannot carry them: names with bytes beyond ASCII or
- * with a dot inside a label, fingerprints of an unknown length.
+ * Decodes record data. Returns `undefined` if it is malformed, or if dns-packet cannot represent it: names with
+ * non-ASCII bytes or a dot inside a label, and fingerprints of an unknown length.
  */
 export function decodeRareData(kind: RareKind, bytes: Uint8Array): RareData | undefined {
   const data = decodeOnce(kind, bytes)
@@ -68,7 +75,7 @@ function encodeOnce(kind: RareKind, data: unknown): Uint8Array | undefined {
     const bytes = Uint8Array.from(message.subarray(dataOffset))
     return bytes.length <= maxDataBytes ? bytes : undefined
   } catch {
-    // It throws plain errors for whatever it will not write.
+    // dns-packet throws plain errors for data that it cannot encode.
     return undefined
   }
 }
@@ -97,7 +104,7 @@ function decodeOnce(kind: RareKind, data: Uint8Array): unknown {
     const [answer] = decode(message).answers ?? []
     return answer !== undefined && 'data' in answer ? answer.data : undefined
   } catch {
-    // It throws plain errors and range errors for malformed data.
+    // dns-packet throws plain errors and range errors for malformed data.
     return undefined
   }
 }

@@ -1,13 +1,16 @@
-// Bytes → names and numbers, with the bounds of RFC 1035 checked. Everything returns -1 or `undefined` on bad input:
-// a packet from the network never throws.
+// The low-level readers of names and numbers that the wire decoders share. None of them throws on malformed input, and
+// `readName` enforces the limits of RFC 1035.
 
-/** A name read from the wire and the offset behind it. */
+/** A decoded name, and the offset after it. */
 export interface ReadName {
   readonly name: string
   readonly end: number
 }
 
-/** Reads a name at `start`, following pointers backwards only when `mayPoint`; `undefined` when it is malformed. */
+/**
+ * Reads a name at `start`, or returns `undefined` if it is malformed. Compression pointers are followed only if
+ * `mayPoint` is set, and at most 126 times.
+ */
 export function readName(bytes: Uint8Array, start: number, mayPoint = true): ReadName | undefined {
   let at = start
   let end = -1
@@ -35,7 +38,7 @@ export function readName(bytes: Uint8Array, start: number, mayPoint = true): Rea
   return { name, end: end < 0 ? at + 1 : end }
 }
 
-/** The offset after a name, without following pointers. It may lie beyond the end of a message that was cut. */
+/** Returns the offset after a name, without following pointers. In a truncated message, it may be past the end. */
 export function skipName(bytes: Uint8Array, start: number): number {
   let at = start
   for (;;) {
@@ -46,19 +49,19 @@ export function skipName(bytes: Uint8Array, start: number): number {
   }
 }
 
-/** Whether the data of an OPT record consists of whole options (RFC 6891 §6.1.2). */
+/** Reports whether the data of an OPT record consists of complete options (RFC 6891 §6.1.2). */
 export function hasWholeOptions(bytes: Uint8Array, start: number, end: number): boolean {
   let at = start
   while (at + 4 <= end) at += 4 + readUint16(bytes, at + 2)
   return at === end
 }
 
-/** Big-endian 16 bits; missing bytes count as zero, the caller checks bounds. */
+/** Reads a big-endian 16-bit number. Bytes past the end read as zero, so the caller must check the bounds. */
 export function readUint16(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)
 }
 
-/** Big-endian 32 bits without sign. */
+/** Reads an unsigned big-endian 32-bit number. */
 export function readUint32(bytes: Uint8Array, at: number): number {
   return readUint16(bytes, at) * 65536 + readUint16(bytes, at + 2)
 }
@@ -68,7 +71,7 @@ const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => 
   return code > 32 && code < 127 && !special.includes(String.fromCharCode(code))
 })
 
-/** Characters of the name being read; four for each byte at most. */
+/** A reusable buffer for the characters of a name. An escaped byte takes up to four. */
 const codes: number[] = Array.from({ length: 1024 }, () => 0)
 
 function readLabel(bytes: Uint8Array, start: number, length: number, from: number): number {

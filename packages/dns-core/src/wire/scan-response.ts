@@ -1,5 +1,6 @@
-// Validates an upstream response without decoding its records, so that they can be relayed as bytes. Only the usual forms
-// of address and negative responses pass; everything else, valid or not, is left to `decodeMessage`.
+// The fast path for upstream responses: validates one without decoding its records, so that they can be relayed as
+// bytes. It accepts only the usual positive and negative responses to A and AAAA queries. exchange-result.ts passes all
+// others to `decodeMessage`.
 
 import type { Name } from '../message/name.ts'
 import { rcode, rrType } from '../message/record-types.ts'
@@ -22,7 +23,7 @@ const none: readonly never[] = []
 /** For each offset of the current message at which a label starts, the length of the name from there; otherwise 0. */
 const nameLengths = new Uint8Array(maxMessageBytes)
 
-/** `undefined` when the response has to be decoded. */
+/** Validates a response and locates its records. Returns `undefined` if it needs the full decoder. */
 export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
   const flags = readUint16(bytes, 2)
   if (bytes.length > maxMessageBytes || readUint16(bytes, 4) !== 1 || (flags & truncatedFlag) !== 0) return undefined
@@ -51,6 +52,7 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
   return message
 }
 
+/** Accepts a CNAME chain from the question's name that ends either in addresses or in one SOA record. */
 function scanRecords(bytes: Uint8Array, start: number, addressType: number): EncodedRecords | undefined {
   const answerCount = readUint16(bytes, 6)
   const addressBytes = addressType === rrType.A ? 4 : 16
@@ -88,8 +90,8 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
 }
 
 /**
- * The offset after a name, or -1. A pointer must lead to a label of an earlier name: one into the header, a TTL or an
- * address would change its meaning when those are rewritten.
+ * Validates a name and returns the offset after it, or -1. A pointer must lead to a label of an earlier name. One that
+ * points into the header, a TTL or an address would change its meaning when those are rewritten.
  */
 function scanName(bytes: Uint8Array, start: number): number {
   let at = start
@@ -103,7 +105,7 @@ function scanName(bytes: Uint8Array, start: number): number {
   return at + (size === 0 ? 1 : 2)
 }
 
-/** An OPT record of version 0 without options or an extended response code. */
+/** Reads an OPT record, but only if it has version 0, no options and no extended response code. */
 function readEmptyOpt(bytes: Uint8Array, at: number): Message['edns'] {
   if (at + emptyOptBytes > bytes.length || bytes[at] !== 0 || readUint16(bytes, at + 1) !== rrType.OPT) return undefined
   if (readUint16(bytes, at + 5) !== 0 || readUint16(bytes, at + 9) !== 0) return undefined

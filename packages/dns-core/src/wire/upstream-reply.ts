@@ -1,4 +1,4 @@
-// What an upstream sent, as a reply of ours: flags, records and OPT record are passed on as they are.
+// Converts a decoded message to a `Reply` for forwarding and caching. Its flags, records and OPT record are preserved.
 
 import type { Reply } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'

@@ -1,18 +1,19 @@
-// One record → bytes. Which names may be compressed follows RFC 3597 §4 and miekg/dns: those of the types of RFC 1035.
+// Writes one resource record in wire format, for writer.ts. Names in record data are compressed only for the types of
+// RFC 1035, as in RFC 3597 §4 and miekg/dns.
 
 import type { DnsRecord, RecordData, SoaData } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { writeIpv4, writeIpv6 } from './address-bytes.ts'
 import { type NameOffsets, writeName } from './compress.ts'
 
-/** Where a record is written: at most up to `limit`; -1 as an offset means it did not fit. */
+/** The buffer to write to, the offset at which writing must stop, and the names available for compression. */
 export interface WriteTarget {
   readonly bytes: Uint8Array
   readonly limit: number
   readonly offsets: NameOffsets | undefined
 }
 
-/** Writes a record at `start` and returns the offset behind it, or -1 when it does not fit. */
+/** Writes a record at `start` and returns the offset after it, or -1 if it does not fit. */
 export function writeRecord(target: WriteTarget, start: number, record: DnsRecord): number {
   const { bytes, limit, offsets } = target
   const at = writeName(bytes, start, limit, record.name, offsets, true)
@@ -26,13 +27,13 @@ export function writeRecord(target: WriteTarget, start: number, record: DnsRecor
   return end
 }
 
-/** Big-endian 16 bits. */
+/** Writes a big-endian 16-bit number. */
 export function writeUint16(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = (value >> 8) & 0xff
   bytes[at + 1] = value & 0xff
 }
 
-/** Big-endian 32 bits. */
+/** Writes a big-endian 32-bit number. */
 export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = (value >>> 24) & 0xff
   bytes[at + 1] = (value >>> 16) & 0xff

@@ -1,5 +1,6 @@
-// Reply → bytes. The rules of size are the original's (CoreDNS request.Scrub, miekg/dns Truncate): uncompressed when
-// that fits, else compressed and whole records in the order of the sections until the next one would not fit.
+// Encodes replies in wire format, with the size rules of CoreDNS (request.Scrub and miekg/dns Truncate). A reply is
+// sent uncompressed if it fits. Otherwise it is compressed, and whole records are written in section order until the
+// next would not fit.
 
 import { type Query, replyLimit } from '../message/query.ts'
 import type { EncodedRecords, Reply } from '../message/reply.ts'
@@ -9,12 +10,15 @@ import { negotiateOpt, optLength, writeOpt } from './edns.ts'
 import { withDecodedRecords, writeEncodedRecords } from './encoded-records.ts'
 import { writeRecord, writeUint16 } from './write-record.ts'
 
-/** Sizes over which UDP replies are compressed though they fit, against fragmentation (CoreDNS request.Scrub). */
+/**
+ * For each IP family, the size above which a UDP reply is compressed even if it fits, to avoid fragmentation (CoreDNS
+ * request.Scrub).
+ */
 export const fragmentBytes = { 4: 1480, 6: 1220 } as const
 
 const scratch = new Uint8Array(65535 + 512)
 
-/** How many records of each section went into a message. */
+/** The length of an encoded message, and how many records of each section fit in it. */
 export interface Written {
   readonly length: number
   readonly answers: number
@@ -45,8 +49,8 @@ export function borrowEncodedReply(
 }
 
 /**
- * Cuts a reply to the size its asker takes, as `encodeReply` would, and returns what is left of it. Internal lookups
- * see such replies (CoreDNS applies its size rules to them, too).
+ * Drops the records that `encodeReply` would drop for this client, and sets TC if there are any. It is used for
+ * internal lookups, to which CoreDNS also applies its size rules.
  */
 export function truncateReply(query: Query, reply: Reply): Reply {
   const written = writeReply(query, reply)
@@ -73,7 +77,10 @@ function writeReply(query: Query, reply: Reply): Written {
   return writeSections(query, reply, limit, new Map())
 }
 
-/** Keeps the upstream's question and compression; `undefined` when the reply has to be truncated. */
+/**
+ * Writes a reply whose records are in wire format, keeping the upstream's question and compression. Returns `undefined`
+ * if it would need truncation.
+ */
 function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit: number): Written | undefined {
   const opt = negotiateOpt(query, reply)
   const length = encoded.end + optLength(opt)

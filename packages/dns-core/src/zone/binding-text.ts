@@ -1,4 +1,5 @@
-// Text of SVCB and HTTPS records, there and back (RFC 9460 §2, RFC 9461 for `dohpath`).
+// Parses and prints the zone-file text of SVCB and HTTPS records, for parse-record.ts and print-record.ts (RFC 9460 §2,
+// and RFC 9461 for `dohpath`).
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseGoIp } from '../kube/go-ip.ts'
@@ -9,7 +10,7 @@ import { writeName } from '../wire/compress.ts'
 import { readName, readUint16 } from '../wire/reader.ts'
 import { unescapeText } from './words.ts'
 
-/** Keys of parameters; others are `keyNNNNN`. */
+/** The parameter names, indexed by key number. Other keys are written as `keyNNNNN`. */
 const keys = [
   'mandatory',
   'alpn',
@@ -22,7 +23,7 @@ const keys = [
   'ohttp',
 ] as const
 
-/** Words behind the type → bytes; `undefined` when they are wrong. */
+/** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseBindingText(
   words: readonly string[],
   absolute: (text: string) => Name | undefined,
@@ -49,7 +50,7 @@ export function parseBindingText(
   ])
 }
 
-/** `alpn="h2,h3"` comes as two words, the second one quoted. */
+/** Rejoins a parameter such as `alpn="h2,h3"`, which the lexer splits before the quote. */
 function joinQuoted(words: readonly string[]): string[] {
   const joined: string[] = []
   for (const word of words) {
@@ -80,7 +81,7 @@ function encodeParameter(key: number, value: string | undefined): Uint8Array | u
       )
     }
     case 'alpn': {
-      // A comma inside an identifier is escaped.
+      // Split at unescaped commas only, because an identifier may contain an escaped one.
       const ids = (value ?? '').split(/(?<!\\),/).map((id) => Buffer.from(unescapeText(id), 'latin1'))
       if (ids.some((id) => id.length === 0 || id.length > 255)) return undefined
       return Uint8Array.from(ids.flatMap((id) => [id.length, ...id]))
@@ -114,7 +115,7 @@ function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | u
   return out
 }
 
-/** Bytes → text; `undefined` when they are malformed. */
+/** Formats record data as text. Returns `undefined` if it is malformed. */
 export function printBindingText(bytes: Uint8Array): string | undefined {
   const target = bytes.length < 3 ? undefined : readName(bytes, 2)
   if (target === undefined) return undefined

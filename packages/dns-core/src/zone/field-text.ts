@@ -1,5 +1,6 @@
-// Text of record types whose data is a row of plain fields, there and back: numbers, names, bytes, texts. One line of the
-// table for each type (RFC 1183, 2163, 2230, 4398, 4701, 5155, 6742, 7043, 7553, 7929).
+// Parses and prints the zone-file text of record types whose data is a simple sequence of fields, for parse-record.ts
+// and print-record.ts. The `layouts` table describes each type (RFC 1183, 2163, 2230, 4398, 4701, 5155, 6742, 7043,
+// 7553, 7929).
 
 import type { Name } from '../message/name.ts'
 import { rrType, typeNumber } from '../message/record-types.ts'
@@ -7,7 +8,10 @@ import { writeName } from '../wire/compress.ts'
 import { readName } from '../wire/reader.ts'
 import { unescapeText } from './words.ts'
 
-/** A field: unsigned numbers by bits, a name, the rest as base64 digits, the rest as text, a salt. */
+/**
+ * The kind of a field. `u8` and `u16` are unsigned numbers, `base64` and `text` take the rest of the data, and `salt`
+ * is hex with a length byte.
+ */
 type Field = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
 
 const layouts: { readonly [type: string]: readonly Field[] } = {
@@ -32,7 +36,10 @@ const byNumber: ReadonlyMap<number, readonly Field[]> = new Map(
   Object.entries(layouts).map(([name, fields]) => [typeNumber(name) ?? rrType.OPT, fields]),
 )
 
-/** Words behind the type → bytes of the data; `undefined` when they are wrong or the type is not in the table. */
+/**
+ * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is not
+ * in the table.
+ */
 export function parseFieldText(
   type: number,
   words: readonly string[],
@@ -81,7 +88,10 @@ function encodeField(
   }
 }
 
-/** Bytes → text; `undefined` when the type is not in the table or the bytes do not fit it. */
+/**
+ * Formats record data as text. Returns `undefined` if the type is not in the table or the data does not match its
+ * layout.
+ */
 export function printFieldText(type: number, bytes: Uint8Array): string | undefined {
   const fields = byNumber.get(type)
   if (fields === undefined) return undefined

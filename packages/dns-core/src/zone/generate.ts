@@ -1,13 +1,17 @@
-// `$GENERATE RANGE TEMPLATE` of a zone file → the lines it stands for (BIND's directive, as miekg/dns reads it).
+// Expands the zone-file directive `$GENERATE RANGE TEMPLATE` into record lines, for zone-records.ts. The directive
+// comes from BIND, and is parsed as in miekg/dns.
 
-/** Lines of records, or what is wrong with the directive. */
+/** The generated lines, or an error and the token that caused it. */
 export type GeneratedLines = { readonly lines: readonly string[] } | { readonly error: string; readonly token: string }
 
-/** More steps than this are refused. */
+/** The maximum number of steps in a range. */
 const maxSteps = 65_535
 const maxNumber = 2n ** 63n - 1n
 
-/** Fills a template for every number of `START-STOP[/STEP]`; `$` is the number, `${OFFSET,WIDTH,BASE}` a changed one. */
+/**
+ * Fills in the template for each number of `START-STOP[/STEP]`. `$` is the number, and `${OFFSET,WIDTH,BASE}` offsets
+ * and formats it.
+ */
 export function generateLines(range: string, template: string): GeneratedLines {
   const [span = '', stepText = '1'] = range.split('/')
   const fail = (error: string): GeneratedLines => ({ error: `bad ${error} in $GENERATE range`, token: range })
@@ -29,7 +33,7 @@ export function generateLines(range: string, template: string): GeneratedLines {
   return { lines }
 }
 
-/** About how many lines all directives of a text stand for, without making them. */
+/** Estimates how many lines the `$GENERATE` directives of a text produce, without expanding them. */
 export function countGenerated(text: string): number {
   let count = 0
   for (const [, start, stop, step] of text.matchAll(/^[ \t]*\$GENERATE[\s("]+(\d+)-(\d+)(?:\/(\d+))?/gm))
@@ -39,7 +43,8 @@ export function countGenerated(text: string): number {
 
 function fillTemplate(template: string, value: bigint): string | { readonly error: string; readonly token: string } {
   let failure: { readonly error: string; readonly token: string } | undefined
-  // COMPAT: a backslash in front of anything but `$` and itself takes that character with it (miekg/dns generate.go).
+  // COMPAT: a backslash before any character but `$` or a backslash is dropped together with that character (miekg/dns
+  // generate.go).
   const text = template.replaceAll(
     /\\([$\\])|\\.|\$\$|\$(?:\{([^}]*)\})?/gs,
     (whole, escaped: string | undefined, modifier: string | undefined) => {

@@ -1,6 +1,6 @@
-// Text of LOC records, there and back (RFC 1876).
+// Parses and prints the zone-file text of LOC records (RFC 1876), for parse-record.ts and print-record.ts.
 
-/** Words behind the type → bytes; `undefined` when they are wrong. */
+/** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseLocationText(words: readonly string[]): Uint8Array | undefined {
   const reader = { words, at: 0 }
   const latitude = readAngle(reader, 90, 'NS')
@@ -19,13 +19,13 @@ export function parseLocationText(words: readonly string[]): Uint8Array | undefi
   return Uint8Array.from(out)
 }
 
-/** Altitudes count from so many centimeters below the reference. */
+/** Altitudes are encoded relative to a base this many centimeters below the reference spheroid. */
 const depth = 10_000_000
 
-/** The largest size: nine and nine zeros, in centimeters (RFC 1876 section 2). A longer text may be Infinity. */
+/** The largest size in centimeters (RFC 1876 section 2). The bound also rejects numbers that parse as Infinity. */
 const mostCentimeters = 9e9
 
-/** The angle 0 on the wire. */
+/** The encoding of 0 degrees latitude or longitude. */
 const equator = 2 ** 31
 
 function readAngle(
@@ -55,7 +55,7 @@ function centimeters(text: string): number | undefined {
   return Math.abs(value) <= mostCentimeters ? value : undefined
 }
 
-/** One digit and a power of ten, in four bits each. */
+/** Encodes a size as one digit and a power of ten, in four bits each. */
 function precision(value: number | undefined): number | undefined {
   if (value === undefined || value < 0) return undefined
   let [digit, power] = [value, 0]
@@ -63,7 +63,7 @@ function precision(value: number | undefined): number | undefined {
   return power > 9 ? undefined : digit * 16 + power
 }
 
-/** Bytes → text; `undefined` when they are of another version or length. */
+/** Formats record data as text. Returns `undefined` if its version or length is unsupported. */
 export function printLocationText(bytes: Uint8Array): string | undefined {
   const data = Buffer.from(bytes)
   if (data.length !== 16 || data[0] !== 0) return undefined

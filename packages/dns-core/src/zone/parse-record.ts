@@ -1,5 +1,5 @@
-// Words of one record → record. Types without a codec of ours go through `rare-text.ts`, every type may have the generic
-// form of RFC 3597.
+// Parses one record in zone-file syntax, for zone files, templates and test expectations. Less common types are
+// delegated to the `*-text.ts` files. Every type may also use the generic form of RFC 3597.
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, isValidName, type Name } from '../message/name.ts'
@@ -15,11 +15,11 @@ import { splitZoneText, unescapeText, type ZoneWord } from './words.ts'
 export interface RecordDefaults {
   readonly origin: Name
   readonly owner: Name
-  /** Absent where no line before had one. */
+  /** `undefined` if no earlier line set a TTL. */
   readonly ttlSeconds: number | undefined
 }
 
-/** A record, or what is wrong with its line, with the place where it is. */
+/** A record, or an error with its position as `LINE:COLUMN`. */
 export type ParsedRecord = { readonly record: DnsRecord } | { readonly error: string; readonly place: string }
 
 /** Parses one line of a zone file. Names are relative to the root, and the default TTL is 3600. */
@@ -29,7 +29,7 @@ export function parseRecord(text: string): ParsedRecord {
   return parseRecordLine(line.words, line.isIndented, { origin: '.', owner: '.', ttlSeconds: 3600 })
 }
 
-/** Reads a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`, TTL and class in either order. */
+/** Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. TTL and class may come in either order. */
 export function parseRecordLine(
   words: readonly ZoneWord[],
   isIndented: boolean,
@@ -55,7 +55,7 @@ export function parseRecordLine(
   }
   if (owner === undefined) return fail('bad owner name', words[0])
   if (type === undefined) return fail(typeProblem(hasTtl, recordClass !== undefined), words[at])
-  // COMPAT: a record that names its class, or has no owner, gets TTL 0 instead of an error (miekg/dns ZoneParser).
+  // COMPAT: without a TTL, a record that has a class or no owner gets TTL 0 instead of an error (miekg/dns ZoneParser).
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
   if (ttlSeconds === undefined) return fail('missing TTL with no previous value', words[at])
   const dataWords = words.slice(at + 1)
@@ -68,13 +68,13 @@ export function parseRecordLine(
   return { record: { name: owner, type, class: recordClass ?? rrClass.IN, ttlSeconds, data } }
 }
 
-/** What the original expects where a type should stand. */
+/** Returns the error message of miekg/dns for an invalid record type, which depends on the preceding fields. */
 function typeProblem(hasTtl: boolean, hasClass: boolean): string {
   if (hasTtl) return hasClass ? 'unknown RR type' : 'expecting RR type or class, not this...'
   return 'not a TTL'
 }
 
-/** Words of data that a type has, no more; types without a row take what there is. */
+/** The maximum number of data tokens of each type. Types that are not listed have no limit here. */
 const wordCounts: ReadonlyMap<number, number> = new Map([
   [rrType.A, 1],
   [rrType.AAAA, 1],
@@ -88,7 +88,7 @@ const wordCounts: ReadonlyMap<number, number> = new Map([
   [rrType.SOA, 7],
 ])
 
-/** What the original calls the data of a type in its messages. */
+/** The names that miekg/dns uses for each type's data in error messages. */
 const dataNames: ReadonlyMap<number, string> = new Map([
   [rrType.A, 'A'],
   [rrType.AAAA, 'AAAA'],
@@ -98,7 +98,7 @@ const dataNames: ReadonlyMap<number, string> = new Map([
   [rrType.PTR, 'Ptr'],
 ])
 
-/** Seconds of a TTL such as `3600` or `1h30m`; `undefined` when it is none, or more than 32 bits hold. */
+/** Parses a TTL such as `3600` or `1h30m` into seconds. Returns `undefined` if it is invalid or exceeds 32 bits. */
 export function parseTtl(text: string): number | undefined {
   const seconds = /^[0-9]+$/.test(text) ? Number(text) : secondsOfUnits(text)
   return seconds === undefined || seconds > 0xffff_ffff ? undefined : seconds
@@ -114,14 +114,14 @@ function secondsOfUnits(text: string): number | undefined {
   return seconds
 }
 
-/** A name of a zone file made absolute; `undefined` when it is none. */
+/** Resolves a zone-file name against `origin`. Returns `undefined` if the name is invalid. */
 export function absolute(text: string, origin: Name): Name | undefined {
   if (text === '') return undefined
   if (text === '@') return origin
   if (text === '.') return '.'
-  // An escape of nothing would take the dot behind it.
+  // Reject a trailing backslash, which would escape the dot that is appended.
   if (/(?<!\\)(?:\\\\)*\\$/.test(text)) return undefined
-  // What only quotes let through is no part of a name as it is written.
+  // Reject unescaped whitespace, quotes, parentheses and semicolons, which can get here inside a quoted token.
   if (/(?<!\\)(?:\\\\)*[\s"();]/.test(text)) return undefined
   const name = absoluteName(text) === text ? text : origin === '.' ? `${text}.` : `${text}.${origin}`
   return isValidName(name) ? name : undefined
@@ -141,7 +141,7 @@ function parseData(type: number, words: readonly ZoneWord[], origin: Name): Reco
       const [text = '', ...rest] = texts
       const address = parseGoIp(text)
       if (address === undefined || rest.length > 0 || text.includes(':') !== (type === rrType.AAAA)) return undefined
-      // An IPv4-mapped address is one of IPv6 here, and only here.
+      // `parseGoIp` turns an IPv4-mapped address into IPv4, but an AAAA record must keep it as IPv6.
       return { kind: 'address', address: text.includes(':') && !address.includes(':') ? `::ffff:${address}` : address }
     }
     case rrType.NS:
@@ -199,7 +199,7 @@ function otherBytes(
 function soaData(texts: readonly string[], nameAt: (index: number) => Name | undefined): RecordData | undefined {
   const [mname, rname] = [nameAt(0), nameAt(1)]
   const times = texts.slice(2).map(parseTtl)
-  // COMPAT: times that are not there are 0 (miekg/dns scan_rr.go, SOA).
+  // COMPAT: missing times default to 0 (miekg/dns scan_rr.go, SOA).
   if (mname === undefined || rname === undefined || times.length === 0 || times.includes(undefined)) return undefined
   const [serial = 0, refreshSeconds = 0, retrySeconds = 0, expireSeconds = 0, minimumSeconds = 0] = times
   return { kind: 'soa', mname, rname, serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds }
@@ -211,7 +211,7 @@ function splitLongText(text: string): string[] {
   return bytes.match(/.{1,255}/gs) ?? []
 }
 
-/** RFC 3597 §5: `\# LENGTH HEX...` */
+/** Parses the generic form `\# LENGTH HEX...` (RFC 3597 §5). */
 function genericData(type: number, texts: readonly string[]): RecordData | undefined {
   const hex = texts.slice(2).join('')
   if (!/^(?:[0-9a-fA-F]{2})*$/.test(hex) || Number(texts[1]) * 2 !== hex.length) return undefined
@@ -219,7 +219,7 @@ function genericData(type: number, texts: readonly string[]): RecordData | undef
   return fits(type, bytes) ? { kind: 'opaque', bytes } : undefined
 }
 
-/** Whether bytes are as many as a type has; asked of types whose length is theirs. */
+/** Reports whether generic data has a valid length for its type. Only A, AAAA, TXT and SPF are checked. */
 function fits(type: number, bytes: Uint8Array): boolean {
   if (type === rrType.A) return bytes.length === 4
   if (type === rrType.AAAA) return bytes.length === 16

@@ -1,4 +1,5 @@
-// Record → presentation text, `owner ttl class type data` separated by blanks or tabs as the caller likes.
+// Formats a record in zone-file syntax (`owner ttl class type data`), for explanations, zone listings and test
+// comparisons.
 
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { className, rrType, typeName } from '../message/record-types.ts'
@@ -13,7 +14,7 @@ export function printRecord(record: DnsRecord, separator = ' '): string {
   return [name, String(ttlSeconds), className(record.class), typeName(type), printData(type, data)].join(separator)
 }
 
-/** The data of a record alone. */
+/** Formats a record's data. Data without a known text form uses the generic form of RFC 3597. */
 function printData(type: number, data: RecordData): string {
   switch (data.kind) {
     case 'address':

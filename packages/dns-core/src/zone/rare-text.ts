@@ -1,5 +1,6 @@
-// Presentation text of record types without a codec of our own (RFC 4034, 4255, 5155, 6698, 8659, 1183), by way of
-// `wire/rare-record.ts`. What that cannot carry is printed in the generic form of RFC 3597 by the caller.
+// Parses and prints the zone-file text of DNSSEC, SSHFP, TLSA, CAA and RP records (RFC 4034, 5155, 4255, 6698, 8659,
+// 1183). `wire/rare-record.ts` converts their data to and from bytes. If it cannot, print-record.ts falls back to the
+// generic form of RFC 3597.
 
 import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
@@ -7,7 +8,10 @@ import { Buffer } from '../wire/buffer.ts'
 import { decodeRareData, encodeRareData, type RareData, type RareKind, rareKind } from '../wire/rare-record.ts'
 import { unescapeText } from './words.ts'
 
-/** Words of a record line behind its type → bytes of its data; `undefined` when they are wrong or the type is unknown. */
+/**
+ * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is
+ * unknown.
+ */
 export function parseRareText(
   type: number,
   words: readonly string[],
@@ -18,14 +22,14 @@ export function parseRareText(
   return data === undefined ? undefined : encodeRareData(data)
 }
 
-/** Bytes of a record's data → its text; `undefined` when the type or these bytes have none. */
+/** Formats record data as text. Returns `undefined` if the type is unknown or the data cannot be decoded. */
 export function printRareText(type: number, bytes: Uint8Array): string | undefined {
   const kind = rareKind(type)
   const data = kind === undefined ? undefined : decodeRareData(kind, bytes)
   return data === undefined ? undefined : printRare(data)
 }
 
-/** What a parser reads. */
+/** The input of a parser: the data tokens, and a function that resolves relative names. */
 interface RareWords {
   readonly words: readonly string[]
   absolute(text: string): Name | undefined
@@ -37,7 +41,7 @@ const parsers: { readonly [K in RareKind]: (input: RareWords) => RareData | unde
     const [, tag = '', value] = words
     if (flags === undefined || value === undefined || words.length !== 3 || !/^[0-9A-Za-z]{1,255}$/.test(tag)) return
     const text = Buffer.from(unescapeText(value), 'latin1').toString('utf8')
-    // The registry of tags is open, the type of dns-packet is not.
+    // Any tag is valid, but dns-packet's type lists only a few.
     return { kind: 'CAA', data: { flags, tag: tag as 'issue', value: text } }
   },
   DS({ words }) {
@@ -71,7 +75,7 @@ const parsers: { readonly [K in RareKind]: (input: RareWords) => RareData | unde
   },
   RP({ words, absolute }) {
     const [mbox, txt] = [absolute(words[0] ?? ''), plainName(absolute(words[1] ?? ''))]
-    // dns-packet takes an escaped dot in the mailbox, and nothing else that is escaped.
+    // dns-packet supports an escaped dot in the mailbox, but no other escapes.
     if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || words.length !== 2) return
     return { kind: 'RP', data: { mbox, txt } }
   },
@@ -137,7 +141,7 @@ function printRare({ kind, data }: RareData): string {
   }
 }
 
-/** The first words as unsigned numbers of these many bits. */
+/** Parses the leading tokens as unsigned numbers of the given bit widths. */
 function numbersOf(words: readonly string[], bits: readonly number[]): number[] | undefined {
   const values = bits.map((_, i) => (/^[0-9]{1,10}$/.test(words[i] ?? '') ? Number(words[i]) : Number.NaN))
   return values.every((value, i) => value < 2 ** (bits[i] ?? 0)) ? values : undefined
@@ -157,7 +161,7 @@ function base64Of(words: readonly string[]): Buffer | undefined {
   return text.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(text) ? Buffer.from(text, 'base64') : undefined
 }
 
-/** RFC 4648 §7, without padding. */
+/** The base32hex alphabet (RFC 4648 §7), used without padding. */
 const base32Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUV'
 
 function base32Of(text: string): Buffer | undefined {
@@ -193,7 +197,7 @@ function typeText(name: string): string {
   return name.startsWith('UNKNOWN_') ? typeName(Number(name.slice('UNKNOWN_'.length))) : name
 }
 
-/** A name that dns-packet writes as it stands. */
+/** Rejects a name with escapes, because dns-packet would write them literally. */
 function plainName(name: Name | undefined): Name | undefined {
   return name?.includes('\\') ? undefined : name
 }
@@ -202,12 +206,12 @@ function absoluteText(name: string): Name {
   return name === '.' ? name : `${name}.`
 }
 
-/** `YYYYMMDDHHMMSS` or seconds since the epoch (RFC 4034 §3.2). */
+/** Parses `YYYYMMDDHHMMSS` or seconds since the epoch (RFC 4034 §3.2). */
 function timeOf(text: string): number | undefined {
   if (/^[0-9]{1,10}$/.test(text)) return Number(text) < 2 ** 32 ? Number(text) : undefined
   const iso = text.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/, '$1-$2-$3T$4:$5:$6Z')
   const seconds = Date.parse(iso) / 1000
-  // Later times wrap around (RFC 1982).
+  // Times beyond 32 bits wrap around (RFC 1982).
   return iso === text || !Number.isInteger(seconds) ? undefined : seconds >>> 0
 }
 

@@ -1,22 +1,28 @@
-// Zone file text → logical lines of words (RFC 1035 §5.1): quotes, parentheses over lines, comments.
+// The zone-file lexer. It splits text into logical lines of tokens for the record parsers, and handles quotes,
+// comments, and parentheses that span lines (RFC 1035 §5.1).
 
-/** A word; `isQuoted` keeps `""` apart from nothing. `place` is where it was read: line, and column behind it. */
+/**
+ * A token, without its quotes. `place` is its position for error messages: the line, and the column after the token.
+ */
 export interface ZoneWord {
   readonly text: string
   readonly isQuoted: boolean
-  /** Whether its quote never ends. */
+  /** Whether the closing quote is missing. */
   readonly isOpen: boolean
   readonly place: string
 }
 
-/** One logical line. `isIndented` means the owner name is left out. */
+/** A logical line. An indented line omits the owner name. */
 export interface ZoneLine {
   readonly line: number
   readonly isIndented: boolean
   readonly words: readonly ZoneWord[]
 }
 
-/** The text of a zone file. If it is not UTF-8, every byte beyond ASCII becomes a `\DDD` escape and so stays as it is. */
+/**
+ * Decodes the bytes of a zone file. If they are not valid UTF-8, each non-ASCII byte becomes a `\DDD` escape, which
+ * preserves it.
+ */
 export function decodeZoneText(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
@@ -28,7 +34,7 @@ export function decodeZoneText(bytes: Uint8Array): string {
   }
 }
 
-/** Splits a text into logical lines; an open quote or parenthesis runs to the end. */
+/** Splits a text into logical lines. An unclosed quote or parenthesis extends to the end of the text. */
 export function splitZoneText(whole: string): ZoneLine[] {
   const text = whole.replace(/^\ufeff/, '')
   const lines: ZoneLine[] = []
@@ -63,7 +69,8 @@ export function splitZoneText(whole: string): ZoneLine[] {
     } else {
       const isQuoted = c === '"'
       const { text: word, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
-      // COMPAT: columns point behind the word, at the end of a line at its last character (miekg/dns scan.go).
+      // COMPAT: the column is the one after the token, or that of its last character at the end of a line (miekg/dns
+      // scan.go).
       const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
       words.push({ text: word, isQuoted, isOpen: end > text.length, place: `${line}:${column}` })
       line += text.slice(i, end).split('\n').length - 1
@@ -86,7 +93,10 @@ function readPlain(text: string, start: number): { text: string; end: number } {
   return { text: text.slice(start, end), end }
 }
 
-/** A text word with its escapes resolved, one character per byte; text beyond ASCII goes on the wire as UTF-8. */
+/**
+ * Resolves the escapes in a token, and encodes non-ASCII text as UTF-8. Each character of the result represents one
+ * byte.
+ */
 export function unescapeText(text: string): string {
   const bytes = /[^\u0000-\u007f]/.test(text) ? utf8Text(text) : text
   return bytes.includes('\\') ? bytes.replaceAll(/\\([0-9]{3})|\\(.)/gs, unescapeOne) : bytes

@@ -1,29 +1,29 @@
-// A zone from a file: records by folded name, with the empty names between them and the signatures of its apex.
+// Parses a zone file into the indexed form that zone-lookup.ts answers from, for the `file` and `auto` plugins.
 
 import { compareNames, foldName, isUnder, type Name, parentName } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { type ReadZoneFile, readZoneRecords } from './zone-records.ts'
 
-/** Records of one zone. */
+/** The records of one zone. The apex's SOA and NS records and their signatures are stored separately. */
 export interface ZoneData {
   readonly origin: Name
   readonly soa: DnsRecord
   readonly soaSignatures: readonly DnsRecord[]
   readonly apexNs: readonly DnsRecord[]
   readonly apexNsSignatures: readonly DnsRecord[]
-  /** Records by folded owner, those above left out; owners without records of their own are absent. */
+  /** All other records, by lower-case owner name. */
   readonly records: ReadonlyMap<Name, readonly DnsRecord[]>
-  /** Folded names that exist, empty non-terminals included. */
+  /** The lower-case names that exist, including empty non-terminals. */
   readonly existing: ReadonlySet<Name>
-  /** Owners with records in canonical order (RFC 4034 §6.1), for proofs that a name does not exist. */
+  /** The owner names of `records` in canonical order (RFC 4034 §6.1), for NSEC proofs that a name does not exist. */
   readonly order: readonly Name[]
 }
 
-/** A zone, or why the file is none. */
+/** A zone, or the reason why the file is invalid. */
 export type ParsedZone = { readonly zone: ZoneData } | { readonly error: string }
 
-/** Reads a zone file; `read` gives the texts of included files. */
+/** Parses and validates a zone file. `read` returns the text of an included file. */
 export function parseZoneFile(
   text: string,
   fileName: string,
@@ -44,12 +44,12 @@ export function parseZoneFile(
   }
   const soa = parsed.records.filter((record) => record.type === rrType.SOA).pop()
   if (soa === undefined) return { error: `file "${fileName}" has no SOA record for origin ${zoneName}` }
-  // Records of other zones are read and never found.
+  // Records outside the zone are accepted but ignored.
   const own = parsed.records.filter((record) => isUnder(zoneName, foldName(record.name)))
   return { zone: zoneOf(zoneName, folded(soa), own.map(folded)) }
 }
 
-/** The zone that these records make. */
+/** Indexes the records of a zone. */
 function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneData {
   const records = new Map<Name, DnsRecord[]>()
   const existing = new Set<Name>([origin])
@@ -59,7 +59,8 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
   for (const record of list) {
     const name = foldName(record.name)
     const covered = coveredType(record)
-    // COMPAT: the apex has these apart, so without others it counts as an empty name (CoreDNS plugin/file).
+    // COMPAT: the apex's SOA and NS are stored separately, so an apex without other records counts as an empty name
+    // (CoreDNS plugin/file).
     if (record.type === rrType.SOA) continue
     if (covered === rrType.SOA) soaSignatures.push(record)
     else if (name === origin && record.type === rrType.NS) apexNs.push(record)
@@ -75,7 +76,10 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
   return { origin, soa, soaSignatures, apexNs, apexNsSignatures, records, existing, order }
 }
 
-/** COMPAT: owners and the names in some data lose their letter case, those of SRV records keep it (CoreDNS file/zone.go). */
+/**
+ * COMPAT: converts owner names, and the names in SOA, NS, CNAME and MX data, to lower case. SRV records keep their case
+ * (CoreDNS file/zone.go).
+ */
 function folded(record: DnsRecord): DnsRecord {
   const { type, data } = record
   if (type === rrType.SRV) return record
@@ -87,24 +91,24 @@ function folded(record: DnsRecord): DnsRecord {
   return isFolded && 'target' in data ? { ...named, data: { ...data, target: foldName(data.target) } } : named
 }
 
-/** The type that a signature is for; `undefined` for other records. */
+/** Returns the type that an RRSIG covers, or `undefined` for other records. */
 function coveredType({ type, data }: DnsRecord): number | undefined {
   if (type !== rrType.RRSIG || data.kind !== 'opaque') return undefined
   const [high = 0, low = 0] = data.bytes
   return high * 256 + low
 }
 
-/** Records of one owner and type. */
+/** Returns the records with this owner and type. */
 export function recordsOf(zone: ZoneData, name: Name, type: number): readonly DnsRecord[] {
   return (zone.records.get(name) ?? []).filter((record) => record.type === type)
 }
 
-/** Signatures of the records of one owner and type. */
+/** Returns the RRSIGs that cover the records with this owner and type. */
 export function signaturesOf(zone: ZoneData, name: Name, type: number): readonly DnsRecord[] {
   return (zone.records.get(name) ?? []).filter((record) => coveredType(record) === type)
 }
 
-/** The last owner that does not come after a name in canonical order. */
+/** Returns the last owner name that is at or before `name` in canonical order. */
 export function ownerBefore({ order }: ZoneData, name: Name): Name | undefined {
   let [low, high] = [0, order.length]
   while (low < high) {
@@ -115,7 +119,6 @@ export function ownerBefore({ order }: ZoneData, name: Name): Name | undefined {
   return order[low - 1]
 }
 
-/** The serial of a zone. */
 export function zoneSerial({ soa }: ZoneData): number {
   return soa.data.kind === 'soa' ? soa.data.serial : 0
 }

@@ -1,5 +1,6 @@
-// Question → answer from a zone file (RFC 1034 §4.3.2, RFC 4592, RFC 6672; CoreDNS plugin/file/lookup.go). Signatures and
-// denials of a signed zone are added when the DO bit asks for them (RFC 4035 §3.1); we do not sign ourselves.
+// Answers a query from a zone file, for the `file` and `auto` plugins (RFC 1034 §4.3.2, RFC 4592, RFC 6672; CoreDNS
+// plugin/file/lookup.go). If the DO bit is set, the RRSIG and NSEC records of a pre-signed zone are included (RFC 4035
+// §3.1). Zones are never signed here.
 
 import { foldName, isUnder, labelsOf, type Name, parentName } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
@@ -9,10 +10,10 @@ import type { Reply } from '../message/reply.ts'
 import { readName } from '../wire/reader.ts'
 import { ownerBefore, recordsOf, signaturesOf, type ZoneData } from './zone-data.ts'
 
-/** How a lookup ended. */
+/** The kind of result of a lookup. */
 export type ZoneResultKind = 'success' | 'nodata' | 'nxdomain' | 'delegation' | 'servfail'
 
-/** Records of a lookup by section. */
+/** The result of a lookup, with the records of each section. */
 export interface ZoneResult {
   readonly kind: ZoneResultKind
   readonly answer: readonly DnsRecord[]
@@ -20,7 +21,7 @@ export interface ZoneResult {
   readonly additional: readonly DnsRecord[]
 }
 
-/** A zone with the way to names outside of it. */
+/** The zone, query type and DO bit of a lookup. `external` resolves a CNAME target through the whole server. */
 export interface ZoneQuestion {
   readonly zone: ZoneData
   readonly type: number
@@ -30,7 +31,7 @@ export interface ZoneQuestion {
 
 const failure: ZoneResult = { kind: 'servfail', answer: [], authority: [], additional: [] }
 
-/** Looks a folded name up; names of the zone only. */
+/** Looks up a name, which must be in lower case and inside the zone. */
 export function lookupZoneData(at: ZoneQuestion, name: Name): Eventually<ZoneResult> {
   const { zone, type } = at
   if (name === zone.origin) {
@@ -44,32 +45,37 @@ export function lookupZoneData(at: ZoneQuestion, name: Name): Eventually<ZoneRes
     if (cut !== undefined) return cut
   }
   if (zone.records.has(name)) return answerOwner(at, name, name)
-  // COMPAT: a wildcard beside an empty name answers for it, against RFC 4592 §2.2.2 (CoreDNS plugin/file).
+  // COMPAT: a wildcard also answers for an empty non-terminal at its level, contrary to RFC 4592 §2.2.2 (CoreDNS
+  // plugin/file).
   const wildcard = `*.${closestEncloser(zone, name)}`
   if (zone.records.has(wildcard)) return answerOwner(at, name, wildcard)
   if (zone.existing.has(wildcard)) return result('nodata', [], soaOf(at))
-  // COMPAT: an empty name is a success without records, which falls through.
+  // COMPAT: an empty non-terminal is a success without records, so `fallthrough` applies to it.
   if (zone.existing.has(name)) return result('success', [], [...soaOf(at), ...denialOf(at, name)])
   return result('nxdomain', [], [...soaOf(at), ...denialOfName(at, name)])
 }
 
+/** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
 function answerOwner(at: ZoneQuestion, name: Name, owner: Name): Eventually<ZoneResult> {
   const { zone, type } = at
   const synthesize = (records: readonly DnsRecord[]): readonly DnsRecord[] =>
     owner === name ? records : records.map((record) => ({ ...record, name }))
   const [alias] = synthesize(recordsOf(zone, owner, rrType.CNAME))
-  // COMPAT: signatures of an alias from a wildcard keep the wildcard as their owner (CoreDNS plugin/file).
+  // COMPAT: the signatures of a wildcard CNAME keep the wildcard as their owner (CoreDNS plugin/file).
   if (alias !== undefined && type !== rrType.CNAME) return followAlias(at, owner, alias)
-  // COMPAT: ANY is a type like others and has no records (CoreDNS plugin/file).
+  // COMPAT: ANY is looked up like any other type, and so finds no records (CoreDNS plugin/file).
   const found = synthesize(recordsOf(zone, owner, type))
   if (found.length === 0) return result('nodata', [], [...soaOf(at), ...signed(at, owner, rrType.NSEC, 'only signed')])
   const signatures = at.dnssecOk ? synthesize(signaturesOf(zone, owner, type)) : []
-  // A wildcard answer proves that no nearer name is there (RFC 4035 §3.1.3.3).
+  // A wildcard answer must prove that there is no closer match (RFC 4035 §3.1.3.3).
   const denial = owner === name ? [] : denialOf(at, name)
   return result('success', [...found, ...signatures], [...nsOf(at), ...denial], additionalOf(at, found))
 }
 
-/** Follows an alias inside the zone, at most nine steps, then asks outside. */
+/**
+ * Follows a CNAME chain inside the zone for at most nine steps. A target without records here is resolved through
+ * `external`.
+ */
 function followAlias(at: ZoneQuestion, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
   const { zone, type } = at
   const answer = [alias, ...(at.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
@@ -89,7 +95,7 @@ function followAlias(at: ZoneQuestion, owner: Name, alias: DnsRecord): Eventuall
       answer.push(...signed(at, folded, type))
       return result('success', answer, nsOf(at), additionalOf(at, answer))
     }
-    // COMPAT: an alias of itself is a failure (CoreDNS 1.15).
+    // COMPAT: a CNAME that points to itself gives SERVFAIL (CoreDNS 1.15).
     if (next.some((record) => foldName(targetOf(record) ?? '') === folded)) return failure
     answer.push(...signed(at, folded, rrType.CNAME))
     target = (next[0] && targetOf(next[0])) ?? '.'
@@ -123,7 +129,7 @@ function followDname(at: ZoneQuestion, name: Name, owner: Name, dname: DnsRecord
   return whenReady(followAlias(at, owner, cname), (found) => ({ ...found, answer: [...own, ...found.answer] }))
 }
 
-/** A referral, when `ancestor` is a zone cut above or at `name`. */
+/** Returns a referral if `ancestor` is a zone cut at or above `name`. */
 function delegationAt(at: ZoneQuestion, ancestor: Name, name: Name): ZoneResult | undefined {
   if (ancestor === at.zone.origin) return undefined
   const servers = recordsOf(at.zone, ancestor, rrType.NS)
@@ -132,7 +138,7 @@ function delegationAt(at: ZoneQuestion, ancestor: Name, name: Name): ZoneResult 
   return { kind: 'delegation', answer: [], authority, additional: glueOf(at, servers) }
 }
 
-/** Names from below the apex down to `name` itself, those that have records. */
+/** Returns the names from the apex down to `name` that have records. */
 function ancestorsOf(zone: ZoneData, name: Name): Name[] {
   const names: Name[] = []
   for (let at = name; at !== zone.origin && isUnder(zone.origin, at) && at !== '.'; at = parentName(at)) {
@@ -148,19 +154,22 @@ function closestEncloser(zone: ZoneData, name: Name): Name {
   return at
 }
 
-/** Records of one owner and type with their signatures; with `only signed` nothing unless the DO bit is set. */
+/**
+ * Returns the records with this owner and type, plus their signatures if DO is set. With `only signed`, it returns
+ * nothing unless DO is set.
+ */
 function signed(at: ZoneQuestion, owner: Name, type: number, when?: 'only signed'): readonly DnsRecord[] {
   if (!at.dnssecOk) return when === undefined ? recordsOf(at.zone, owner, type) : []
   return [...recordsOf(at.zone, owner, type), ...signaturesOf(at.zone, owner, type)]
 }
 
-/** The NSEC record before a name, which proves that the name is not there. */
+/** Returns the NSEC record that proves that a name does not exist, if DO is set. */
 function denialOf(at: ZoneQuestion, name: Name): readonly DnsRecord[] {
   const before = at.dnssecOk ? ownerBefore(at.zone, name) : undefined
   return before === undefined ? [] : signed(at, before, rrType.NSEC)
 }
 
-/** Proof that neither a name nor a wildcard for it is there (RFC 4035 §3.1.3.2). */
+/** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
 function denialOfName(at: ZoneQuestion, name: Name): readonly DnsRecord[] {
   const before = ownerBefore(at.zone, name)
   if (!at.dnssecOk || before === undefined) return []
@@ -170,7 +179,7 @@ function denialOfName(at: ZoneQuestion, name: Name): readonly DnsRecord[] {
   return [...signed(at, before, rrType.NSEC), ...ofWildcard]
 }
 
-/** The nearest ancestor that has records. */
+/** Returns the closest name at or above `name` that has records. */
 function ownerAbove(zone: ZoneData, name: Name): Name | undefined {
   let at = name
   while (at !== zone.origin && !zone.records.has(at)) at = parentName(at)
@@ -185,7 +194,10 @@ function nsOf({ zone, dnssecOk }: ZoneQuestion): readonly DnsRecord[] {
   return dnssecOk ? [...zone.apexNs, ...zone.apexNsSignatures] : zone.apexNs
 }
 
-/** COMPAT: only name servers below the cut have glue (CoreDNS plugin/file/tree/glue.go). */
+/**
+ * Returns the glue for NS records. COMPAT: only name servers below the zone cut get glue (CoreDNS
+ * plugin/file/tree/glue.go).
+ */
 function glueOf(at: ZoneQuestion, servers: readonly DnsRecord[]): DnsRecord[] {
   return servers.flatMap((server) => {
     const target = foldName(targetOf(server) ?? '')
@@ -201,7 +213,7 @@ function additionalOf(at: ZoneQuestion, answer: readonly DnsRecord[]): DnsRecord
   return [...new Set(targets)].flatMap((target) => addressesAt(at, target))
 }
 
-/** The name of a record whose addresses belong into the additional section. */
+/** Returns the target of an SRV, MX, SVCB or HTTPS record, whose addresses belong in the additional section. */
 function additionalTarget(record: DnsRecord): Name | undefined {
   const { type, data } = record
   if (type === rrType.SRV || type === rrType.MX) return targetOf(record)

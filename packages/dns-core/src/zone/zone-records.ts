@@ -1,5 +1,5 @@
-// Zone file text → its records in order, directives followed: `$ORIGIN`, `$TTL`, `$INCLUDE` (files come through a
-// function) and `$GENERATE` (RFC 1035 §5.1, RFC 2308 §4; defaults and messages of miekg/dns scan.go).
+// Reads the records of a zone file in order, for zone-data.ts, and applies `$ORIGIN`, `$TTL`, `$INCLUDE` and
+// `$GENERATE` (RFC 1035 §5.1, RFC 2308 §4). Defaults and error messages are those of miekg/dns scan.go.
 
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -7,28 +7,28 @@ import { countGenerated, generateLines } from './generate.ts'
 import { absolute, parseRecordLine, parseTtl } from './parse-record.ts'
 import { splitZoneText, type ZoneLine } from './words.ts'
 
-/** Records of a file, or the message of what is wrong with it. */
+/** The records of a file, or its first error. */
 export type ZoneRecords = { readonly records: readonly DnsRecord[] } | { readonly error: string }
 
-/** Text of an included file by its path; `undefined` when it cannot be read. */
+/** Returns the text of an included file, or `undefined` if it cannot be read. */
 export type ReadZoneFile = (path: string) => string | undefined
 
-/** Where a text begins. */
+/** The parser's state at the start of a file or of generated lines. */
 interface Start {
   readonly fileName: string
   readonly origin: Name
   readonly ttlSeconds: number | undefined
-  /** Files around this one. */
+  /** The nesting depth of `$INCLUDE`. */
   readonly depth: number
-  /** Of the whole zone, so far. */
+  /** Running totals for the whole zone, which are checked against the limits. */
   readonly counts: { includes: number; generated: number }
 }
 
-/** Includes inside includes, at most (miekg/dns). */
+/** The maximum nesting of `$INCLUDE` (miekg/dns). */
 const maxDepth = 7
 const [maxIncludes, maxGenerated] = [100_000, 5_000_000]
 
-/** COMPAT: generated records do not see the `$TTL` of their file (miekg/dns generate.go). */
+/** The default TTL of generated records. COMPAT: they ignore their file's `$TTL` (miekg/dns generate.go). */
 const generatedTtl = 3600
 
 /** Reads all records of a zone file. */
@@ -84,7 +84,7 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
     const parsed = parseRecordLine(words, isIndented, { origin, owner, ttlSeconds })
     if ('error' in parsed) return { error: `${fileName}: dns: ${parsed.error} at line: ${parsed.place}` }
     owner = parsed.record.name
-    // A TTL of a record stands for later records without one, unless a directive has said so.
+    // Without a `$TTL` directive, a record's TTL becomes the default for later records.
     if (!hasTtlDirective) ttlSeconds = parsed.record.ttlSeconds
     records.push(parsed.record)
   }
