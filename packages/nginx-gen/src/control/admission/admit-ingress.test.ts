@@ -34,80 +34,88 @@ function answer(one: Ingress, others: readonly KubeObject[] = [], options: Parti
   return admission.isAllowed ? 'allowed' : admission.message
 }
 
-describe('what the admission webhook refuses', () => {
+describe('the admission webhook', () => {
   const taken = ingress({ name: 'old', path: '/a' })
   const rows: readonly (readonly [fact: string, found: () => string, wanted: RegExp])[] = [
-    ['an ordinary Ingress passes', () => answer(ingress()), /^allowed$/],
+    ['allows an ordinary Ingress', () => answer(ingress()), /^allowed$/],
     [
-      'one of another class passes unseen',
+      'allows an Ingress of another class without checking its snippet',
       () => answer(ingress({ annotations: snippet }), [], { watchWithoutClass: false }),
       /^allowed$/,
     ],
-    ['an expression in a Prefix path', () => answer(ingress({ path: '/[a-z]' })), /path/],
+    ['rejects a regex in a Prefix path', () => answer(ingress({ path: '/[a-z]' })), /path/],
     [
-      'but not in an ImplementationSpecific one',
+      'allows a regex in an ImplementationSpecific path',
       () => answer(ingress({ path: '/[a-z]', pathType: 'ImplementationSpecific' })),
       /^allowed$/,
     ],
     [
-      'a path somebody else has',
+      'rejects a host and path that another Ingress has',
       () => answer(ingress({ path: '/a' }), [taken]),
       /already defined in ingress shop\/old/,
     ],
     [
-      'a path that differs from a Prefix path of somebody else in its closing slash',
+      'rejects the Prefix path /a/ if another Ingress has the Prefix path /a',
       () => answer(ingress({ path: '/a/' }), [taken]),
       /already defined in ingress shop\/old/,
     ],
     [
-      'an Exact path beside the Prefix path of somebody else passes',
+      'allows the Exact path /a if another Ingress has the Prefix path /a',
       () => answer(ingress({ path: '/a', pathType: 'Exact' }), [taken]),
       /^allowed$/,
     ],
     [
-      'a Prefix path beside the Exact path of somebody else',
+      'rejects the Prefix path /a if another Ingress has the Exact path /a',
       () => answer(ingress({ path: '/a' }), [ingress({ name: 'old', path: '/a', pathType: 'Exact' })]),
       /already defined in ingress shop\/old/,
     ],
     [
-      'the root of all hosts where a catch-all has it',
+      'rejects / without a host if another Ingress has a catch-all default backend',
       () => answer(ingress({ host: '' }), [ingress({ name: 'all', spec: { defaultBackend: backend } })]),
       /host "_" and path "\/" is already defined in ingress shop\/all/,
     ],
     [
-      'what only denies its own locations passes',
+      'allows an invalid allow list, which denies only its own locations',
       () => answer(ingress({ annotations: { [`${prefix}/allowlist-source-range`]: 'bad' } })),
       /^allowed$/,
     ],
     [
-      'who says that it is no canary passes, as with the original',
+      'allows a duplicate path with canary: "false", as ingress-nginx does',
       () => answer(ingress({ path: '/a', annotations: { 'nginx.ingress.kubernetes.io/canary': 'false' } }), [taken]),
       /^allowed$/,
     ],
     [
-      'a canary beside its main passes',
+      'allows a canary on the path of its main Ingress',
       () => answer(ingress({ path: '/a', annotations: canary }), [taken]),
       /^allowed$/,
     ],
     [
-      'a second canary',
+      'rejects a second canary on the same path',
       () =>
         answer(ingress({ path: '/a', annotations: canary }), [
           { ...taken, metadata: { ...taken.metadata, annotations: canary } },
         ]),
       /already defined/,
     ],
-    ['its own update passes', () => answer(ingress({ name: 'old', path: '/a' }), [taken]), /^allowed$/],
-    ['a snippet while snippets are off', () => answer(ingress({ annotations: snippet })), /snippet/i],
-    ['a uid that is no UUID', () => answer(ingress({ uid: '../x' })), /uid/],
-    ['a path that names a protected file', () => answer(ingress({ path: '/etc/passwd' })), /protected file/],
     [
-      'the standard prefix beside a custom one',
+      'allows an update that keeps its own path',
+      () => answer(ingress({ name: 'old', path: '/a' }), [taken]),
+      /^allowed$/,
+    ],
+    ['rejects a snippet while snippets are disabled', () => answer(ingress({ annotations: snippet })), /snippet/i],
+    ['rejects a uid that is not a UUID', () => answer(ingress({ uid: '../x' })), /uid/],
+    [
+      'rejects the path /etc/passwd as a protected file',
+      () => answer(ingress({ path: '/etc/passwd' })),
+      /protected file/,
+    ],
+    [
+      'rejects the standard annotation prefix when a custom one is configured',
       () => answer(ingress({ annotations: canary }), [], { annotationsPrefix: 'x.example' }),
       /prefix/,
     ],
     [
-      'a catch-all where there must be none',
+      'rejects spec.defaultBackend with --disable-catch-all',
       () => answer(ingress({ spec: { defaultBackend: {} } }), [], { disableCatchAll: true }),
       /catch-all/,
     ],
@@ -117,7 +125,7 @@ describe('what the admission webhook refuses', () => {
   })
 })
 
-describe('what the admission webhook warns about', () => {
+describe('the response of the admission webhook', () => {
   const rewrite = { [`${prefix}/rewrite-target`]: '/x' }
   const warnings = (one: Ingress, others: readonly KubeObject[] = []): readonly string[] =>
     admitIngress(snapshotOf(others), one, { watchWithoutClass: true, configMap: 'shop/settings' }).warnings.filter(
@@ -130,35 +138,35 @@ describe('what the admission webhook warns about', () => {
     data: { 'strict-validate-path-type': 'false' },
   } as KubeObject
 
-  it('nothing in an ordinary Ingress', () => {
+  it('has no warning for an ordinary Ingress', () => {
     expect(warnings(ingress())).toEqual([])
   })
 
-  it('an odd path where it is not refused', () => {
+  it('warns about a regex in a Prefix path when strict-validate-path-type is off', () => {
     expect(warnings(ingress({ path: '/[a-z]' }), [lenient]).join()).toMatch(
       /pathType Prefix \(strict-validate-path-type/,
     )
   })
 
-  it('a path that an expression of another Ingress changes', () => {
+  it('warns that an Exact path becomes a regex through the rewrite-target of another Ingress', () => {
     const other = ingress({ name: 'old', path: '/a', annotations: rewrite })
     expect(warnings(ingress({ path: '/b', pathType: 'Exact' }), [other])).toEqual([
       'host a.example.org: its paths are regexes, so Exact /b matches every path that begins with it, ignoring case',
     ])
   })
 
-  it('a rewrite that changes the paths of another Ingress', () => {
+  it('warns that a rewrite-target turns the paths of another Ingress into regexes', () => {
     const other = ingress({ name: 'old', path: '/a' })
     expect(warnings(ingress({ path: '/b', annotations: rewrite }), [other])).toEqual([
       'host a.example.org: rewrite-target or use-regex makes regexes of all its paths, also those of shop/old',
     ])
   })
 
-  it('an annotation that nothing reads any more', () => {
+  it('warns about the obsolete annotation enable-influxdb', () => {
     expect(warnings(ingress({ annotations: { [`${prefix}/enable-influxdb`]: 'true' } })).join()).toMatch(/influxdb/)
   })
 
-  it('and tells how large the configuration was', () => {
+  it('reports the size of the checked configuration', () => {
     expect(admitIngress(snapshotOf([]), ingress(), { watchWithoutClass: true }).configBytes).toBeGreaterThan(5000)
   })
 })

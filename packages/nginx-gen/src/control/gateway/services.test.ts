@@ -1,4 +1,4 @@
-// Where Gateways are placed, and what the controller writes for them.
+// Tests which address and ports a Gateway gets, and the objects that the controller writes for it.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, gateway, gatewayObject, service } from '@kubewire/kube-model/testing'
@@ -22,7 +22,7 @@ function writesFor(objects: KubeObject[], more = {}) {
   ]
 }
 
-/** The objects after the three rounds that it takes: ports, Service, EndpointSlice. */
+/** Applies the planned writes for three rounds (ports, Service, EndpointSlice), and returns all objects. */
 function settle(...objects: KubeObject[]) {
   for (let round = 0; round < 3; round++) objects.push(...writesFor(objects).map(({ object }) => object))
   expect(writesFor(objects)).toEqual([])
@@ -30,7 +30,7 @@ function settle(...objects: KubeObject[]) {
 }
 
 describe('a Gateway with its own Service', () => {
-  it('gets valid names and labels, its address, and the endpoints of the controller', () => {
+  it('gets a valid Service name and labels despite a long name, its address, and the endpoints of the controller', () => {
     const spec = { addresses: [{ value: '192.0.2.7' }], infrastructure: { labels: { team: 'a' } } }
     const [, , created, slice] = settle(gateway(`shop/${'1.long'.repeat(42)}`, [{}], spec))
     expect(created?.metadata?.name).toMatch(/^[a-z][a-z0-9-]{1,62}$/)
@@ -51,13 +51,13 @@ describe('a Gateway with its own Service', () => {
     ])
   })
 
-  it('cannot reach another port through an edited Service', () => {
+  it('has its Service restored when targetPort is edited to another port of the controller', () => {
     const objects = settle(gateway('shop/edge'))
     const edited = JSON.parse(JSON.stringify(objects[2]).replace('"targetPort":20000', '"targetPort":10254'))
     expect(writesFor([...objects, edited])).toEqual([{ verb: 'apply', object: objects[2] }])
   })
 
-  it('leaves a foreign Service of the same name alone', () => {
+  it('does not overwrite an unrelated Service of the same name', () => {
     expect(settle(gateway('shop/edge'), service(`shop/${gatewayServiceName('edge')}`)).map(({ kind }) => kind)).toEqual(
       ['Gateway', 'Service', 'ConfigMap'],
     )
@@ -72,7 +72,7 @@ describe('a Gateway with its own Service', () => {
   })
 })
 
-describe('a mistake in the parameters of the class', () => {
+describe('invalid parameters of a GatewayClass', () => {
   const ranges = 'load-balancer-source-ranges'
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'system', name: 'class' }
   const named = gatewayObject('GatewayClass', 'kubewire', { controllerName: 'a/b', parametersRef })
@@ -80,29 +80,49 @@ describe('a mistake in the parameters of the class', () => {
   const good = { [ranges]: '10.0.0.0/8' }
 
   it.each([
-    ['an invalid value keeps the last good one', good, { [ranges]: '10.0.0.0/88' }, { sourceRanges: ['10.0.0.0/8'] }],
-    ['a misspelled key removes nothing', good, { ranges: '10.0.0.0/8' }, { sourceRanges: ['10.0.0.0/8'] }],
     [
-      'a valid restriction beside it applies',
+      'keep the last good source ranges if the new value is invalid',
+      good,
+      { [ranges]: '10.0.0.0/88' },
+      { sourceRanges: ['10.0.0.0/8'] },
+    ],
+    [
+      'keep the last good source ranges if the key is misspelled',
+      good,
+      { ranges: '10.0.0.0/8' },
+      { sourceRanges: ['10.0.0.0/8'] },
+    ],
+    [
+      'apply valid new source ranges alongside an unknown key',
       good,
       { [ranges]: '10.1.0.0/16', x: '' },
       { sourceRanges: ['10.1.0.0/16'] },
     ],
     [
-      'PROXY protocol waits for trusted proxies',
+      'ignore use-proxy-protocol without trusted-proxies',
       {},
       { 'use-proxy-protocol': 'true' },
       { usesProxyProtocol: undefined },
     ],
-    ['so does the scheme', {}, { 'use-forwarded-proto': 'true' }, { usesForwardedProto: undefined }],
     [
-      'the scheme of trusted proxies counts',
+      'ignore use-forwarded-proto without trusted-proxies',
+      {},
+      { 'use-forwarded-proto': 'true' },
+      { usesForwardedProto: undefined },
+    ],
+    [
+      'apply use-forwarded-proto with trusted-proxies alongside an unknown key',
       {},
       { 'use-forwarded-proto': 'true', 'trusted-proxies': '10.0.0.0/8', typo: '' },
       { usesForwardedProto: true },
     ],
-    ['invalid first source ranges deny', {}, { [ranges]: '10.0.0.0/88' }, undefined],
-    ['so do misspelled ones', {}, { loadBalancerSourceRanges: '10.0.0.0/8' }, undefined],
+    ['close the ports if the first source ranges are invalid', {}, { [ranges]: '10.0.0.0/88' }, undefined],
+    [
+      'close the ports if the first source ranges have a misspelled key',
+      {},
+      { loadBalancerSourceRanges: '10.0.0.0/8' },
+      undefined,
+    ],
   ])('%s', (_, before, after, parameters) => {
     const running = settle(named, withData(before), gateway('shop/edge'))
     const { ports } = modelOf(settle(...running, withData(after), gateway('shop/new'))).gateway
@@ -111,7 +131,7 @@ describe('a mistake in the parameters of the class', () => {
 })
 
 describe('the shared address', () => {
-  it('takes neither an internal Gateway, nor another port, nor a hostname twice', () => {
+  it('does not serve a Gateway with infrastructure annotations, a duplicate hostname, or port 8080', () => {
     const internal = gateway('shop/a', [{}], { infrastructure: { annotations: { internal: 'true' } } })
     const model = modelOf([internal, gateway('shop/b'), gateway('shop/c'), gateway('shop/d', [{ port: 8080 }])], {
       serviceType: undefined,

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest'
 import { Graph } from './graph.ts'
 
-/** Words are put into a table by their first letter, and a later stage lists each letter. */
+/**
+ * Builds a graph in which one stage puts words into a table by their first letter, and a later stage lists the words of
+ * each letter.
+ */
 function dictionary(options = {}) {
   const graph = new Graph()
   const words = new Map()
@@ -42,13 +45,13 @@ it('recomputes only the readers of what changed, in the order of the stages', ()
   expect(set('1', 'banana')).toEqual([])
 })
 
-it('leaves readers alone for a value that the table calls equal', () => {
+it('does not recompute readers when isEqual considers the new value equal', () => {
   const { set } = dictionary({ isEqual: (a, b) => a.length === b.length })
   set('1', 'apple')
   expect([set('1', 'acorn'), set('1', 'apricot')]).toEqual([[], ['*', 'a']])
 })
 
-it('forgets what was deleted', () => {
+it('removes the cell, reads and table values of a deleted input', () => {
   const { graph, letters, set, read } = dictionary()
   set('1', 'apple')
   expect([graph.isRead('word 1'), read.cells.size]).toEqual([true, 1])
@@ -61,7 +64,7 @@ it('forgets what was deleted', () => {
   ])
 })
 
-it('runs a cell again that has thrown', () => {
+it('recomputes a cell in the next run after it has thrown', () => {
   const { graph, lists, set, words } = dictionary()
   expect(() => set('1', 'throw')).toThrow('no word')
   words.set('1', 'apple')
@@ -69,7 +72,7 @@ it('runs a cell again that has thrown', () => {
   expect(lists.get('a')).toBe('apple')
 })
 
-it('knows what differs from the last commit', () => {
+it('lists in changes() only the keys that differ from the last commit', () => {
   const { letters, lists, set } = dictionary()
   set('1', 'apple')
   set('2', 'banana')
@@ -82,7 +85,7 @@ it('knows what differs from the last commit', () => {
   expect([letters.changes(), letters.committed('b')]).toEqual([[], 'banana'])
 })
 
-it('commits the values of an earlier moment', () => {
+it('keeps a key in changes() if an older value of it is committed', () => {
   const { letters, set } = dictionary()
   set('1', 'apple')
   set('2', 'banana')
@@ -94,7 +97,7 @@ it('commits the values of an earlier moment', () => {
   expect(Object.fromEntries(letters.changes())).toStrictEqual({ b: 'banana', c: undefined })
 })
 
-it('tells readers of a change in any of the values of a key', () => {
+it('recomputes readers when the second value of a key changes', () => {
   const { lists, set } = dictionary()
   set('1', 'apple')
   set('2', 'apricot')
@@ -102,7 +105,7 @@ it('tells readers of a change in any of the values of a key', () => {
   expect(lists.get('a')).toBe('apple,avocado')
 })
 
-it('marks every cell after the first stage', () => {
+it('marks every cell outside the first stage on invalidateAll()', () => {
   const { graph, read, set } = dictionary()
   set('1', 'apple')
   graph.invalidateAll()

@@ -97,7 +97,7 @@ const configurationsOf = ({ frame, outputs, streams }) => [
 ]
 const dataOf = ({ outputs, streams }) => [new Map(outputs.data.backends.entries()), streams.tables]
 
-it('EndpointSlices change the configuration of neither nginx, and leave the data of a fresh start', () => {
+it('EndpointSlice changes alter neither nginx.conf, and give the same data as a fresh start', () => {
   fc.assert(
     fc.property(worlds, fc.array(slices, { minLength: 4, maxLength: 6 }), (world, changes) => {
       const cluster = clusterOf(world)

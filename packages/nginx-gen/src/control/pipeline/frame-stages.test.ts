@@ -9,7 +9,7 @@ const ewma = { 'load-balance': 'ewma' }
 const at = (name, minute, annotations = {}) => site(name, annotations, { minute })
 const endpoints = backend('shop/tea', '10.9.9.1')[1]
 
-it('the newest Ingress that has a Service as its default backend decides its balancing, or else the oldest', () => {
+it('takes the load balancing of a Service from the newest Ingress that has it as default backend, or else from the oldest Ingress', () => {
   const cluster = new Cluster([...tea, at('a', 2), at('b', 1, ewma), at('c', 3)])
   const afterPut = (...objects) =>
     JSON.parse(
@@ -26,7 +26,7 @@ it('the newest Ingress that has a Service as its default backend decides its bal
   ]).toEqual([true, false, true, true])
 })
 
-it('a backend goes with its last user', () => {
+it('removes a backend when the last Ingress that uses it is deleted', () => {
   const cluster = new Cluster([...tea, site('a'), site('b')])
   const names = () => Object.keys(wantedBy(cluster).nginx.data.backends).sort()
   expect(names()).toEqual(['shop-tea-80', 'upstream-default-backend'])
@@ -34,7 +34,7 @@ it('a backend goes with its last user', () => {
   expect(names()).toEqual(['upstream-default-backend'])
 })
 
-it('the Services of flags are served, and their faults reported', () => {
+it('serves the default backend and TCP services that flags name, and reports an invalid entry', () => {
   const flags = { defaultBackendService: 'shop/tea', tcpServices: 'shop/tcp' }
   const cluster = new Cluster([...tea, site('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })], flags)
   const { text, data } = wantedBy(cluster).nginx
@@ -45,19 +45,19 @@ it('the Services of flags are served, and their faults reported', () => {
   expect(problemsOf(cluster)).toEqual([expect.stringMatching(/ tcp$/)])
 })
 
-it('the endpoints of the default backend are not in nginx.conf', () => {
+it('does not render nginx.conf again when the endpoints of the default backend change', () => {
   const cluster = new Cluster(tea, { defaultBackendService: 'shop/tea' })
   const { frame } = cluster.updated()
   expect(cluster.put(endpoints).updated().frame).toBe(frame)
 })
 
-it('without Lua, the endpoints are in nginx.conf', () => {
+it('writes endpoints into nginx.conf when there is no Lua', () => {
   const cluster = new Cluster([...tea, site('a')], { balancing: 'static' }, { routes: 'static' })
   cluster.updated()
   expect(wantedBy(cluster.put(endpoints)).nginx.text).toContain('server 10.9.9.1:8080;')
 })
 
-it('nginx.conf names the files in their directory, and the default certificate is among them', () => {
+it('emits the default certificate as a file, which nginx.conf names under filesDir', () => {
   const cluster = new Cluster([...tea, site('a')])
   const [file] = cluster.updated().outputs.files.values()
   expect([file.content, wantedBy(cluster).nginx.text.includes(`ssl_certificate /files/${file.name};`)]).toEqual([
@@ -68,18 +68,18 @@ it('nginx.conf names the files in their directory, and the default certificate i
 
 it.each([
   [
-    'with a router',
+    'with a routing table',
     [site('a', { 'ssl-ciphers': 'HIGH' }), site('p', { 'ssl-passthrough': 'true' })],
     ['_', 'p.example.org'],
     true,
   ],
-  ['without one', [settings({ 'location-snippet': 'location /a {}' })], [], false],
-])('%s, the frame knows its routed hosts and its classes', (_, objects, routed, hasClasses) => {
+  ['without a routing table', [settings({ 'location-snippet': 'location /a {}' })], [], false],
+])('%s, the base configuration lists its routed hosts and settings classes', (_, objects, routed, hasClasses) => {
   const { frame } = new Cluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
   expect([[...frame.routed], frame.classes.length > 0]).toEqual([routed, hasClasses])
 })
 
-it('an extension that changes the tree gets every host, backend and route', () => {
+it('passes every host, backend and route to the transform of an extension', () => {
   const cluster = new Cluster([...around, site('a'), httpRoute('r')])
   const transform = (tree, { servers, backends, gateway }) => {
     const names = [servers.at(-1).host, backends[0].name, gateway.ports[0].listeners[0].routes[0].ref.name]
@@ -89,7 +89,7 @@ it('an extension that changes the tree gets every host, backend and route', () =
   expect(wantedBy(cluster).nginx.text).toMatch(/server_name a\.example\.org;[\s\S]*# a\.example\.org shop-tea-80 r\n/)
 })
 
-it('one that does not leaves hosts in the routing table', () => {
+it('keeps hosts in the routing table with an extension that has no transform', () => {
   const cluster = new Cluster([...tea, site('a')])
   cluster.pipeline.configure({}, { extension: { file: 'a.mjs', families: [] } })
   expect(wantedBy(cluster).nginx.data.routes).toHaveProperty(['a.example.org'])

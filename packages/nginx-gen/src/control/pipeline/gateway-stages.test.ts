@@ -21,8 +21,8 @@ const ruleKeys = (cluster) =>
 const sourcesOf = (cluster) =>
   parseRulesEntry('Rhttp * x.example', routesOf(cluster)).routes.map(({ source }) => source[2])
 
-describe('the entries of a route', () => {
-  it('are those of its hostnames that the listener has, and go with the route or its Gateway', () => {
+describe('the routing table entries of a route', () => {
+  it('exist for the hostnames that its listener covers, and are removed when it is deleted or has no Gateway', () => {
     const route = httpRoute('r', { hostnames: ['a.tea.example', 'b.example'] })
     const cluster = clusterOf([gateway('shop/edge', [{ hostname: '*.tea.example' }]), route])
     const found = () => [
@@ -36,7 +36,7 @@ describe('the entries of a route', () => {
     expect([...found(), problemsOf(cluster)]).toEqual([[], false, []])
   })
 
-  it('list equal matches by age, then by name, and a route without an age last', () => {
+  it('order equal matches by age, then by name, with a route without a creation time last', () => {
     const ageless = { ...httpRoute('a', onX), metadata: { namespace: 'shop', name: 'a' } }
     const others = [
       httpRoute('c', onX, 1),
@@ -47,7 +47,7 @@ describe('the entries of a route', () => {
     expect(sourcesOf(clusterOf([ageless, ...others], { watchNamespace: 'shop' }))).toEqual(['d', 'b', 'c', 'a'])
   })
 
-  it('are in parts for a hostname with many routes, and a change rewrites few', () => {
+  it('are split into parts for 130 routes on one hostname, and a change rewrites only a few parts', () => {
     const routeAt = (name, value) =>
       httpRoute(name, { ...onX, ...sending({ matches: [{ path: { type: 'PathPrefix', value } }] }) })
     const cluster = clusterOf(Array.from({ length: 130 }, (_, at) => routeAt(`r${at}`, `/p${at}`)))
@@ -67,7 +67,7 @@ describe('the entries of a route', () => {
     expect(Object.keys(rewritten).filter((key) => /^[PR]/.test(key))).toEqual([expect.stringMatching(/^P/)])
   })
 
-  it('have the client certificate of each Gateway', () => {
+  it('use a backend client certificate only on the Gateway that configures one', () => {
     const second = gateway('shop/second', [{ hostname: '*.example' }])
     second.spec.tls = { backend: { clientCertificateRef: { name: 'cert' } } }
     const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
@@ -84,7 +84,7 @@ describe('the entries of a route', () => {
   })
 })
 
-describe('beside Ingresses', () => {
+describe('routes alongside Ingresses', () => {
   const objects = [gateway('shop/edge', [{}, tls]), httpRoute('web'), ofKind('TLSRoute', 'r')]
   const hosts = ['r.routes.example', 'web.routes.example']
   const wildcard = site('w', { 'ssl-ciphers': 'HIGH', 'server-alias': '*.example' })
@@ -92,7 +92,7 @@ describe('beside Ingresses', () => {
     frame.model.gateway.passthrough.flatMap(({ hosts }) => hosts.map(({ hostname }) => hostname))
   const listed = ({ frame }) => frame.model.tableNames.map(({ name }) => name)
 
-  it('routes on the shared address are listed under a wildcard, and give way to a host', () => {
+  it('are listed in nginx.conf if a wildcard alias covers them, and lose their hostname to an Ingress host', () => {
     const cluster = clusterOf([...objects, wildcard])
     expect([problemsOf(cluster), passed(cluster.pipeline), listed(cluster.pipeline)]).toEqual([
       [],
@@ -103,7 +103,7 @@ describe('beside Ingresses', () => {
     expect([problemsOf(cluster), passed(cluster.pipeline)]).toEqual([['NGX_GATEWAY r', 'NGX_GATEWAY web'], []])
   })
 
-  it('a passthrough has a status once nginx has accepted it', () => {
+  it('have their TLS passthrough in acceptedState once nginx has accepted it', () => {
     const cluster = clusterOf(objects)
     accept(cluster)
     expect(passed({ frame: cluster.pipeline.acceptedState() })).toEqual([hosts[0]])
@@ -111,18 +111,18 @@ describe('beside Ingresses', () => {
 
   const later = [site('bar/a', {}, { host: hosts, minute: 1 }), ...backend('bar/tea', '10.0.0.1')]
 
-  it('with --host-ownership, they keep their hosts from a later Ingress of another namespace', () => {
+  it('keep their hostnames against a newer Ingress of another namespace with --host-ownership', () => {
     const cluster = clusterOf([...objects, ...later], { hostOwnership: true })
     expect(problemsOf(cluster)).toEqual(['NGX_HOST_OWNED a', 'NGX_HOST_OWNED a'])
   })
 
-  it('routes on another address neither claim a host nor lose one, and are not listed', () => {
+  it('do not conflict with Ingress hosts, and are not listed in nginx.conf, if their Gateway has its own address', () => {
     const cluster = clusterOf([...objects, ...later], { ...ownAddress, hostOwnership: true })
     expect(problemsOf(cluster)).toEqual([])
     expect(listed(clusterOf([...objects, wildcard], ownAddress).updated())).toEqual([])
   })
 
-  it('routes are served also while every host has a server block', () => {
+  it('are served from the routing table even if every Ingress host has a server block', () => {
     const cluster = clusterOf([settings({ 'ssl-reject-handshake': 'true' }), httpRoute('b', onX), httpRoute('a', onX)])
     expect([sourcesOf(cluster), cluster.pipeline.outputs.data.routes.all('Rhttp * x.example').length]).toEqual([
       ['a', 'b'],
@@ -136,7 +136,7 @@ it('without --enable-gateway-api, Gateways and routes have no effect', () => {
   expect([ruleKeys(cluster), problemsOf(cluster), cluster.pipeline.model().gateway]).toEqual([[], [], undefined])
 })
 
-it('another route leaves the Gateways and nginx.conf as they are', () => {
+it('adding a route changes neither the Gateways nor nginx.conf', () => {
   const cluster = clusterOf([httpRoute('r')])
   accept(cluster)
   const { frame } = cluster.pipeline
@@ -153,11 +153,11 @@ describe('a TCP listener', () => {
   const streamNginx = { directory: '/run/streams', script: 'source' }
   const routeNames = ({ gateway }) => gateway.streams.flatMap(({ hosts }) => hosts.map(({ route }) => route.name))
 
-  it('is enough to start the nginx for streams', () => {
+  it('is enough to start the TCP/UDP nginx', () => {
     expect(clusterOf(objects, ownAddress, { streamNginx }).updated().streams.hasStreams).toBe(true)
   })
 
-  it('belongs to its oldest route, is in the nginx for streams, and has a status only once that has confirmed it', () => {
+  it('serves its oldest route in the TCP/UDP nginx, and is in acceptedState only once that nginx has confirmed it', () => {
     const cluster = clusterOf(
       [...objects, configMap('shop/tcp', { 9000: 'shop/tea:80' })],
       { ...ownAddress, tcpServices: 'shop/tcp' },
@@ -187,7 +187,7 @@ describe('a BackendTLSPolicy', () => {
       .model()
       .gateway.resolution.policies.map(({ ancestors }) => ancestors.map(({ name }) => name))
 
-  it('has the Gateways as ancestors whose routes use its Service, and is a problem without its CA', () => {
+  it('lists as ancestors the Gateways whose routes use its Service, and is reported if its CA is missing', () => {
     const cluster = clusterOf([
       tlsPolicy(),
       gateway('shop/idle', [{ hostname: 'idle.example' }]),
@@ -204,7 +204,7 @@ describe('a BackendTLSPolicy', () => {
   })
 })
 
-it('a filter brings its password file, and its settings into the model', () => {
+it('an ExtensionRef filter with basic authentication adds its password file and its values to the model', () => {
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'auth' } }]
   const auth = [
     configMap('shop/auth', { 'auth-type': 'basic', 'auth-secret': 'users' }),
@@ -217,13 +217,13 @@ it('a filter brings its password file, and its settings into the model', () => {
   expect(Object.keys(pipeline.model().gateway.features)).toEqual(['', expect.stringContaining('auth')])
 })
 
-it('a protection of the ConfigMap that cannot be applied denies routes', () => {
+it('routes answer 503 if the global-auth-url of the ConfigMap is invalid', () => {
   const cluster = clusterOf([settings({ 'global-auth-url': 'no URL' }), httpRoute('r', onX)])
   expect(parseRulesEntry('Rhttp * x.example', routesOf(cluster)).routes[0].targets[0].action.status).toBe(503)
   expect(problemsOf(cluster)).toContain('NGX_GATEWAY edge')
 })
 
-it('the status of a Gateway has its own status checked, and that of no route', () => {
+it('a change to the status of a Gateway triggers a status check of the Gateways, but of no route', () => {
   const other = gateway('bar/other', [{ hostname: 'other.example' }])
   const cluster = clusterOf([other, httpRoute('r')])
   accept(cluster)

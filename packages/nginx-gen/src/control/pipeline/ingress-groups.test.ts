@@ -10,7 +10,7 @@ const { reader } = translateBase(snapshotOf([]), defaultExtendedOptions, {})
 const gone = (key) => ({ gone: key })
 const entryOf = (change) => (change.gone ? [change.gone, undefined] : [keyOf(change), reader(change)])
 
-/** Applies each list of changes as one update, and reads only the groups that the update names. */
+/** Applies each list of changes as one update, and rereads only the groups that the update returns. */
 function grouped(...updates) {
   const groups = new IngressGroups(() => defaultExtendedOptions.annotationsPrefix)
   const known = new Map()
@@ -43,39 +43,59 @@ const withBackend = (name, backend) => ({
 })
 
 it.each([
-  ['a Service in common links nothing', [site('a'), site('b')], 'a b'],
+  ['does not group Ingresses that share only a Service', [site('a'), site('b')], 'a b'],
   [
-    'a host does, also through a third',
+    'groups Ingresses that share a host, directly or through a third Ingress',
     [site('a'), site('c'), site('b', {}, { host: ['a.example.org', 'c.example.org'] }), site('d')],
     'a+b+c d',
   ],
-  ['an alias does', [site('a'), site('b', { 'server-alias': 'a.example.org' })], 'a+b'],
   [
-    'a redirect does',
+    'groups an Ingress with one whose alias is its host',
+    [site('a'), site('b', { 'server-alias': 'a.example.org' })],
+    'a+b',
+  ],
+  [
+    'groups an Ingress that has from-to-www-redirect with the Ingress of the www host',
     [site('a', { 'from-to-www-redirect': 'true' }), site('w', {}, { host: 'www.a.example.org' })],
     'a+w',
   ],
-  ['a TLS entry does not', [withTlsFor(site('a'), 'c.example.org'), withTlsFor(site('b'), 'a.example.org')], 'a b'],
-  ['affinity links the users of its Service', [site('a'), site('b', sticky), site('c'), milk], 'a+b+c m'],
-  ['but not those of its name in another namespace', [site('a', sticky), site('bar/b', sticky)], 'a b'],
   [
-    'a canary links the users of its own Service and of the main one',
+    'does not group Ingresses that share a host only under spec.tls',
+    [withTlsFor(site('a'), 'c.example.org'), withTlsFor(site('b'), 'a.example.org')],
+    'a b',
+  ],
+  [
+    'groups all users of a Service if one of them has cookie affinity',
+    [site('a'), site('b', sticky), site('c'), milk],
+    'a+b+c m',
+  ],
+  [
+    'does not group Ingresses with affinity whose Services have the same name in different namespaces',
+    [site('a', sticky), site('bar/b', sticky)],
+    'a b',
+  ],
+  [
+    'groups a canary with the users of its own Service and of the main Service',
     [site('a'), site('b'), milk, canary, site('x', {}, { to: 'x' })],
     'a+b+canary+m x',
   ],
   [
-    'a default backend links those who have it too',
+    'groups Ingresses that have the same default-backend annotation',
     ['a', 'b'].map((to) => site(to, { 'default-backend': 'milk' }, { to })),
     'a+b',
   ],
-  ['and no one who has another', ['a', 'b'].map((to) => site(to, { 'default-backend': to }, { to })), 'a b'],
   [
-    'two Services with one backend name link their users',
+    'does not group Ingresses that have different default-backend annotations',
+    ['a', 'b'].map((to) => site(to, { 'default-backend': to }, { to })),
+    'a b',
+  ],
+  [
+    'groups the users of two Services that have the same backend name',
     [...euApi, site('c', {}, { to: 'eu-api' }), site('d')],
     'a+b+c d',
   ],
   [
-    'backends that are no Services link nothing',
+    'does not group Ingresses whose backends are resources instead of Services',
     ['a', 'b'].map((name) => ({
       ...withBackend(name, { resource: { kind: 'Bucket', name } }),
       metadata: site(name, sticky).metadata,
@@ -89,23 +109,31 @@ it.each([
 
 it.each([
   [
-    'its link is deleted',
+    'the Ingress that links it is deleted',
     [site('a'), site('c'), site('b', {}, { host: ['a.example.org', 'c.example.org'] }), gone('shop/b')],
     'a c',
   ],
   ['a member moves to another host', [site('a'), site('b', {}, onA), site('b'), site('c', {}, onA)], 'a+c b'],
   ['affinity is turned off', [site('a'), site('b', sticky), site('b'), site('c')], 'a b c'],
-  ['a backend name has one Service again', [...euApi, site('c', {}, { to: 'eu-api' }), gone('shop-eu/b')], 'a c'],
-  ['all are deleted', [site('a'), site('b', {}, onA), [gone('shop/a'), gone('shop/b'), gone('shop/never')]], ''],
-])('a group falls apart when %s', (_, updates, wanted) => {
+  [
+    'only one Service is left with an ambiguous backend name',
+    [...euApi, site('c', {}, { to: 'eu-api' }), gone('shop-eu/b')],
+    'a c',
+  ],
+  [
+    'all its members are deleted',
+    [site('a'), site('b', {}, onA), [gone('shop/a'), gone('shop/b'), gone('shop/never')]],
+    '',
+  ],
+])('splits or removes a group when %s', (_, updates, wanted) => {
   expect(grouped(...updates).all).toBe(wanted)
 })
 
-it('a change names only its own group', () => {
+it('update() returns only the group of the changed Ingress', () => {
   expect(grouped([site('a'), site('b', {}, onA), site('c')], site('b', {}, { ...onA, path: '/b' })).changed).toBe('a+b')
 })
 
-it('the neighbours of an Ingress have one of its hosts, and the Ingresses on a host are its whole group', () => {
+it('neighboursOf() returns the Ingresses that share a host, and onHosts() returns whole groups', () => {
   const b = site('b', sticky, { host: ['a.example.org', 'b.example.org'] })
   const { groups } = grouped([site('a'), b, site('c'), site('d', {}, onA), milk])
   expect([b, site('new')].map((one) => groups.neighboursOf(reader(one)).toSorted())).toEqual([['shop/a', 'shop/d'], []])
@@ -117,7 +145,7 @@ it('the neighbours of an Ingress have one of its hosts, and the Ingresses on a h
   ])
 })
 
-it('after any changes, the groups are those of a fresh start', () => {
+it('incremental updates give the same groups as a fresh start, for random changes', () => {
   const keys = fc.constantFrom('shop/a', 'shop/b', 'shop/c', 'shop/d', 'shop-eu/e')
   const annotations = fc.constantFrom({}, {}, {}, sticky, { 'default-backend': 'milk' })
   const options = fc.record({ host: fc.constantFrom('a', 'b', 'c', 'd'), to: fc.constantFrom('tea', 'api', 'eu-api') })

@@ -17,20 +17,20 @@ function started(objects, flags = {}, more = {}) {
   return cluster
 }
 
-/** Whether nginx.conf is rendered again for a change. */
+/** Reports whether a change causes nginx.conf to be rendered again. */
 function rendersFor(cluster, ...objects) {
   const { frame } = cluster.updated()
   return cluster.put(...objects).updated().frame !== frame
 }
 
-/** The hosts of the routing table, and those that nginx.conf names. */
+/** Returns the hosts in the routing table, and those that nginx.conf names. */
 function placesOf(cluster) {
   const wanted = wantedBy(cluster)
   const names = wanted.nginx.text.match(/(?<=server_name )[\w.]+\.(?:test|example)(?=;)/g) ?? []
   return { routed: hostsIn(wanted).join(' '), inText: names.sort().join(' ') }
 }
 
-it('a host is in the routing table, and nginx.conf lists it only if a server block could take it', () => {
+it('puts a host into the routing table, and lists it in nginx.conf only if a wildcard server block could capture it', () => {
   const cluster = started([a, named('own.test', block)])
   expect(rendersFor(cluster, named('b.test', www), named('*.other'))).toBe(false)
   cluster.put(named('*.test', { ...block, 'server-alias': '*.b.test' }))
@@ -44,7 +44,7 @@ it('a host is in the routing table, and nginx.conf lists it only if a server blo
   expect(cluster.pipeline.frame.model.servers.map(({ host }) => host)).toEqual(['*.test', '_', 'own.test'])
 })
 
-it('an Ingress without a host takes the place of the default server', () => {
+it('replaces the built-in default server with an Ingress that has no host', () => {
   const cluster = started([a, named('b.test', {}, { minute: 1 })])
   expect(rendersFor(cluster, site('all', {}, { host: ['', 'a.test'], path: '/all' }))).toBe(true)
   const { servers } = cluster.pipeline.model()
@@ -55,7 +55,7 @@ it('an Ingress without a host takes the place of the default server', () => {
   ])
 })
 
-it('passthrough is in nginx.conf, and so is every host once a wildcard has it', () => {
+it('renders nginx.conf for a passthrough host, and for every host once a wildcard host has passthrough', () => {
   const beside = (host) =>
     site(`beside-${host.replace('*', 'any')}`, {}, { host: [host, `other.${host.slice(2)}`], path: '/b', minute: 1 })
   const cluster = started([a, named('*.example', block)])
@@ -66,7 +66,7 @@ it('passthrough is in nginx.conf, and so is every host once a wildcard has it', 
   expect(rendersFor(cluster, moved('a.test', '/2'))).toBe(true)
 })
 
-it('a server snippet of the ConfigMap gives redirects server blocks, and stream snippets are in the order of age', () => {
+it('puts www redirects into nginx.conf if the ConfigMap has a server-snippet, and orders stream snippets by age', () => {
   const streaming = (host, minute) => named(host, { 'stream-snippet': `server { listen ${minute}; }` }, { minute })
   const snippet = settings({ ...withSnippets, 'server-snippet': 'gzip off;' })
   const cluster = started([
@@ -85,13 +85,13 @@ it('a server snippet of the ConfigMap gives redirects server blocks, and stream 
 })
 
 it.each([
-  ['a setting that needs every name', [settings({ 'ssl-reject-handshake': 'true' })], {}],
+  ['ssl-reject-handshake', [settings({ 'ssl-reject-handshake': 'true' })], {}],
   ['--routes=static', [], { routes: 'static' }],
 ])('every host has a server block with %s', (_, objects, more) => {
   expect(placesOf(started([a, ...objects], {}, more))).toEqual({ routed: '', inText: 'a.test' })
 })
 
-it('a default backend stands by with its own endpoints, under any prefix of annotations', () => {
+it('tracks the endpoints of a default-backend Service that is set with a custom annotation prefix', () => {
   const annotations = { 'own.example/default-backend': 'milk', 'own.example/server-alias': 'b.test' }
   const cluster = started([...backend('shop/milk', '10.20.3.6'), named('a.test', annotations), named('b.test')], {
     annotationsPrefix: 'own.example',
@@ -102,7 +102,7 @@ it('a default backend stands by with its own endpoints, under any prefix of anno
   expect(data.backends.get('custom-default-backend-shop-milk')).toContain('10.20.3.7')
 })
 
-it('the regexes of paths are left for nginx to compile, each with its field', () => {
+it('lists each regex path, with its field, for nginx to compile', () => {
   const regex = named('b.test', { 'use-regex': 'true' }, { path: '/t.a' })
   const { patterns } = started([moved('a.test', '/plain'), regex]).pipeline.outputs
   expect(['^/t.a', '^/plain'].map((pattern) => patterns.all(pattern))).toEqual([

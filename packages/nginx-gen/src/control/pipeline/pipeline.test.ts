@@ -34,7 +34,8 @@ const guarded = to({ filters: [{ type: 'ExtensionRef', extensionRef: { group: ''
 const withClientPair = { ...gateway('shop/second', [{ hostname: '*.example' }]) }
 withClientPair.spec.tls = { backend: { clientCertificateRef: { name: 'cert' } } }
 
-// Each is a list of changes. After each change, the pipeline must have what a translation of the whole cluster gives.
+// Each scenario is a list of changes. After each change, the pipeline's result must equal a full translation of the
+// cluster.
 const scenarios = {
   'a canary changes the backend for every host of the Service': [
     ...milk,
@@ -54,21 +55,21 @@ const scenarios = {
     gone(site('b')),
     site('c'),
   ],
-  'a host links a group that changes its backends to the users of its other Services': [
+  'an Ingress with affinity shares a host with an Ingress of another Service': [
     ...milk,
     site('x', { 'affinity-mode': 'persistent' }, { to: 'milk' }),
     site('a'),
     site('b', { affinity: 'cookie' }, { host: 'a.example.org', path: '/b', to: 'milk' }),
     site('y', {}, { to: 'milk' }),
   ],
-  'a default backend takes over while there are no endpoints': [
+  'a default-backend Service takes over while the main Service has no endpoints': [
     ...milk,
     site('a', { 'default-backend': 'milk' }),
     site('b', { 'default-backend': 'milk', 'custom-http-errors': '404' }, { to: 'none' }),
     backend('shop/tea')[1],
     backend('shop/milk', '10.20.3.7')[1],
   ],
-  'the oldest Ingress decides the balancing, or the newest default backend': [
+  'the oldest Ingress sets the load balancing, unless newer ones use the Service as default backend': [
     site('a', {}, { minute: 2 }),
     site('b', ewma, { minute: 1 }),
     site('c', {}, { minute: 3 }),
@@ -77,14 +78,14 @@ const scenarios = {
     withDefault(site('f', {}, { minute: 1 })),
     gone(site('e')),
   ],
-  'two Services have one backend name': [
+  'two Services have the same backend name': [
     ...backend('shop/eu-api', '10.20.0.1'),
     ...backend('shop-eu/api', '10.20.0.2'),
     site('a', {}, { to: 'eu-api' }),
     site('shop-eu/b', {}, { to: 'api' }),
     gone(site('a')),
   ],
-  'Ingresses share a host and leave it': [
+  'Ingresses start and stop sharing a host': [
     site('a'),
     site('b', {}, { host: ['a.example.org', 'c.example.org'] }),
     site('c', {}, { path: '/c' }),
@@ -92,7 +93,7 @@ const scenarios = {
     site('c', {}, { host: 'a.example.org', path: '/c' }),
     gone(site('a')),
   ],
-  'aliases and redirects give way to hosts': [
+  'aliases and www redirects lose their names to real hosts': [
     site('a', { 'server-alias': 'B.example.org,.c.example.org', 'from-to-www-redirect': 'true' }),
     site('bar/b'),
     site('c'),
@@ -100,14 +101,14 @@ const scenarios = {
     gone(site('w')),
     settings({ 'server-snippet': 'add_header a b;' }),
   ],
-  'an alias gives way to an older route or alias': [
+  'an alias loses its name to an older route or alias': [
     site('bar/a', { 'server-alias': 'r.routes.example,x.example' }, { minute: 1 }),
     httpRoute('r'),
     site('b', { 'server-alias': 'x.example' }),
     gone(httpRoute('r')),
     gone(site('b')),
   ],
-  'names under the pattern of a server block are listed': [
+  'wildcard server blocks cover names in the routing table': [
     pair,
     site('a', { 'from-to-www-redirect': 'true' }),
     site('x', {}, { host: 'x.tea.example' }),
@@ -116,7 +117,7 @@ const scenarios = {
     site('w', block, { host: '*.example.org' }),
     gone(site('t')),
   ],
-  'an Ingress without a host': [
+  'an Ingress without a host is added, edited and deleted': [
     pair,
     site('a'),
     httpRoute('r'),
@@ -126,7 +127,7 @@ const scenarios = {
     withDefault(site('all'), []),
     gone(site('all')),
   ],
-  'passthrough follows endpoints, and leaves exact hosts to their Ingress': [
+  'passthrough hosts, exact and wildcard, are added while endpoints change': [
     service('shop/tea', { clusterIP: 'None', ports: [{ port: 80, targetPort: 8080 }] }),
     site('a'),
     site('p', { 'ssl-passthrough': 'true' }),
@@ -134,13 +135,13 @@ const scenarios = {
     site('w', { 'ssl-passthrough': 'true' }, { host: '*.example.org' }),
     site('b'),
   ],
-  'stream snippets stay in the order of age': [
+  'stream snippets are added out of age order': [
     settings(withSnippets),
     site('b', { 'stream-snippet': 'server { listen 1; }' }, { minute: 1 }),
     site('a', { 'stream-snippet': 'server { listen 2; }' }, { minute: 2 }),
     site('c', { 'stream-snippet': 'server { listen 3; }' }),
   ],
-  'redirects stay in order': [
+  'www redirects are added out of name order': [
     site('b', { 'from-to-www-redirect': 'true', ...block }),
     site('a', { 'from-to-www-redirect': 'true', ...block }),
   ],
@@ -155,7 +156,7 @@ const scenarios = {
     httpRoute('b', { hostnames: ['x.example'], ...to({ matches: [{ path: { value: '/b' } }] }) }),
     httpRoute('b', { hostnames: ['x.example'], ...to({ matches: [{ path: { value: '/c' } }] }) }),
   ],
-  'a setting gives every host a server block': [
+  'ssl-reject-handshake gives every host a server block': [
     site('a'),
     httpRoute('r'),
     settings({ 'ssl-reject-handshake': 'true' }),
@@ -163,7 +164,7 @@ const scenarios = {
     site('t', { 'server-alias': '*.example' }),
     settings({}),
   ],
-  'Secrets and ConfigMaps come and go': [
+  'referenced Secrets and ConfigMaps are added and deleted': [
     site('a', { 'auth-type': 'basic', 'auth-secret': 'users' }, { host: 'tea.example', tls: 'cert' }),
     pair,
     secret('shop/users', { auth: 'a:b' }),
@@ -173,12 +174,12 @@ const scenarios = {
     settings({ 'add-headers': 'shop/more' }),
     configMap('shop/more', { a: 'b' }),
   ],
-  'an IngressClass changes hands': [
+  'an IngressClass moves to another controller': [
     ofClass(site('a')),
     ingressClass('k8s.io/ingress-nginx'),
     ingressClass('example.org/other'),
   ],
-  'invalid Ingresses with and without access rules': [
+  'invalid Ingresses are added, with and without access rules': [
     site('a', { 'auth-type': 'none' }),
     site('b', { 'limit-rps': 'x' }),
     site('c', { 'auth-url': 'http://a/' }, { to: 'a b' }),
@@ -200,7 +201,7 @@ const scenarios = {
     around[1],
     gone(around[0]),
   ],
-  'a newer Gateway does not take the host of a route': [
+  'a newer Gateway has a listener for the hostname of a route': [
     httpRoute('r'),
     gateway('bar/edge', [{ hostname: 'r.routes.example' }], 1),
     httpRoute('r', {}, 2),
@@ -212,7 +213,7 @@ const scenarios = {
     gone(site('a')),
     httpRoute('other', { parentRefs: [{ name: 'none' }] }),
   ],
-  'a solver Ingress and its route come and go where hosts have server blocks': [
+  'an ACME solver Ingress and a route share a host, while every host has a server block': [
     settings({ 'ssl-reject-handshake': 'true' }),
     site('a', {}, { host: 'r.routes.example', path: '/.well-known/acme-challenge/x' }),
     httpRoute('r'),
@@ -220,7 +221,7 @@ const scenarios = {
     httpRoute('r'),
     gone(site('a')),
   ],
-  'a solver Ingress comes and goes': [
+  'an ACME solver Ingress shares a host with a route, and with another Ingress for a while': [
     httpRoute('r'),
     site('a', {}, { host: 'r.routes.example', path: '/.well-known/acme-challenge/x' }),
     site('b', {}, { host: 'r.routes.example' }),
@@ -239,7 +240,7 @@ const scenarios = {
     site('a', {}, { host: 'r.routes.example' }),
     gone(site('a')),
   ],
-  'policies and filters of routes': [
+  'a route gets a BackendTLSPolicy, a second Gateway and an ExtensionRef filter': [
     pair,
     configMap('shop/ca', { 'ca.crt': pem.certificate }),
     tlsPolicy('tea.example'),
@@ -261,7 +262,7 @@ const ownAddress = {
   hostOwnership: true,
 }
 const withFlags = {
-  'a namespace has a budget of server blocks': [
+  'a namespace exceeds its limit on server blocks': [
     { maxServerBlocks: 1 },
     [
       site('a', block, { minute: 1 }),
@@ -271,7 +272,7 @@ const withFlags = {
       gone(site('d')),
     ],
   ],
-  'hosts have owners': [
+  'two namespaces claim the same hosts with --host-ownership': [
     { hostOwnership: true },
     [
       site('a'),
@@ -282,16 +283,16 @@ const withFlags = {
       gone(httpRoute('r')),
     ],
   ],
-  'a Gateway with its own address claims no host': [
+  'an Ingress has the hostname of a route whose Gateway has its own address': [
     ownAddress,
     [httpRoute('r'), site('bar/a', {}, { host: 'r.routes.example', minute: 1 }), site('all', block, { host: '' })],
   ],
-  'flags name Services and ConfigMaps': [
+  'flags name a default backend, TCP services and a default certificate': [
     { defaultBackendService: 'shop/milk', tcpServices: 'shop/tcp', defaultCertificate: 'shop/cert' },
     [site('a'), ...milk, configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' }), pair],
   ],
-  'one namespace is watched': [{ watchNamespace: 'shop' }, [httpRoute('bar/r'), site('bar/a'), httpRoute('r')]],
-  'there is no Gateway API': [
+  'only one namespace is watched': [{ watchNamespace: 'shop' }, [httpRoute('bar/r'), site('bar/a'), httpRoute('r')]],
+  'Gateway API is disabled': [
     { gateway: undefined },
     [site('a'), httpRoute('r'), site('all', block, { host: '' }), gone(site('a'))],
   ],
@@ -300,7 +301,7 @@ const withFlags = {
 it.each([
   ...Object.entries(scenarios).map(([name, changes]) => [name, {}, changes]),
   ...Object.entries(withFlags).map(([name, row]) => [name, ...row]),
-])('%s', (_, options, changes) => {
+])('matches a full translation when %s', (_, options, changes) => {
   const world = new Cluster(JSON.stringify(changes).includes('gateway.networking') ? around : tea, options)
   for (const [at, change] of changes.entries()) {
     const [found, wanted] = withFullTranslation(change.gone ? world.remove(change.gone) : world.put(change))
@@ -308,7 +309,7 @@ it.each([
   }
 })
 
-it('the webhook gets the Ingresses that share a name, and those that are not read yet', () => {
+it('snapshotAround() returns the Ingresses that share a host name, and those that the pipeline has not processed yet', () => {
   const world = new Cluster([
     ...tea,
     site('a'),
@@ -328,7 +329,7 @@ it('the webhook gets the Ingresses that share a name, and those that are not rea
   ])
 })
 
-it('counts the bytes of each kind of data, also when it is removed', () => {
+it('counts the bytes of each kind of data as an Ingress is added and removed', () => {
   const world = new Cluster([...tea, pair])
   const secure = site('a', {}, { host: 'tea.example', tls: 'cert', path: `/${'茶'.repeat(1000)}` })
   const before = { ...world.updated().outputs.bytes }
@@ -342,7 +343,7 @@ it('counts the bytes of each kind of data, also when it is removed', () => {
   expect(world.remove(secure).updated().outputs.bytes).toEqual(before)
 })
 
-it('a dictionary grows beyond its configured size with its data, and shrinks again', () => {
+it('grows a shared dictionary beyond its configured size to fit its data, and shrinks it again', () => {
   const pages = Array.from({ length: 8 }, (_, at) => site(`p${at}`, {}, { path: `/${'茶'.repeat(1000)}` }))
   const world = new Cluster([...tea, settings({ 'lua-shared-dicts': 'route_table: 200k' }), ...pages])
   const size = () => /lua_shared_dict route_table (\w+)/.exec(wantedBy(world).nginx.text)[1]
@@ -351,7 +352,7 @@ it('a dictionary grows beyond its configured size with its data, and shrinks aga
   expect(size()).toMatch(/^200k$/i)
 })
 
-it('a change needs a sync only if its object is served or in use', () => {
+it('note() requests a sync only for an object that is served or referenced', () => {
   const pipeline = new Cluster([...around, httpRoute('r'), site('a', {}, { tls: 'cert' })]).updated()
   const changeOf = (line) => ({ kind: line.split(' ')[0], key: line.split(' ')[1] })
   const used = ['services shop/tea', 'endpointSlices shop/tea', 'secrets shop/cert'].map(changeOf)
@@ -364,7 +365,7 @@ it('a change needs a sync only if its object is served or in use', () => {
   expect([...used, ...unused, ...served].filter((one) => pipeline.note(one))).toEqual([...used, ...served])
 })
 
-it('reads the kinds of Gateway API once the cluster has them', () => {
+it('reads Gateway API objects once their kinds appear in the cluster', () => {
   const world = new Cluster([...around, httpRoute('r')])
   const snapshot = world.pipeline.view.snapshot()
   const whole = { ...snapshot }
@@ -375,13 +376,13 @@ it('reads the kinds of Gateway API once the cluster has them', () => {
   expect(accept(world.note({ kind: 'kinds', key: '' })).routes).toEqual(['HTTPRoute shop/r'])
 })
 
-it('an IngressClass decides which Ingresses are served', () => {
+it('stops serving an Ingress when its IngressClass moves to another controller', () => {
   const world = new Cluster([...tea, ofClass(site('a')), ingressClass()])
   expect(world.updated().model().servers).toHaveLength(2)
   expect(world.put(ingressClass('example.org/other')).updated().model().servers).toHaveLength(1)
 })
 
-it('a rejected setting is left out until the data of the ConfigMap changes, and an invalid one is a problem', () => {
+it('ignores a quarantined setting until the data of the ConfigMap changes, and reports an invalid value', () => {
   const world = new Cluster([settings({ 'keep-alive': '70', hsts: 'false' })])
   world.updated().quarantine.add({ kind: 'setting', key: 'keep-alive', value: '70', reason: 'no' })
   const { frame } = world.updated()
@@ -391,7 +392,7 @@ it('a rejected setting is left out until the data of the ConfigMap changes, and 
   expect(world.pipeline.settings.texts).toMatchObject({ 'keep-alive': '70' })
 })
 
-it('the settings of routes name files in their directory', () => {
+it('names the file of proxy-ssl-secret under filesDir in nginx.conf', () => {
   const world = new Cluster([...tea, pair, site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })])
   expect(wantedBy(world).nginx.text).toMatch(/proxy_ssl_certificate \/files\//)
 })

@@ -1,4 +1,4 @@
-// Random changes of objects with few names, so that they affect each other in every way.
+// Applies random changes to objects that draw on only a few names, so that they often affect each other.
 
 import { keyOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
@@ -67,7 +67,10 @@ function anIngress(mayBeRejected) {
     })
 }
 
-/** A canary changes the backend of its main Ingress, also for the other hosts of that Service. */
+/**
+ * A canary with its main Ingress. The canary changes the main backend, which affects the other hosts of that Service
+ * too.
+ */
 const aCanaryAndItsMain = fc
   .tuple(fc.constantFrom(...hosts), fc.constantFrom(...hosts), minutes)
   .map(([host, other, minute]) => [
@@ -152,7 +155,7 @@ function aChange(mayBeRejected) {
 
 const apply = (world, { put, remove }) => (put ? world.put(...put) : world.remove(remove))
 
-it('after any changes, the pipeline has what a translation of the whole cluster gives', () => {
+it('the pipeline matches a full translation of the cluster after each random change', () => {
   const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
   const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
   const property = fc.property(flags, changes, (options, all) => {
@@ -161,14 +164,14 @@ it('after any changes, the pipeline has what a translation of the whole cluster 
       const [found, wanted] = withFullTranslation(apply(world, one))
       expect(found).toEqual(wanted)
     }
-    // Owners depend on the order of changes, which a translation does not know.
+    // Test ownership on a fresh cluster: owners depend on the order of changes, which a full translation cannot see.
     const [found, wanted] = withFullTranslation(new Cluster(world.objects(), { ...options, hostOwnership: true }))
     expect(found).toEqual(wanted)
   })
   fc.assert(property, runs)
 })
 
-it("both report the same for a route whose hostname another namespace owns and another Gateway's listener takes", () => {
+it('the pipeline and a full translation report the same for a route with both HostnameOwned and HostnameConflict', () => {
   const parentRefs = [{ namespace: 'bar', name: 'edge' }]
   const objects = [
     ...around,
@@ -189,7 +192,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(...faults).map((fault) => ({ fault })) },
 )
 
-it('after any changes, rejections and crashes, nginx has what a fresh start gives it', async () => {
+it('nginx ends in the same state as after a fresh start, after random changes, rejections and crashes', async () => {
   const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
     const world = await new Simulation(around).settled()
     for (const one of steps) {

@@ -23,7 +23,7 @@ function start(objects, hasNjs = true) {
 
 const targetsOf = ({ tables }) => tables.get(tables.get('tcp-9000').trim().split(' ')[2])?.trim().split(/\s+/) ?? []
 
-it('a stream is in the model and in the second configuration, and changes nothing in the first', () => {
+it('adds a TCP service to the model and the TCP/UDP nginx, without changing the HTTP nginx.conf', () => {
   const { world, pipeline, now } = start([])
   const before = now()
   expect(pipeline.streams?.hasStreams).toBe(false)
@@ -33,7 +33,7 @@ it('a stream is in the model and in the second configuration, and changes nothin
   expect([pipeline.model().stream.length, pipeline.streams?.hasStreams]).toEqual([1, true])
 })
 
-it('endpoints change only the tables, which end like those of a fresh start', () => {
+it('applies endpoint changes only to the stream tables, which equal those of a fresh start', () => {
   const { world, now, fresh } = start([exposed])
   const { text } = now()
   for (const [endpoints, targets] of [
@@ -54,7 +54,7 @@ it('endpoints change only the tables, which end like those of a fresh start', ()
 })
 
 it.each([2, 6, 7, 13, 100])(
-  'each of %i endpoints gets an equal share and has a spare, in a valid DNS name',
+  'gives each of %i endpoints an equal share and a fallback endpoint, encoded in a valid DNS name',
   (count) => {
     const addresses = Array.from({ length: count }, (_, at) => `2001:db8::${at + 1}`)
     const targets = targetsOf(start([exposed, endpointSlice('shop/tea', addresses)]).now())
@@ -68,7 +68,7 @@ it.each([2, 6, 7, 13, 100])(
   },
 )
 
-it('an ExternalName is followed, and does not lead to loopback', () => {
+it('resolves an ExternalName Service, and drops its loopback address', () => {
   const { world, pipeline, now } = start([
     exposed,
     service('shop/tea', { type: 'ExternalName', externalName: 'db.test' }),
@@ -80,13 +80,13 @@ it('an ExternalName is followed, and does not lead to loopback', () => {
   expect(targetsOf(now())).toEqual([expect.stringMatching(/^192\.0\.2\.7:/)])
 })
 
-it('without njs the endpoints are in the text', () => {
+it('writes endpoints into the configuration text if njs is not available', () => {
   const { text, tables } = start([exposed], false).now()
   expect([tables.size, text.includes('js_')]).toEqual([0, false])
   expect(text).toContain('server 10.244.1.5:8080;')
 })
 
-it('the second nginx takes the stream modules and directives of snippets, but not their servers', () => {
+it('gives the TCP/UDP nginx the stream modules and plain directives of snippets, but not their servers or upstreams', () => {
   const main = ['stream_geoip2', 'stream_js', 'http_perl'].map((name) => `load_module /m/ngx_${name}_module.so;`)
   const stream =
     '# both\nupstream u { server 192.0.2.1:1; } deny 192.0.2.0/24;\n  server { listen 9010; }\ntcp_nodelay off;'
@@ -96,14 +96,14 @@ it('the second nginx takes the stream modules and directives of snippets, but no
   expect([text, http].map((one) => /listen 9010|upstream u/.test(one))).toEqual([false, true])
 })
 
-it('an extension that transforms the tree gets the streams in it', () => {
+it('keeps streams in the HTTP nginx.conf if an extension has a transform', () => {
   const { pipeline, now } = start([exposed])
   pipeline.configure({}, { extension: { file: 'x.mjs', transform: (tree) => tree } })
   expect(now().http).toContain('listen 9000;')
   expect(pipeline.streams?.hasStreams).toBe(false)
 })
 
-it('a busy port is skipped and reported, until it is free', () => {
+it('skips and reports a busy port until it is free', () => {
   const { world, pipeline, now } = start([configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'shop/tea:80' })])
   const withBusy = (busy) => {
     pipeline.view.isPortBusy = (port) => port === busy
@@ -114,7 +114,7 @@ it('a busy port is skipped and reported, until it is free', () => {
   expect(withBusy('UDP 9000')).toEqual([['9000', '9001'], 0])
 })
 
-it('a removed listener or route changes only the tables, until a new listener needs a reload', () => {
+it('changes only the stream tables when a listener or route is removed, until a new listener needs a reload', () => {
   const listening = (...ports) =>
     gateway(
       'shop/edge',

@@ -19,23 +19,23 @@ const invalid = { 'limit-rps': 'many' }
 const onA = { host: 'a.example.org' }
 const versionOf = (cluster, key = 'shop/a') => cluster.updated().outputs.translated.get(key)?.version
 
-/** A cluster whose objects nginx has accepted. */
+/** Creates a cluster whose objects nginx has accepted. */
 function running(objects, flags = {}) {
   const cluster = new Cluster(withBasics(objects), flags)
   accept(cluster)
   return cluster
 }
 
-/** Quarantines the version of an Ingress that is translated now, and returns the entry. */
+/** Quarantines the version of an Ingress that is currently translated, and returns the entry. */
 function reject(cluster, reason = 'no', key = 'shop/a') {
   const [entry] = cluster.updated().quarantiner()(key, reason)
   if (entry !== undefined) cluster.pipeline.quarantine.add(entry)
   return entry
 }
 
-describe('each time that nginx rejects an Ingress, it gets its next version', () => {
-  it('and keeps its first reason', () => {
-    // By name: the accepted version, the present one, and the versions that follow the present one.
+describe('an Ingress that nginx rejects', () => {
+  it('falls back to its next version on each rejection, and keeps the first reason', () => {
+    // Each case has the accepted version, the current version, and the expected fallbacks in order.
     const cases = {
       changed: [site('changed'), site('changed', {}, { path: '/new' }), ['last-good']],
       guarded: [
@@ -63,7 +63,7 @@ describe('each time that nginx rejects an Ingress, it gets its next version', ()
     }
   })
 
-  it('the last one has no regex', () => {
+  it('is finally denied by prefix if nginx also rejects the denial with its regex', () => {
     const cluster = running([
       site('a', { ...guarded, 'use-regex': 'true' }, { path: '/admin/(a|b)' }),
       site('open', {}, onA),
@@ -76,18 +76,18 @@ describe('each time that nginx rejects an Ingress, it gets its next version', ()
     ])
   })
 
-  it('an equal Ingress has an entry of its own', () => {
+  it('gets its own quarantine entry, even if a rejected Ingress has the same spec', () => {
     const cluster = running([site('a'), site('b', {}, onA)])
     expect([reject(cluster, 'first').reason, reject(cluster, 'second', 'shop/b').reason]).toEqual(['first', 'second'])
   })
 })
 
-describe('a quarantined Ingress is tried again', () => {
+describe('a quarantined Ingress', () => {
   const users = (auth) => secret('shop/users', { auth })
   const a = site('a', { 'auth-type': 'basic', 'auth-secret': 'users' })
   const neighbour = site('b', {}, { ...onA, path: '/b' })
 
-  it('when it, its Secret, an Ingress of its host or the ConfigMap changes, and not for a status', () => {
+  it('is tried again when it, its Secret, another Ingress on its host or the ConfigMap changes, but not on a status change', () => {
     const cluster = new Cluster([...tea, a, neighbour, site('c', {}, { ...onA, path: '/d' }), users('ann:hash')])
     const withStatus = (one) => ({ ...one, status: { loadBalancer: {} } })
     const afterPut = (...changes) => {
@@ -101,7 +101,7 @@ describe('a quarantined Ingress is tried again', () => {
 })
 
 describe('an Ingress that becomes invalid', () => {
-  it('has a problem and stays in its last good version, unless it leaves or --disable-catch-all refuses it', () => {
+  it('is reported and keeps its last good version, unless it changes class or --disable-catch-all rejects it', () => {
     const cluster = running([site('a'), site('b'), site('c')], { disableCatchAll: true })
     accept(
       cluster.put(
@@ -116,18 +116,18 @@ describe('an Ingress that becomes invalid', () => {
     expect([versionOf(cluster), problemsOf(cluster)]).toEqual(['last-good', ['NGX_ANNOTATION_VALUE a']])
   })
 
-  it('keeps in it an annotation whose risk is no longer accepted', () => {
+  it('keeps its last good version when annotations-risk-level no longer allows one of its annotations', () => {
     const cluster = running([settings({ 'annotations-risk-level': 'High' }), site('a', { 'auth-url': 'http://a/' })])
     expect(versionOf(cluster.put(settings({ 'annotations-risk-level': 'Low' })))).toBe('last-good')
   })
 
-  it('has none that now belongs to another controller', () => {
+  it('is not served in its last good version if that now belongs to another controller', () => {
     const cluster = running([ingressClass(), ofClass(site('a'))])
     expect(versionOf(cluster.put(site('a', invalid), ingressClass('example.org/other')))).toBeUndefined()
   })
 })
 
-it('while its TLS Secret is not read yet, a new Ingress waits, a changed one stays as it was, and an invalid one denies', () => {
+it('while a TLS Secret is being fetched, a new Ingress waits, a changed one keeps its last good version, and an invalid one is denied', () => {
   const withTls = (one) => ({
     ...one,
     spec: { ...one.spec, tls: [{}, { secretName: 'read' }, { secretName: 'next' }] },
@@ -141,7 +141,7 @@ it('while its TLS Secret is not read yet, a new Ingress waits, a changed one sta
   expect(versions(cluster.note({ kind: 'secrets', key: 'shop/next' }))).toEqual(['wanted', 'wanted', 'denial'])
 })
 
-it('over the budget of server blocks, the newer Ingress denies until there is room, and is no last good version', () => {
+it('denies the newer Ingress over the limit on server blocks, and accepts it only once there is room', () => {
   const block = { ...guarded, 'ssl-ciphers': 'HIGH' }
   const cluster = running(
     [site('old', block), site('plain'), site('a', block, { minute: 1 }), site('bar/b', block, { to: 'tea' })],
@@ -155,7 +155,7 @@ it('over the budget of server blocks, the newer Ingress denies until there is ro
 })
 
 describe('without --host-ownership', () => {
-  it('namespaces share a host', () => {
+  it('two namespaces can serve paths on the same host', () => {
     const cluster = running([
       site('a'),
       site('bar/b', { 'server-alias': 'x.example' }, { ...onA, path: '/b', minute: 1 }),
@@ -164,7 +164,7 @@ describe('without --host-ownership', () => {
     expect(answerOf(wantedBy(cluster), 'a.example.org', '/b')).toBe('bar/b')
   })
 
-  it('an alias gives way to an older one of another namespace, as long as that exists', () => {
+  it('an alias belongs to the older of two Ingresses in different namespaces, until that one is deleted', () => {
     const alias = { 'server-alias': 'x.example' }
     const cluster = running([site('z', alias), site('bar/a', alias, { minute: 1 })])
     expect(answerOf(wantedBy(cluster), 'x.example')).toBe('shop/z')
@@ -177,14 +177,14 @@ describe('with --host-ownership', () => {
   const thief = site('bar/old', {}, { ...onA, path: '/longer' })
   const longer = (cluster) => answerOf(wantedBy(cluster), 'a.example.org', '/longer')
 
-  it('an older Ingress does not take a host by being edited, and gets it once the owner has left', () => {
+  it('an older Ingress cannot take a host by being edited, and gets it once the owner is deleted', () => {
     const owner = site('a', {}, { minute: 5 })
     const cluster = owning(site('bar/old'), owner).put(thief)
     expect([longer(cluster), problemsOf(cluster)]).toEqual(['shop/a', ['NGX_HOST_OWNED old']])
     expect(longer(cluster.remove(owner))).toBe('bar/old')
   })
 
-  it('an invalid Ingress keeps its hosts, and one of another class owns nothing', () => {
+  it('an invalid Ingress keeps its hosts, and an Ingress of another class owns none', () => {
     const hosts = ['a.example.org', 'never.example.org', 'other.example.org']
     const cluster = owning(site('a'), site('never', invalid), ofClass(site('other')))
     cluster.put(
@@ -195,7 +195,7 @@ describe('with --host-ownership', () => {
     expect(hosts.map((host) => answerOf(wanted, host, '/longer'))).toEqual(['shop/a', '404', 'bar/b'])
   })
 
-  it('the webhook learns who owns a name', () => {
+  it('whyNotAdmitted() names the owning namespace of a host, and allows the owner and unclaimed hosts', () => {
     const { pipeline } = owning(site('a', {}, { minute: 5 }), httpRoute('r'))
     const why = (key, host) =>
       pipeline.whyNotAdmitted(ingressClaimant(site(key, {}, { host }), 'nginx.ingress.kubernetes.io'))
