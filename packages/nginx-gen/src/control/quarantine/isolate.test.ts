@@ -7,9 +7,9 @@ const withSnippets = (snippets) => snippets.map((text, at) => ingress(`shop/i${a
 const snippetOf = (one) => one.metadata.annotations[key]
 
 it.each([
-  ['the same fault', () => 'bad', 70],
-  ['different faults', (at) => `bad${at}`, 170],
-])('finds 100 of 1,000 with %s in few tests', async (_, nameOf, mostTests) => {
+  ['the same error', () => 'bad', 70],
+  ['different errors', (at) => `bad${at}`, 170],
+])('finds 100 invalid Ingresses among 1,000 with %s in few tests', async (_, nameOf, mostTests) => {
   const all = withSnippets(Array.from({ length: 1000 }, (_, at) => (at % 10 === 0 ? `${nameOf(at)} on;` : 'gzip on;')))
   let tests = 0
   const invalid = await isolateInvalid(all, async (batch) => {
@@ -21,7 +21,7 @@ it.each([
   expect(tests).toBeLessThan(mostTests)
 })
 
-it('does not blame an Ingress for a variable that another one defines', async () => {
+it('does not report an Ingress that uses a variable which another Ingress defines', async () => {
   const [reader, provider] = withSnippets(['add_header A $team;', 'set $team a;'])
   const test = async (batch) => (batch.includes(provider) ? undefined : { message: 'unknown "team" variable' })
   expect((await isolateInvalid([reader], withVariablesOf([reader, provider], test))).size).toBe(0)

@@ -11,7 +11,7 @@ const pair = (key, more = {}, uid = 'one') => ({
 })
 const [good, halfRotated, withoutKey] = [pair(pem.key), pair(pem.otherKey), pair(undefined)]
 
-/** Reads the Secret in each of these versions, and returns the last reading. */
+/** Reads the Secret in each of these versions in turn, and returns the last result. */
 function readAfter(...versions) {
   const kept = new Map()
   const problems = []
@@ -22,7 +22,7 @@ function readAfter(...versions) {
   return { read: readings.at(-1), problems, kept: [...kept.values()] }
 }
 
-it('a half-rotated Secret keeps its last good pair beside its new CA, with a warning', () => {
+it('returns the last good pair and the new CA for a half-rotated Secret, with a warning', () => {
   const ca = { 'ca.crt': pem.certificate }
   expect(readAfter(good, halfRotated, pair(pem.otherKey, ca))).toMatchObject({
     read: pair(pem.key, ca),
@@ -36,23 +36,23 @@ it('a half-rotated Secret keeps its last good pair beside its new CA, with a war
 })
 
 it.each([
-  ['it is good', [good, pair(pem.key, { more: 'a' })]],
-  ['it was never good', [halfRotated, halfRotated]],
-  ['it is created again', [good, pair(pem.otherKey, {}, 'two')]],
+  ['its pair is valid', [good, pair(pem.key, { more: 'a' })]],
+  ['its pair was never valid', [halfRotated, halfRotated]],
+  ['it is recreated with an invalid pair', [good, pair(pem.otherKey, {}, 'two')]],
   ['it has no key', [good, withoutKey]],
-  ['it had no key meanwhile', [good, withoutKey, halfRotated]],
+  ['it had no key between the valid and the invalid pair', [good, withoutKey, halfRotated]],
   ['it is deleted', [good, undefined]],
-  ['it was deleted meanwhile', [good, undefined, halfRotated]],
-])('a Secret is read as it is if %s', (_, versions) => {
+  ['it was deleted between the valid and the invalid pair', [good, undefined, halfRotated]],
+])('returns a Secret unchanged if %s', (_, versions) => {
   const { read, problems } = readAfter(...versions)
   expect([read, problems]).toEqual([versions.at(-1), []])
 })
 
-it('the key of a Secret is forgotten when another one takes its name', () => {
+it('drops the last good pair when a Secret with another uid takes the name', () => {
   expect(readAfter(good, pair(pem.otherKey, {}, 'two')).kept).toEqual([])
 })
 
-it('a list has the Secrets as they are', () => {
+it('passes size and iteration through to the original Secrets', () => {
   const secrets = withLastGoodPairs(collectionOf([good]), new Map(), defaultControllerOptions, () => {})
   expect([secrets.size, ...secrets]).toEqual([1, good])
 })

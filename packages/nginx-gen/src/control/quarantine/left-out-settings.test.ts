@@ -10,7 +10,7 @@ const settings = {
 } as KubeObject
 const other = { kind: 'ConfigMap', metadata: { name: 'other', namespace: 'edge' }, data: { a: '1' } } as KubeObject
 
-it('leaves keys out of the main ConfigMap and of no other', () => {
+it('removes the selected keys from the main ConfigMap only', () => {
   const snapshot = withoutSettings(
     snapshotOf([settings, other]),
     reference,
@@ -20,7 +20,7 @@ it('leaves keys out of the main ConfigMap and of no other', () => {
   expect([...snapshot.configMaps].map((one) => one.data)).toEqual([{ b: '2' }, { a: '1' }])
 })
 
-it('is the same snapshot where there is nothing to leave out', () => {
+it('returns the same snapshot if no key is removed', () => {
   const snapshot = snapshotOf([settings])
   expect(withoutSettings(snapshot, reference, () => false)).toBe(snapshot)
   expect(withoutSettings(snapshot, undefined, () => true)).toBe(snapshot)

@@ -19,11 +19,11 @@ const quarantined = (world, kind = 'ingress') =>
     .sort()
 const entries = (world) => world.reports.flatMap(({ entry }) => entry ?? [])
 const guarded = { 'allowlist-source-range': '192.0.2.0/24' }
-/** Whole as PEM, but the simulated nginx rejects it. */
+/** A CA bundle that parses as PEM, but that the simulated nginx rejects. */
 const badCa = { 'ca.crt': `REJECTED\n${pem.certificate}` }
 
 describe('an Ingress that nginx rejects', () => {
-  it('is quarantined, each with its reason, and the rest is served', async () => {
+  it('is quarantined with its own reason, while the other Ingresses are served', async () => {
     const world = await started(...sites, timeout('a', 13), timeout('z', 666))
     expect(quarantined(world)).toEqual([
       'shop/a: proxy_next_upstream_timeout 13 is rejected',
@@ -45,21 +45,21 @@ describe('an Ingress that nginx rejects', () => {
     expect([quarantined(world), world.nginx.text.includes('proxy_next_upstream_timeout 62')]).toEqual([[], true])
   })
 
-  it('is forgotten when it is deleted, with its last good version', async () => {
+  it('loses its quarantine entry and last good version when it is deleted', async () => {
     const world = await started(timeout('a', 61))
     await world.put(timeout('a', 13)).settled()
     await world.remove(timeout('a', 13)).settled()
     expect([quarantined(world), hostsIn(world), world.pipeline.quarantine.lastGood.ingresses.size]).toEqual([[], [], 0])
   })
 
-  it('is not tested again for a change of another host', async () => {
+  it('is not tested again when another host changes', async () => {
     const world = await started(timeout('a', 13), ...sites)
     world.calls.length = 0
     await world.put(timeout('b', 60, {}, { path: '/new' }), timeout('a', 13)).settled()
     expect(world.calls).toEqual(['push routes:1'])
   })
 
-  it.each([1, 2, 3, 4, 5, 6])('is served if it is repaired after %i calls', async (calls) => {
+  it.each([1, 2, 3, 4, 5, 6])('is served if it is repaired after %i calls to nginx', async (calls) => {
     const world = await started(...sites)
     await world.put(timeout('a', 13)).run(calls)
     await world.put(timeout('a', 62), timeout('late', 13)).settled()
@@ -86,7 +86,7 @@ describe('an Ingress that nginx rejects', () => {
     expect([quarantined(world), hostsIn(world)]).toEqual([[], ['a.example.org']])
   })
 
-  it('is the newer of two that conflict, and is released when the other one goes', async () => {
+  it('is the newer of two that conflict, and is released when the other one is deleted', async () => {
     const [first, second] = ['server', 'configuration'].map((kind) =>
       site(
         kind,
@@ -106,7 +106,7 @@ describe('an Ingress that nginx rejects', () => {
     expect([quarantined(world), world.nginx.text.includes('location /twice')]).toEqual([[], true])
   })
 
-  it('for a regex of a routed host names the path', async () => {
+  it('has the field of its path in the reason if its regex does not compile', async () => {
     const world = await started(site('b'))
     await world
       .put(site('a', { 'use-regex': 'true' }, { path: '/(REJECTED)' }), site('c', { 'use-regex': 'true' }))
@@ -116,7 +116,7 @@ describe('an Ingress that nginx rejects', () => {
   })
 })
 
-describe('the paths of an Ingress with access rules do not fall through', () => {
+describe('a rejected Ingress on a host that has another Ingress', () => {
   const open = site('open', {}, { host: 'a.example.org' })
   const admin = (annotations, path = '/admin') => site('admin', annotations, { host: 'a.example.org', path })
 
@@ -125,7 +125,7 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
     ['an annotation is invalid', admin({ ...guarded, 'limit-rps': 'many' })],
     ['a Service name is invalid', site('admin', guarded, { host: 'a.example.org', path: '/admin', to: 'a b' })],
     ['nginx cannot compile its regex', admin({ ...guarded, 'use-regex': 'true' }, '/admin/(REJECTED)')],
-  ])('when %s', async (_, rejected) => {
+  ])('answers 503 on its paths if it has access rules and %s', async (_, rejected) => {
     const world = await started(open, rejected)
     expect(['/admin/x', '/shop'].map((uri) => answerOf(world, 'a.example.org', uri))).toEqual(['503', 'shop/open'])
     expect([...world.pipeline.quarantine.lastGood.ingresses.keys()]).toEqual(['shop/open'])
@@ -133,7 +133,7 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
     expect(answerOf(world, 'a.example.org', '/admin/x')).toBe('shop/admin')
   })
 
-  it('and a CA that nginx rejects closes the host', async () => {
+  it('makes the host answer 403 if nginx rejects its client CA', async () => {
     const world = await started(
       open,
       admin({ 'auth-tls-secret': 'shop/ca' }),
@@ -143,7 +143,7 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
     expect(world.nginx.text).toMatch(/server_name a\.example\.org;[^}]*return 403;/)
   })
 
-  it('while those of one without access rules do', async () => {
+  it('lets its paths fall through to the other Ingress if it has no access rules', async () => {
     expect(
       answerOf(await started(open, admin({ 'proxy-next-upstream-timeout': '13' })), 'a.example.org', '/admin'),
     ).toBe('shop/open')
@@ -153,7 +153,7 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
 describe('when the ConfigMap stops allowing a snippet', () => {
   const blocked = { ...withSnippets, 'annotation-value-word-blocklist': 'other,secret' }
 
-  it('one that restricts access takes its Ingress with it, and a harmless one is removed', async () => {
+  it('an Ingress whose snippet restricts access answers 503, and a harmless snippet is only removed', async () => {
     const snippet = (text) => ({ 'configuration-snippet': text })
     const world = await started(
       settings(withSnippets),
@@ -187,7 +187,7 @@ describe('when the ConfigMap stops allowing a snippet', () => {
     ).toEqual({ 'its version': good, 'a version without it': timeout('a', 61) }[kept])
   })
 
-  it('and not before: the last good version keeps its snippet', async () => {
+  it('the last good version keeps a snippet that is still allowed', async () => {
     const world = await started(settings(blocked), site('a', { 'configuration-snippet': 'deny all;' }))
     await world.put(timeout('a', 13)).settled()
     expect([answerOf(world, 'a.example.org'), world.nginx.text.includes('proxy_next_upstream_timeout 13')]).toEqual([
@@ -198,7 +198,7 @@ describe('when the ConfigMap stops allowing a snippet', () => {
 })
 
 describe('a setting that nginx rejects', () => {
-  it('is found among several, and released with the ConfigMap', async () => {
+  it('is found among several keys, and is released when the ConfigMap changes', async () => {
     const world = await started(...sites)
     await world.put(settings({ 'client-body-timeout': '666', 'keep-alive': '70' })).settled()
     expect(quarantined(world, 'setting')).toEqual(['client-body-timeout: client_body_timeout 666s is rejected'])
@@ -207,19 +207,19 @@ describe('a setting that nginx rejects', () => {
     expect([quarantined(world, 'setting'), world.nginx.text.includes('client_body_timeout 67s')]).toEqual([[], true])
   })
 
-  it('is found although only the location of an Ingress has it', async () => {
+  it('is found even if it appears only in the location of an Ingress', async () => {
     const world = await started(site('a'), settings({ 'global-auth-url': 'http://auth.example.org/$tier' }))
     expect([quarantined(world, 'setting'), quarantined(world)]).toEqual([['global-auth-url: $tier is rejected'], []])
   })
 
-  it('keeps its last good value if it protects, and denies once nginx rejects that too', async () => {
+  it('falls back to its last good value if it restricts access, and denies requests once nginx rejects that too', async () => {
     const map = { 'http-snippet': 'map $host $tier {}' }
     const world = await started(site('a'), settings({ ...map, 'global-auth-url': 'http://auth.example.org/$tier' }))
     await world.put(settings({ 'global-auth-url': 'http://other.example.org/$tier' })).settled()
     expect([answerOf(world, 'a.example.org'), world.violations]).toEqual(['503', []])
   })
 
-  it('does not include a variable that only an unused class reads', async () => {
+  it('causes no quarantine if only an unused settings class reads the undefined variable', async () => {
     const reader = site('a', { 'upstream-vhost': '$tier' })
     const definer = site('z', { 'server-snippet': '# map $host $tier' })
     const world = await started(...sites, settings(withSnippets), definer, reader)
@@ -230,14 +230,14 @@ describe('a setting that nginx rejects', () => {
   })
 })
 
-describe('of Gateway API, nginx rejects', () => {
+describe('a Gateway API resource that nginx rejects', () => {
   const accepted = (world, name) =>
     world.pipeline.gateway.routes.get(`HTTPRoute shop/${name}`).parents[0].conditions[0].status
   const rules = (value) => [
     { matches: [{ path: { type: 'RegularExpression', value } }], backendRefs: [{ name: 'tea', port: 80 }] },
   ]
 
-  it('a regex, which is forgotten with its route', async () => {
+  it('makes only its own route unaccepted if it is a regex, and is released when that route is deleted', async () => {
     const bad = httpRoute('bad', { rules: rules('/(REJECTED)') })
     const world = await started(bad, httpRoute('good', { rules: rules('/t.a') }))
     expect([accepted(world, 'bad'), accepted(world, 'good')]).toEqual(['False', 'True'])
@@ -247,7 +247,7 @@ describe('of Gateway API, nginx rejects', () => {
     expect(quarantined(world, 'content')).toEqual([])
   })
 
-  it('one version of a CA bundle', async () => {
+  it('is quarantined by version if it is a CA bundle, so that the next version is used', async () => {
     const bundle = (name, data, resourceVersion) => ({
       ...configMap(`shop/${name}`, data),
       metadata: { namespace: 'shop', name, resourceVersion },
@@ -291,13 +291,13 @@ describe('an extension', () => {
   it.each([
     [adding('client_body_timeout 13s;'), 'client_body_timeout 13s is rejected'],
     [throwing, 'broken'],
-  ])('gives way to the last good one', async (extension, message) => {
+  ])('is replaced by the last good extension if it throws or nginx rejects its output', async (extension, message) => {
     const world = await use(await use(await started(site('a')), adding('# good')), extension)
     expect(world.reports).toContainEqual({ kind: 'extension-rejected', file: extension.file, message })
     expect(world.nginx.text).toMatch(/server_name a\.example\.org;[\s\S]*# good/)
   })
 
-  it('is not blamed for an Ingress', async () => {
+  it('stays active when nginx rejects an Ingress', async () => {
     const world = await use(await started(site('a')), adding('# good'))
     await world.put(timeout('b', 13)).settled()
     expect([quarantined(world).length, world.nginx.text.includes('# good')]).toEqual([1, true])
@@ -310,7 +310,7 @@ describe('a TLS Secret', () => {
   const servedKey = ({ nginx: { data } }) =>
     data.certificates[data.servers['tea.example']]?.includes(pem.key.trim()) ?? false
 
-  it('keeps its last good pair while it is half rotated, and says so', async () => {
+  it('keeps its last good pair while it is half rotated, with a warning', async () => {
     const world = await started(user, pair(pem.key))
     await world.put(pair(pem.otherKey)).settled()
     expect(world.reports.at(-1).problems).toMatchObject([
@@ -320,14 +320,14 @@ describe('a TLS Secret', () => {
     expect(servedKey(world)).toBe(true)
   })
 
-  it('has none once nothing has used it', async () => {
+  it('loses its last good pair once no Ingress uses it', async () => {
     const world = await started(user, pair(pem.key))
     await world.remove(user).settled()
     expect(servedKey(await world.put(pair(pem.otherKey), user).settled())).toBe(false)
   })
 })
 
-it('an Ingress that is created again does not get the last good version of its predecessor', () => {
+it('a recreated Ingress does not get the last good version of its predecessor', () => {
   const quarantine = new Quarantine(new Graph(), () => {})
   const context = { settings: {}, options: {} }
   quarantine.lastGood.ingresses.set('shop/a', site('a', {}, { uid: 'one' }))
@@ -337,7 +337,7 @@ it('an Ingress that is created again does not get the last good version of its p
   ])
 })
 
-it('only a ConfigMap with other data releases settings and Ingresses', () => {
+it('noteSettings() releases a quarantined Ingress only if the data of the ConfigMap differs', () => {
   const quarantine = new Quarantine(new Graph(), () => {})
   quarantine.noteSettings({ hsts: 'false' })
   quarantine.add({ kind: 'ingress', key: 'shop/a', ingress: site('a') })
@@ -348,8 +348,8 @@ it('only a ConfigMap with other data releases settings and Ingresses', () => {
   expect([{ hsts: 'false' }, {}].map(isKeptAfter)).toEqual([true, false])
 })
 
-describe('a content', () => {
-  /** A stage reads the reason of each content that is in `used`. */
+describe('a quarantined Gateway API resource', () => {
+  /** Builds a graph with a stage that calls `reasonOf` for each key in `used`. */
   function reading(...keys) {
     const graph = new Graph()
     const quarantine = new Quarantine(graph, () => {})
@@ -369,7 +369,7 @@ describe('a content', () => {
     return { quarantine, used, update }
   }
 
-  it('is no suspect while it is quarantined, which outlasts a new ConfigMap', () => {
+  it('is omitted from usedContents(), and stays quarantined when the ConfigMap changes', () => {
     const { quarantine, update } = reading('a', 'b')
     quarantine.add({ kind: 'setting', key: 'b', value: '', reason: 'no' })
     expect([quarantine.list('content').length, quarantine.list('setting').length]).toEqual([1, 1])
@@ -379,7 +379,7 @@ describe('a content', () => {
     expect([update(), quarantine.usedContents()]).toEqual([{}, ['a', 'b']])
   })
 
-  it('is forgotten with its last user', () => {
+  it('is dropped when no cell reads it any more', () => {
     const { quarantine, used, update } = reading('a', 'b')
     used.clear()
     update('a', 'b')

@@ -62,117 +62,271 @@ const snippets = settings(withSnippets)
 const routeOnWeb = httpRoute('new', { hostnames: ['web.example.org'] })
 const onWeb = (path, more = {}) => ({ host: 'web.example.org', path, ...more })
 
-describe('a request of an Ingress', () => {
+describe('an open request of an Ingress', () => {
   it.each([
-    ['nothing has changed', [site('web')], undefined],
-    ['its Service is another, or is gone', [site('web', {}, { to: 'absent' })], undefined],
-    ['its path is another that still has it', [site('web', {}, { path: '/chat' })], undefined],
-    ['its path is now the default backend', [withDefault(site('web', {}, { path: '/x' }))], undefined],
-    ['the list has its client', [site('web', { 'allowlist-source-range': '192.0.2.1' })], undefined],
-    ['the list lacks its client', [site('web', others)], 'address'],
-    ['the list lacks its mapped address', [site('web', others)], 'address', { client: '::ffff:192.0.2.1' }],
-    ['the list has its mapped address', [site('web', others)], undefined, { client: '::ffff:10.0.0.1' }],
-    ['its client is denied', [site('web', { 'denylist-source-range': '192.0.2.0/24' })], 'address'],
-    ["the ConfigMap's list lacks it", [site('web'), settings({ 'whitelist-source-range': '10.0.0.0/8' })], 'address'],
-    ['its client is blocked', [site('web'), settings({ 'block-cidrs': '192.0.2.1' })], 'address'],
-    ['a password is required', [site('web', basic)], 'login'],
-    ['it began with a password', [site('web', basic)], undefined, { logins: ['basic'] }],
-    ['it began with the other login', [site('web', sso)], 'login', { logins: ['basic'] }],
-    ['the ConfigMap requires a login', [site('web'), settings({ 'global-auth-url': sso['auth-url'] })], 'login'],
-    ['its path needs no login', [site('web', sso), settings({ 'no-auth-locations': '/' })], undefined],
-    ['its address suffices', [site('web', { ...basic, ...others, satisfy: 'any' })], undefined, { client: '10.0.0.1' }],
-    ['its login suffices', [site('web', { ...basic, ...others, satisfy: 'any' })], undefined, { logins: ['basic'] }],
-    ['neither suffices', [site('web', { ...basic, ...others, satisfy: 'any' })], 'address'],
-    ['any login would suffice', [site('web', { ...basic, satisfy: 'any' })], 'login'],
-    ['a certificate is required', [site('web', mutual)], 'certificate', overTls],
-    ['it showed one', [site('web', mutual)], undefined, { ...overTls, hasVerifiedCertificate: true }],
-    ['one is optional', [site('web', { ...mutual, 'auth-tls-verify-client': 'optional' })], undefined, overTls],
-    ['it would be redirected, and need one', [site('web', mutual, { tls: 'pair' })], 'certificate'],
-    ['plain HTTP needs none', [site('web', mutual)], undefined],
-    ['it began beside that rule', [site('web', mutual, { tls: 'pair' })], undefined, { logins: ['certificate'] }],
-    ['the list is invalid', [site('web', { 'allowlist-source-range': 'office' })], 'denied'],
-    ['the CA is missing', [site('web', { 'auth-tls-secret': 'shop/absent' })], 'denied'],
-    ['the Ingress is gone', [], 'gone'],
-    ['it is renamed', [site('other', {}, onWeb('/'))], undefined],
-    ['it is renamed, and bars it', [site('other', others, onWeb('/'))], 'address'],
-    ['it is renamed, with an alias', [site('other', { 'server-alias': '*.org' })], undefined],
-    ['it falls to another Service', [site('other', {}, onWeb('/', { to: 'next' }))], 'gone'],
-    ['it falls to a Service of that name elsewhere', [site('bank/web')], 'gone'],
-    ['it was on the canary that is left', [site('other', {}, onWeb('/', { to: 'next' }))], undefined, onCanary],
+    ['continues if nothing has changed', [site('web')], undefined],
     [
-      'its Service is the canary now',
+      'continues if its Ingress now names a Service that does not exist',
+      [site('web', {}, { to: 'absent' })],
+      undefined,
+    ],
+    ['continues if the path changes to a prefix that still matches', [site('web', {}, { path: '/chat' })], undefined],
+    ['continues if spec.defaultBackend now serves its path', [withDefault(site('web', {}, { path: '/x' }))], undefined],
+    [
+      'continues if a new allow list contains its client',
+      [site('web', { 'allowlist-source-range': '192.0.2.1' })],
+      undefined,
+    ],
+    ['ends if a new allow list lacks its client', [site('web', others)], 'address'],
+    [
+      'ends if a new allow list lacks its IPv4-mapped address',
+      [site('web', others)],
+      'address',
+      { client: '::ffff:192.0.2.1' },
+    ],
+    [
+      'continues if a new allow list contains its IPv4-mapped address',
+      [site('web', others)],
+      undefined,
+      { client: '::ffff:10.0.0.1' },
+    ],
+    [
+      'ends if a new deny list contains its client',
+      [site('web', { 'denylist-source-range': '192.0.2.0/24' })],
+      'address',
+    ],
+    [
+      'ends if the allow list of the ConfigMap lacks its client',
+      [site('web'), settings({ 'whitelist-source-range': '10.0.0.0/8' })],
+      'address',
+    ],
+    ['ends if block-cidrs contains its client', [site('web'), settings({ 'block-cidrs': '192.0.2.1' })], 'address'],
+    ['ends if basic authentication is added', [site('web', basic)], 'login'],
+    ['continues under basic authentication that it has passed', [site('web', basic)], undefined, { logins: ['basic'] }],
+    [
+      'ends if auth-url replaces the basic authentication that it has passed',
+      [site('web', sso)],
+      'login',
+      { logins: ['basic'] },
+    ],
+    ['ends if global-auth-url is added', [site('web'), settings({ 'global-auth-url': sso['auth-url'] })], 'login'],
+    [
+      'continues if auth-url is added but no-auth-locations exempts its path',
+      [site('web', sso), settings({ 'no-auth-locations': '/' })],
+      undefined,
+    ],
+    [
+      'continues under satisfy: any if its address is allowed',
+      [site('web', { ...basic, ...others, satisfy: 'any' })],
+      undefined,
+      { client: '10.0.0.1' },
+    ],
+    [
+      'continues under satisfy: any if it has passed basic authentication',
+      [site('web', { ...basic, ...others, satisfy: 'any' })],
+      undefined,
+      { logins: ['basic'] },
+    ],
+    [
+      'ends under satisfy: any if it has neither an allowed address nor credentials',
+      [site('web', { ...basic, ...others, satisfy: 'any' })],
+      'address',
+    ],
+    [
+      'ends under satisfy: any with only basic authentication, which it has not passed',
+      [site('web', { ...basic, satisfy: 'any' })],
+      'login',
+    ],
+    ['ends if a client certificate becomes required', [site('web', mutual)], 'certificate', overTls],
+    [
+      'continues if a client certificate becomes required and it has presented one',
+      [site('web', mutual)],
+      undefined,
+      { ...overTls, hasVerifiedCertificate: true },
+    ],
+    [
+      'continues if a client certificate is optional',
+      [site('web', { ...mutual, 'auth-tls-verify-client': 'optional' })],
+      undefined,
+      overTls,
+    ],
+    [
+      'ends on plain HTTP if it would be redirected to HTTPS, which requires a certificate',
+      [site('web', mutual, { tls: 'pair' })],
+      'certificate',
+    ],
+    ['continues on plain HTTP if only HTTPS requires a certificate', [site('web', mutual)], undefined],
+    [
+      'continues on plain HTTP if the certificate requirement existed when it began',
+      [site('web', mutual, { tls: 'pair' })],
+      undefined,
+      { logins: ['certificate'] },
+    ],
+    ['ends if the allow list is invalid', [site('web', { 'allowlist-source-range': 'office' })], 'denied'],
+    ['ends if the Secret of the client CA is missing', [site('web', { 'auth-tls-secret': 'shop/absent' })], 'denied'],
+    ['ends if its Ingress is deleted', [], 'gone'],
+    ['continues if its Ingress is renamed', [site('other', {}, onWeb('/'))], undefined],
+    ['ends if its Ingress is renamed and denies its client', [site('other', others, onWeb('/'))], 'address'],
+    [
+      'continues if a wildcard alias of another Ingress leads to its Service',
+      [site('other', { 'server-alias': '*.org' })],
+      undefined,
+    ],
+    [
+      'ends if its Ingress is replaced by one with another Service',
+      [site('other', {}, onWeb('/', { to: 'next' }))],
+      'gone',
+    ],
+    [
+      'ends if its Ingress is replaced by one with a Service of the same name in another namespace',
+      [site('bank/web')],
+      'gone',
+    ],
+    [
+      'continues on a canary whose Service has become the main one',
+      [site('other', {}, onWeb('/', { to: 'next' }))],
+      undefined,
+      onCanary,
+    ],
+    [
+      'continues if its Service has become the canary',
       [site('a', {}, onWeb('/', { to: 'next' })), site('b', { canary: 'true' }, onWeb('/'))],
       undefined,
     ],
-    ['a route has its place', [routeOnWeb], undefined],
-    ['that route lacks its listener', [routeOnWeb], 'gone', overTls],
-    ['an Ingress keeps its host from that route', [routeOnWeb, site('x', {}, onWeb('/x'))], 'gone'],
-    ['nginx let it past this list', [site('web', others)], undefined, withOthers],
+    ['continues if an HTTPRoute to the same Service replaces its Ingress', [routeOnWeb], undefined],
+    ['ends on HTTPS if the replacing HTTPRoute has no HTTPS listener', [routeOnWeb], 'gone', overTls],
     [
-      'nginx let it past another list',
+      'ends if another Ingress keeps the host from the replacing HTTPRoute',
+      [routeOnWeb, site('x', {}, onWeb('/x'))],
+      'gone',
+    ],
+    [
+      'continues under an allow list that nginx has already applied to it',
+      [site('web', others)],
+      undefined,
+      withOthers,
+    ],
+    [
+      'ends if the allow list that nginx applied is changed and lacks its client',
       [site('web', { 'allowlist-source-range': '10.0.0.0/9' })],
       'address',
       withOthers,
     ],
     [
-      'a new list is beside that one',
+      'ends if a deny list with its client is added to the allow list that nginx applied',
       [site('web', { ...others, 'denylist-source-range': '192.0.2.1' })],
       'address',
       withOthers,
     ],
-    ['its login no longer stands in for the list', [site('web', { ...others, ...basic })], 'address', byPassword],
-    ['the login that it used is gone', [site('web', { ...others, ...sso, satisfy: 'any' })], 'address', byPassword],
     [
-      'a snippet lets its login suffice',
+      'ends if satisfy: any is removed and it was admitted only by its password',
+      [site('web', { ...others, ...basic })],
+      'address',
+      byPassword,
+    ],
+    [
+      'ends under satisfy: any if the authentication that admitted it is replaced',
+      [site('web', { ...others, ...sso, satisfy: 'any' })],
+      'address',
+      byPassword,
+    ],
+    [
+      'continues if a snippet sets satisfy any and it has passed basic authentication',
       [snippets, site('web', { ...others, ...basic, 'server-snippet': 'satisfy any;' })],
       undefined,
       byPassword,
     ],
     [
-      'a snippet has its name and port',
+      'continues on a server name and port that a snippet adds',
       [snippets, site('web', { 'server-snippet': 'listen 81; server_name x.test;' })],
       undefined,
       { host: 'x.test', port: 81 },
     ],
-    ['its address is not known yet', [site('web', others)], undefined, { client: '' }],
-    ['its subject matches', [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=ann' })], undefined, asAnn],
     [
-      'its subject no longer matches',
+      'continues under a new allow list while its address is not known yet',
+      [site('web', others)],
+      undefined,
+      { client: '' },
+    ],
+    [
+      'continues if auth-tls-match-cn matches its certificate',
+      [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=ann' })],
+      undefined,
+      asAnn,
+    ],
+    [
+      'ends if auth-tls-match-cn no longer matches its certificate',
       [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
       'certificate',
       asAnn,
     ],
     [
-      'nginx has matched its subject',
+      'continues under an auth-tls-match-cn that nginx has already applied to it',
       [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
       undefined,
       { ...asAnn, applied: [subjectWord('CN=bob')] },
     ],
-    ['its host is gone', [site('web', {}, { host: 'new.example.org' })], 'gone'],
-    ['its path is gone', [site('web', {}, { path: '/x' })], 'gone'],
-    ['a new Ingress bars it from its path', [site('web'), site('chat', others, onWeb('/chat'))], 'address'],
-    ['a new Ingress admits it', [site('web', others), site('chat', {}, onWeb('/chat'))], undefined],
-    ['a new Ingress has another path', [site('web'), site('x', others, onWeb('/x'))], undefined],
-    ['a regex has it', [site('web'), site('x', { ...others, 'use-regex': 'true' }, onWeb('/C.*/ws'))], 'address'],
+    ['ends if its Ingress moves to another host', [site('web', {}, { host: 'new.example.org' })], 'gone'],
+    ['ends if its Ingress no longer has a matching path', [site('web', {}, { path: '/x' })], 'gone'],
     [
-      'a worker of 0.3.0 has redirected it inside',
+      'ends if a new Ingress with a longer path denies its client',
+      [site('web'), site('chat', others, onWeb('/chat'))],
+      'address',
+    ],
+    [
+      'continues if a new Ingress with a longer path admits its client',
+      [site('web', others), site('chat', {}, onWeb('/chat'))],
+      undefined,
+    ],
+    [
+      'continues if a new Ingress denies its client on an unrelated path',
+      [site('web'), site('x', others, onWeb('/x'))],
+      undefined,
+    ],
+    [
+      'ends if a new regex path matches it and denies its client',
+      [site('web'), site('x', { ...others, 'use-regex': 'true' }, onWeb('/C.*/ws'))],
+      'address',
+    ],
+    [
+      'continues after an internal redirect in a worker of 0.3.0',
       [site('web', {}, { path: '/in' }), site('x', others, onWeb('/'))],
       undefined,
       { rulePath: '/in', applied: undefined },
     ],
-    ['a wildcard has it', [site('web', {}, { host: '*.example.org' })], undefined],
-    ['an alias has it', [site('web', { 'server-alias': '~^web\\.' }, { host: 'main.example.org' })], undefined],
-    ['a new host bars it', [site('web', {}, { host: '*.example.org' }), site('x', others, onWeb('/'))], 'address'],
-    ['a new host has another path', [site('web', {}, { host: '' }), site('x', others, onWeb('/x'))], undefined],
     [
-      'a new wildcard bars it',
+      'continues if its host becomes a wildcard that covers it',
+      [site('web', {}, { host: '*.example.org' })],
+      undefined,
+    ],
+    [
+      'continues if its host becomes a regex alias that matches it',
+      [site('web', { 'server-alias': '~^web\\.' }, { host: 'main.example.org' })],
+      undefined,
+    ],
+    [
+      'ends on a wildcard host if a new exact host denies its client',
+      [site('web', {}, { host: '*.example.org' }), site('x', others, onWeb('/'))],
+      'address',
+    ],
+    [
+      'continues on the catch-all host if a new exact host has only an unrelated path',
+      [site('web', {}, { host: '' }), site('x', others, onWeb('/x'))],
+      undefined,
+    ],
+    [
+      'ends on the catch-all host if a new wildcard host denies its client',
       [site('web', {}, { host: '' }), site('x', others, { host: '*.example.org' })],
       'address',
     ],
-    ['a wildcard is beside its host', [site('web'), site('x', others, { host: '*.example.org' })], undefined],
-    ['no Ingress took it', [], undefined, { owner: undefined }],
     [
-      'no Ingress took it, and it is blocked',
+      'continues on an exact host if a new wildcard host denies its client',
+      [site('web'), site('x', others, { host: '*.example.org' })],
+      undefined,
+    ],
+    ['continues if it went to the default backend', [], undefined, { owner: undefined }],
+    [
+      'ends if it went to the default backend and block-cidrs contains its client',
       [settings({ 'block-cidrs': '192.0.2.1' })],
       'address',
       { owner: undefined },
@@ -216,7 +370,7 @@ const grantFor = (kind) =>
 const to = (name, more = {}) => ({ name, port: 80, ...more })
 const split = [to('tea'), to('tea', { namespace: 'bank' })]
 
-describe('a request of a route', () => {
+describe('an open request of an HTTPRoute', () => {
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'rules' } }]
   const asks = [{ type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', backendRef: to('next'), http: {} } }]
   const route = (...rules) => httpRoute('web', { rules: rules.map((rule) => ({ backendRefs: [to('tea')], ...rule })) })
@@ -229,69 +383,113 @@ describe('a request of a route', () => {
   }
 
   it.each([
-    ['nothing has changed', [route({})], undefined],
-    ['its Service is another', [route({ backendRefs: [to('next')] })], undefined],
+    ['continues if nothing has changed', [route({})], undefined],
+    ['continues if its rule now leads to another Service', [route({ backendRefs: [to('next')] })], undefined],
     [
-      'its Service is gone',
+      'continues if its Service is deleted',
       [route({ backendRefs: [to('absent')] })],
       undefined,
       { services: [ref('Service', 'absent')] },
     ],
-    ['a filter bars it', [route({ filters }), barring], 'address'],
+    ['ends if a filter of its rule denies its client', [route({ filters }), barring], 'address'],
     [
-      'the filter of its backend bars it',
+      'ends if a filter of its backendRef denies its client',
       [route({ backendRefs: [to('next'), to('tea', { filters })] }), barring],
       'address',
     ],
     [
-      'the filter of another backend would',
+      'continues if only a filter of another backendRef denies its client',
       [route({ backendRefs: [to('tea'), to('next', { filters })] }), barring],
       undefined,
     ],
-    ['its Gateway bars it', [route({}), withParameters, barring], 'address'],
-    ['the filter is missing', [route({ filters })], 'denied'],
-    ['ExternalAuth is added', [route({ filters: asks })], 'login'],
-    ['it began with that', [route({ filters: asks })], undefined, { logins: ['', 'external'] }],
+    ['ends if the parameters of its Gateway deny its client', [route({}), withParameters, barring], 'address'],
+    ['ends if the ConfigMap of an ExtensionRef filter is missing', [route({ filters })], 'denied'],
+    ['ends if an ExternalAuth filter is added', [route({ filters: asks })], 'login'],
     [
-      'the rule of its header bars it',
+      'continues under an ExternalAuth filter that it has passed',
+      [route({ filters: asks })],
+      undefined,
+      { logins: ['', 'external'] },
+    ],
+    [
+      'ends if a rule that matches its header denies its client',
       [route(byHeader, {}), barring],
       'address',
       { headers: new Map([['x-team', 'blue']]) },
     ],
-    ['it lacks that header', [route(byHeader, {}), barring], undefined],
     [
-      'a snippet has rewritten its path in a worker of 0.3.0',
+      'continues if a rule denies its client only for a header that it lacks',
+      [route(byHeader, {}), barring],
+      undefined,
+    ],
+    [
+      'continues if a snippet has rewritten its path in a worker of 0.3.0',
       [route({ matches: [{ path: { value: '/in' } }] })],
       undefined,
       { rulePath: '/in', applied: undefined },
     ],
-    ['its path is gone', [route({ matches: [{ path: { value: '/x' } }] })], 'gone'],
-    ['it is renamed', [httpRoute('other', { hostnames: ['web.routes.example'] })], undefined],
-    ['it falls to another Service', [httpRoute('other', route({ backendRefs: [to('next')] }).spec)], 'gone'],
-    ['an Ingress has its place', [site('x', {}, { host: 'web.routes.example' })], undefined],
-    ['its method matches', [route({ matches: [{ method: 'GET' }] })], undefined],
-    ['its method no longer matches', [route({ matches: [{ method: 'PUT' }] })], 'gone'],
-    ['its query matches', [route({ matches: [{ queryParams: [{ name: 'token', value: '1' }] }] })], undefined],
-    ['its query no longer matches', [route({ matches: [{ queryParams: [{ name: 'token', value: '2' }] }] })], 'gone'],
+    ['ends if its route no longer has a matching path', [route({ matches: [{ path: { value: '/x' } }] })], 'gone'],
+    ['continues if its route is renamed', [httpRoute('other', { hostnames: ['web.routes.example'] })], undefined],
     [
-      'its header no longer matches',
+      'ends if its route is replaced by one with another Service',
+      [httpRoute('other', route({ backendRefs: [to('next')] }).spec)],
+      'gone',
+    ],
+    [
+      'continues if an Ingress to the same Service replaces its route',
+      [site('x', {}, { host: 'web.routes.example' })],
+      undefined,
+    ],
+    ['continues if a new method match fits', [route({ matches: [{ method: 'GET' }] })], undefined],
+    ['ends if a new method match does not fit', [route({ matches: [{ method: 'PUT' }] })], 'gone'],
+    [
+      'continues if a new query match fits',
+      [route({ matches: [{ queryParams: [{ name: 'token', value: '1' }] }] })],
+      undefined,
+    ],
+    [
+      'ends if a new query match does not fit',
+      [route({ matches: [{ queryParams: [{ name: 'token', value: '2' }] }] })],
+      'gone',
+    ],
+    [
+      'ends if a new header match does not fit',
       [route({ matches: byHeader.matches })],
       'gone',
       { headers: new Map([['x-team', 'red']]) },
     ],
-    ['that header was not recorded', [route({ matches: byHeader.matches })], undefined, { headers: undefined }],
-    ['a rule for such a header would bar it', [route(byHeader, {}), barring], undefined, { headers: undefined }],
     [
-      'only a header that it lacks would admit it',
+      'continues if a new match tests a header that was not recorded',
+      [route({ matches: byHeader.matches })],
+      undefined,
+      { headers: undefined },
+    ],
+    [
+      'continues if a rule denies its client only for a header that was not recorded',
+      [route(byHeader, {}), barring],
+      undefined,
+      { headers: undefined },
+    ],
+    [
+      'ends if only a rule for a header that it lacks would admit its client',
       [route({ matches: byHeader.matches }, { filters }), barring],
       'address',
     ],
-    ['its listener is gone', [route({}), gateway('shop/edge', [{ hostname: 'x.example' }])], 'gone'],
-    ['its grant is there', [route({ backendRefs: split }), grantFor('HTTPRoute')], undefined, inBank],
-    ['its grant is gone', [route({ backendRefs: split })], 'grant', inBank],
-    ["another backend's grant is gone", [route({ backendRefs: split })], undefined],
     [
-      'an Ingress takes its host, and bars it',
+      'ends if no listener covers its host any more',
+      [route({}), gateway('shop/edge', [{ hostname: 'x.example' }])],
+      'gone',
+    ],
+    [
+      'continues while the ReferenceGrant for its Service exists',
+      [route({ backendRefs: split }), grantFor('HTTPRoute')],
+      undefined,
+      inBank,
+    ],
+    ['ends if the ReferenceGrant for its Service is deleted', [route({ backendRefs: split })], 'grant', inBank],
+    ['continues if the ReferenceGrant for another backendRef is deleted', [route({ backendRefs: split })], undefined],
+    [
+      'ends if an Ingress takes its host and denies its client',
       [route({}), site('x', others, { host: 'web.routes.example' })],
       'address',
     ],
@@ -299,7 +497,7 @@ describe('a request of a route', () => {
     expect(checkSession({ ...ofRoute, ...more }, rulesOf(objects))?.cause).toBe(cause)
   })
 
-  it('needs the client certificate that its Gateway now requires', () => {
+  it('ends without a client certificate if its Gateway now requires one', () => {
     const edge = gateway('shop/edge', [{ protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'pair' }] } }])
     const validation = { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] }
     const objects = [
@@ -316,7 +514,7 @@ describe('a request of a route', () => {
 
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
 
-describe('a stream', () => {
+describe('an open TCP or UDP session', () => {
   const stream = {
     protocol: 'TCP',
     port: 20_000,
@@ -332,11 +530,15 @@ describe('a stream', () => {
   const inBank = { services: [ref('Service', 'tea', 'bank')] }
 
   it.each([
-    ['nothing has changed', [edge, route('db')], undefined],
-    ['its Service is another', [edge, route('db', [to('next')])], undefined],
-    ['the ConfigMap bars it', [edge, route('db'), settings({ 'block-cidrs': '192.0.2.0/24' })], 'address'],
+    ['continues if nothing has changed', [edge, route('db')], undefined],
+    ['continues if its route now leads to another Service', [edge, route('db', [to('next')])], undefined],
     [
-      'its Gateway bars it',
+      'ends if block-cidrs contains its client',
+      [edge, route('db'), settings({ 'block-cidrs': '192.0.2.0/24' })],
+      'address',
+    ],
+    [
+      'ends if the parameters of its Gateway deny its client',
       [
         { ...edge, spec: { ...edge.spec, infrastructure: { parametersRef } } },
         configMap('shop/rules', others),
@@ -344,19 +546,29 @@ describe('a stream', () => {
       ],
       'address',
     ],
-    ['it is renamed', [edge, route('other')], undefined],
-    ['it falls to another Service', [edge, route('other', [to('next')])], 'gone'],
-    ['its port is now for UDP', [edge, route('db')], 'gone', { protocol: 'UDP' }],
-    ['its grant is there', [edge, route('db', split), grantFor('TCPRoute')], undefined, inBank],
-    ['its grant is gone', [edge, route('db', split), grantFor('HTTPRoute')], 'grant', inBank],
+    ['continues if its route is renamed', [edge, route('other')], undefined],
+    ['ends if its route is replaced by one with another Service', [edge, route('other', [to('next')])], 'gone'],
+    ['ends on UDP if its port now has only a TCP listener', [edge, route('db')], 'gone', { protocol: 'UDP' }],
     [
-      'tcp-services has its port',
+      'continues while the ReferenceGrant for its Service exists',
+      [edge, route('db', split), grantFor('TCPRoute')],
+      undefined,
+      inBank,
+    ],
+    [
+      'ends if no ReferenceGrant covers the kind of its route',
+      [edge, route('db', split), grantFor('HTTPRoute')],
+      'grant',
+      inBank,
+    ],
+    [
+      'continues while the TCP ConfigMap lists its port',
       [configMap('shop/tcp', { 9000: 'shop/next:80' })],
       undefined,
       { port: 9000, owner: undefined },
     ],
     [
-      'tcp-services lacks it',
+      'ends if the TCP ConfigMap no longer lists its port',
       [configMap('shop/tcp', { 9001: 'shop/tea:80' })],
       'gone',
       { port: 9000, owner: undefined },
@@ -375,7 +587,7 @@ describe('a stream', () => {
     ['Ingress', 'terminates TLS now', [site('web')], 'gone'],
     [
       'Ingress',
-      'has been replaced',
+      'has been replaced by one with another Service, ends',
       [site('other', { 'ssl-passthrough': 'true' }, onWeb('/', { to: 'next' }))],
       'gone',
     ],
@@ -383,7 +595,7 @@ describe('a stream', () => {
     ['TLSRoute', 'has a backend left', [tlsEdge, tlsRoute(split)], undefined],
     ['TLSRoute', 'has lost its only grant', [tlsEdge, tlsRoute(split.slice(1))], 'grant', inBank],
     ['TLSRoute', 'has lost it under a worker of 0.3.0', [tlsEdge, tlsRoute(split.slice(1))], 'gone', { services: [] }],
-  ])('on the HTTPS port, whose %s %s', (kind, _, objects, cause, more?) => {
+  ])('on the HTTPS port, is re-authorized when its %s %s', (kind, _, objects, cause, more?) => {
     const session = { ...stream, port: 443, host: 'web.example.org', owner: ref(kind, 'web'), ...more }
     expect(checkSession(session, rulesOf(objects))?.cause).toBe(cause)
   })

@@ -27,7 +27,7 @@ function start(...objects) {
   return { cluster, answers, ask }
 }
 
-it('gives the reasons without the query, and spares what it cannot read', () => {
+it('omits the query string from the reasons, and does not deny sessions that it cannot decode', () => {
   const sessions = [web, { text: 'socket 1\tTCP\t::1\t\tTCPRoute a b' }, { text: '@new' }, 5]
   expect(start(site('web', others)).ask(sessions)).toMatchObject({
     refusals: [barred, 'client ::1 to port 1: TCPRoute a/b no longer serves it', false, false],
@@ -37,32 +37,32 @@ it('gives the reasons without the query, and spares what it cannot read', () => 
   expect(decodeQuestion({ sessions: [] })).toBeUndefined()
 })
 
-it('has worker-shutdown-timeout in place of 240 s, and refuses nothing without end-refused-sessions', () => {
+it('uses worker-shutdown-timeout as the grace period, and denies nothing if end-refused-sessions is false', () => {
   const { ask } = start(settings({ 'worker-shutdown-timeout': '2m', 'end-refused-sessions': 'false' }))
   expect(ask([web])).toMatchObject({ refusals: [false], graceSeconds: 120, timeoutSeconds: 120, endsShared: true })
 })
 
-it('stops when its time is up, except for a worker of 0.3.0', () => {
+it('decides on only one session when out of time, except for a worker of 0.3.0', () => {
   const { ask } = start(site('web', others, { path: '/x' }))
   const text = 'socket 80\thttp\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t//a/../%78?b\t/old'
   expect(ask([web, web], {}, false).refusals).toHaveLength(1)
   expect(ask([{ text }, { text }], { sequence: undefined }, false).refusals).toEqual([barred, barred])
 })
 
-it('reports a grace period once, also one of the rule that a request was redirected to', () => {
+it('reports the start of a grace period once, also for a request that was redirected to a denying rule', () => {
   const { ask } = start(site('web', others), site('open'))
   const redirected = { ...request('open.example.org', 'open'), redirected: web }
   expect([web, { ...web, wasRefused: true }, redirected].map((one) => ask([one]).begun.length)).toEqual([1, 0, 1])
 })
 
-it('lets a renamed Ingress get another Service later', () => {
+it('keeps a session whose Ingress is renamed and later gets another Service', () => {
   const { cluster, ask } = start(site('new', {}, onWeb))
   const [{ heir }] = ask([web]).notes
   cluster.put(site('new', {}, { ...onWeb, to: 'next' }))
   expect(ask([{ ...web, heir }, web]).notes.map(({ cause }) => cause)).toEqual([undefined, 'gone'])
 })
 
-it('names a site only when its own rules change, and again after a missed answer', () => {
+it('lists a site as changed only when its own rules change, and again after a missed response', () => {
   const { cluster, ask } = start(site('web'))
   const [note] = ask([web]).notes
   const rules = cluster.pipeline.sessionRules()
@@ -71,11 +71,11 @@ it('names a site only when its own rules change, and again after a missed answer
   expect(ask().changed).toEqual([])
   cluster.put(site('web', others))
   const changed = [3, 5, 6, 4, 6, 7].map((sequence) => ask([], { sequence }).changed)
-  // A question that comes late voids all verdicts.
+  // A query that arrives out of order invalidates all decisions.
   expect(changed).toEqual([[note.site], [note.site], [], undefined, undefined, []])
 })
 
-it('forgets a site when every worker has left it or has ended', () => {
+it('drops the lookups of a site once every worker has left it or exited', () => {
   const { answers, ask } = start(site('web'))
   const left = [ask([web]).notes[0].site]
   ask([web], { pid: 8 })
@@ -85,7 +85,7 @@ it('forgets a site when every worker has left it or has ended', () => {
   expect(answers.size).toBe(0)
 })
 
-it('keeps only verdicts that a controller which starts now would give', () => {
+it('gives the same decisions after random changes as a freshly started controller', () => {
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'rules' } }]
   const route = (rule, namespace = 'shop') =>
     httpRoute('web', {

@@ -5,7 +5,7 @@ it.each([
   [{ labels: { app: 'edge', tier: 'web', 'pod-template-hash': 'a' } }, 'app=edge,tier=web'],
   [{ labels: { 'controller-revision-hash': 'a', 'pod-template-generation': '2' } }, undefined],
   [undefined, undefined],
-])('the replicas of a Pod with %j are %s', (metadata, selector) => {
+])('replicaSelector of a Pod with the metadata %j is %s', (metadata, selector) => {
   expect(replicaSelector({ metadata })).toBe(selector)
 })
 
@@ -13,6 +13,6 @@ it.each([
   [{ phase: 'Running' }, false],
   [{ phase: 'Pending' }, true],
   [undefined, true],
-])('beside a Pod with the status %j, this one is the last: %s', (status, isLast) => {
+])('isLastReplica alongside a Pod with the status %j is %s', (status, isLast) => {
   expect(isLastReplica('own', [{ metadata: { name: 'own' }, status: { phase: 'Running' } }, { status }])).toBe(isLast)
 })
