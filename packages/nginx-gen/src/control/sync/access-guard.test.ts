@@ -1,4 +1,5 @@
-// Which paths are denied while a reload fails. test/ingress/pending-access.kernel.ts sends requests to nginx.
+// Tests which paths are denied while reloads fail. test/ingress/pending-access.kernel.ts checks the same with real
+// nginx.
 
 import { expect, it } from 'vitest'
 import { candidateRoutes } from '../../generate/routing/path-index.ts'
@@ -91,7 +92,7 @@ it('denies an Ingress that stops opting out of global authentication', async () 
   expect(pending(await failingAfter(before, [site('a', newClass), site('new', newClass)]))).toEqual(['a denied'])
 })
 
-it('denies a new protected path under an open one, but not under one with the same protection', async () => {
+it('denies a new protected path under an unprotected one, but not under one with the same protection', async () => {
   const admin = (host) =>
     site(`${host}-admin`, { ...basic, ...newClass }, { host: `${host}.example.org`, path: '/admin' })
   const world = await failingAfter([site('a'), site('b', basic)], [admin('a'), admin('b')])
@@ -118,14 +119,14 @@ it('denies the routes of a Gateway that gains authentication in its parametersRe
   expect([denial(world, 'r.routes.example'), pending(world)]).toEqual(['all', ['r denied']])
 })
 
-it('compares with what was pushed during the outage, and not with the last reload', async () => {
+it('denies an Ingress that loses and regains authentication during the outage', async () => {
   const world = await failingAfter([site('a', basic), site('b')], [site('a'), site('c', newClass)])
   await world.put(site('a', { ...basic, ...newClass })).pass(1)
   expect(denial(world, 'a.example.org')).toBe('all')
 })
 
 it.each(['fork', 'disk', 'memory'])(
-  'reports once during a %s outage, and serves again when it ends',
+  'reports a denied Ingress once during a %s outage, and serves it again afterwards',
   async (outage) => {
     const world = await (await failingAfter([site('a')], [site('a', basic)], outage)).pass(40)
     expect([denial(world, 'a.example.org'), pending(world)]).toEqual(['all', ['a denied']])
@@ -135,12 +136,12 @@ it.each(['fork', 'disk', 'memory'])(
   },
 )
 
-it('serves again when the protection is withdrawn while other changes still wait', async () => {
+it('serves an Ingress again when its new protection is removed, although reloads still fail', async () => {
   const world = await failingAfter([site('a')], [site('a', basic), site('b', newClass)])
   expect((await world.put(site('a')).pass(1)).nginx.data.routes.Denied).toBeUndefined()
 })
 
-it('denies nothing during a test that takes a minute', async () => {
+it('denies nothing while nginx -t takes a minute without failing', async () => {
   const world = await new FailingMachine(withBasics([...secrets, site('a')])).pass(2)
   world.port.test = () => new Promise(() => {})
   await world.put(site('a', basic)).pass(60)
@@ -150,8 +151,11 @@ it('denies nothing during a test that takes a minute', async () => {
 it.each([
   ['denies', {}, '503'],
   ['serves the last good version of', basic, 'shop/a'],
-])('%s a quarantined Ingress with a password that had the annotations %o', async (_, before, answer) => {
-  const world = await new FailingMachine(withBasics([...secrets, site('a', before)])).pass(2)
-  await world.put(site('a', { ...basic, 'proxy-next-upstream-timeout': '13' })).pass(5)
-  expect([world.quarantined(), answerOf(world, 'a.example.org')]).toEqual([['shop/a'], answer])
-})
+])(
+  '%s a quarantined Ingress with basic authentication whose last good annotations are %o',
+  async (_, before, answer) => {
+    const world = await new FailingMachine(withBasics([...secrets, site('a', before)])).pass(2)
+    await world.put(site('a', { ...basic, 'proxy-next-upstream-timeout': '13' })).pass(5)
+    expect([world.quarantined(), answerOf(world, 'a.example.org')]).toEqual([['shop/a'], answer])
+  },
+)

@@ -14,14 +14,14 @@ const twice = (name, kind, path) =>
 const ca = (text) => ({ 'ca.crt': text + pem.certificate })
 const verifying = site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/ca' })
 
-/** A cluster that nginx has accepted, after some changes. */
+/** Creates a cluster whose `objects` nginx has accepted, and then applies `changes`. */
 function changed(objects, changes) {
   const cluster = new Cluster(withBasics(objects))
   if (objects.length > 0) accept(cluster)
   return cluster.put(...changes)
 }
 
-/** Quarantines what the search finds, and returns it. */
+/** Runs the search, quarantines its findings, and returns their kinds and keys. */
 async function search(cluster, test = rejectionOf) {
   const found = await findRejected(cluster.updated(), async (candidate) => test(candidate), 1)
   for (const entry of found) cluster.pipeline.quarantine.add(entry)
@@ -30,28 +30,33 @@ async function search(cluster, test = rejectionOf) {
 
 it.each([
   ['nothing in a valid cluster', [], [site('a')], []],
-  ['a new Ingress', [], [slow('a')], ['ingress shop/a']],
+  ['a new invalid Ingress', [], [slow('a')], ['ingress shop/a']],
   [
-    'an accepted Ingress whose Secret has changed',
+    'an accepted Ingress whose Secret has become invalid',
     [verifying, secret('shop/ca', ca(''))],
     [secret('shop/ca', ca('REJECTED\n'))],
     ['ingress shop/a'],
   ],
   [
-    'of two that conflict, the one that was not accepted',
+    'the newer of two conflicting Ingresses',
     [settings(withSnippets), twice('z', 'server', '/z')],
     [twice('a', 'configuration', '/')],
     ['ingress shop/a'],
   ],
   [
-    'a setting before any Ingress',
+    'an invalid setting before an invalid Ingress',
     [],
     [slow('a'), settings({ 'client-body-timeout': '666', hsts: 'false' })],
     ['setting client-body-timeout'],
   ],
-  ['a CA of a route', [httpRoute('r')], [tlsPolicy(), configMap('shop/ca', ca('REJECTED\n'))], ['content shop/ca@']],
   [
-    'a setting, and not the CA beside it',
+    'an invalid CA of a BackendTLSPolicy',
+    [httpRoute('r')],
+    [tlsPolicy(), configMap('shop/ca', ca('REJECTED\n'))],
+    ['content shop/ca@'],
+  ],
+  [
+    'an invalid setting, and not a valid CA that was added with it',
     [httpRoute('r')],
     [tlsPolicy(), configMap('shop/ca', ca('')), settings({ 'client-body-timeout': '666' })],
     ['setting client-body-timeout'],
@@ -60,7 +65,7 @@ it.each([
   expect(await search(changed(objects, changes))).toEqual(wanted)
 })
 
-it('does not blame a CA for a setting that fails only beside an Ingress', async () => {
+it('finds the setting, and not a new CA, if the setting fails only together with an Ingress', async () => {
   const cluster = changed(
     [httpRoute('r'), site('a')],
     [tlsPolicy(), configMap('shop/ca', ca('')), settings({ 'ssl-reject-handshake': 'true' })],
@@ -82,7 +87,7 @@ it('finds a setting and then a CA if both are invalid', async () => {
 })
 
 it.each(['during', 'after'])(
-  'releases a CA when the setting that it conflicts with goes %s the search',
+  'releases a CA when the setting that it conflicts with is removed %s the search',
   async (when) => {
     const cluster = changed(
       [httpRoute('r'), tlsPolicy(), configMap('shop/ca', ca(''))],
@@ -103,7 +108,7 @@ it.each(['during', 'after'])(
   },
 )
 
-it('needs three small tests for a new Ingress among accepted ones', async () => {
+it('finds one new invalid Ingress with three tests that omit the accepted Ingresses', async () => {
   const texts = []
   const cluster = changed(
     ['b', 'c', 'd'].map((name) => site(name, { 'upstream-vhost': name, 'ssl-ciphers': 'HIGH' })),
@@ -113,15 +118,15 @@ it('needs three small tests for a new Ingress among accepted ones', async () => 
   expect(texts.map((text) => text.includes('b.example.org'))).toEqual(Array(3).fill(false))
 })
 
-it('does not blame a new Ingress for a failure that begins with its test', async () => {
+it('finds nothing if every test fails from the first one that includes a new Ingress', async () => {
   let count = 0
   const test = () => (++count > 1 ? { message: 'no disk' } : undefined)
   expect(await search(changed([site('b')], [site('a')]), test)).toEqual([])
 })
 
 it.each([
-  ['once if nginx names their text', 'invalid value "13"', 1],
-  ['twice if the machine may have failed', 'out of memory', 2],
+  ['once if the error quotes its annotation', 'invalid value "13"', 1],
+  ['twice if the error could come from the machine', 'out of memory', 2],
 ])('tests each of several new Ingresses alone %s', async (_, message, times) => {
   let rejections = 0
   const test = (candidate) => rejectionOf(candidate) && ++rejections && { message }
@@ -129,13 +134,13 @@ it.each([
   expect(rejections).toBe(1 + 2 * times)
 })
 
-it('fails if nginx rejects even a configuration without settings', async () => {
+it('throws if nginx rejects even a configuration without settings', async () => {
   await expect(search(changed([], [settings({ hsts: 'false' })]), () => ({ message: 'no disk' }))).rejects.toThrow(
     'no disk',
   )
 })
 
-it('a protective setting falls back to its last good value, and denies once nginx rejects that too', async () => {
+it('falls back to the last good global-auth-url, and denies requests once nginx rejects that too', async () => {
   const auth = (path) => ({ 'global-auth-url': `http://auth.example.org/${path}` })
   const cluster = changed([site('a'), settings({ ...auth('$tier'), hsts: 'false' })], [settings(auth('new/$tier'))])
   const used = () => cluster.updated().settings.texts['global-auth-url']
@@ -144,7 +149,7 @@ it('a protective setting falls back to its last good value, and denies once ngin
   expect(cluster.pipeline.quarantine.lastGood.settings.hsts).toBe('false')
 })
 
-it('finds one setting after the other', async () => {
+it('finds two invalid settings in two searches', async () => {
   const cluster = changed(
     [],
     [site('a'), settings({ 'client-body-timeout': '666', 'proxy-next-upstream-timeout': '13' })],
@@ -155,11 +160,11 @@ it('finds one setting after the other', async () => {
   ])
 })
 
-it('fails if leaving a setting out has not helped', async () => {
+it('throws if a quarantined setting without a last good value is found again', async () => {
   const cluster = changed([], [settings({ 'global-auth-url': 'http://auth.example.org/' })])
   const answers = () => {
     let count = 0
-    // Only the tests without settings pass: two of the search, and two of the proof.
+    // Only the tests without settings pass: two in the search, and the two control tests.
     return () => ([2, 3, 4, 6].includes(++count) ? undefined : { message: 'no' })
   }
   expect(await search(cluster, answers())).toEqual(['setting global-auth-url'])

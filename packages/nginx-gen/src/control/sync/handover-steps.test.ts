@@ -11,16 +11,20 @@ it.each([
     'check-owner write-files reload',
   ],
   [
-    'a larger dictionary',
+    'a reload that resizes a shared dictionary',
     { text: withTable('32m'), isForeign: false },
     'check-owner write-files seed reload await-old-workers take-over',
   ],
   [
-    "another controller's nginx",
+    'a reload of an nginx that another controller started',
     { text: withTable('40m'), isForeign: true },
     'push-data write-files reload await-old-workers take-over',
   ],
-  ['one without Lua', { text: '', isForeign: true }, 'push-data write-files seed reload await-old-workers take-over'],
-])('the steps for %s', (_, running, steps) => {
+  [
+    'a reload of an nginx without Lua that another controller started',
+    { text: '', isForeign: true },
+    'push-data write-files seed reload await-old-workers take-over',
+  ],
+])('plans the steps for %s', (_, running, steps) => {
   expect(handoverSteps(withTable('40m'), running).join(' ')).toBe(steps)
 })

@@ -1,4 +1,5 @@
-// The law of test/machine/law.test.ts for the ingress: its ports fail at random moments while objects change.
+// Checks the property of test/machine/law.test.ts for the ingress: its I/O fails at random moments while objects
+// change.
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -6,7 +7,7 @@ import { FailingMachine, outages } from '../../testing/failing-machine.ts'
 import { secret } from '../../testing/objects.ts'
 import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
 
-it('keeps what nginx serves through three outages, says so, and catches up within a minute', async () => {
+it('keeps serving through three random outages, reports failed reloads, and catches up within a minute', async () => {
   const kept = { ...withSnippets, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }
   const syslog = { 'enable-syslog': 'true', 'syslog-host': 'logs.example.test' }
   const named = (name, path) =>
@@ -20,7 +21,7 @@ it('keeps what nginx serves through three outages, says so, and catches up withi
     password: (n) => secret('shop/users', { auth: `user${n}:hash` }),
     setting: (n, data) => settings({ ...data, 'keep-alive': `7${n}` }),
   }
-  // Less than two minutes in all, after which a tenant may be taken out.
+  // The outages last under two minutes in total. After that, a served Ingress could be quarantined.
   const change = fc.tuple(fc.constantFrom(...Object.keys(changes)), fc.integer({ min: 1, max: 9 }))
   const step = fc.record({ change, seconds: fc.oneof(fc.nat(8), fc.nat(24)).map((quarters) => quarters / 4) })
   const round = fc

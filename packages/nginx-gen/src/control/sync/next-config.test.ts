@@ -8,7 +8,7 @@ import { NextConfig } from './next-config.ts'
 const timeout = (seconds, name = 'a') => site(name, { 'proxy-next-upstream-timeout': String(seconds) })
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 
-/** The configuration after a change, beside an nginx that runs the one before. */
+/** Returns the configuration after a change, given an nginx that runs the configuration before it. */
 function nextAfter(objects, change) {
   const cluster = new Cluster(withBasics(objects))
   const running = new NextConfig(cluster.updated(), undefined)
@@ -16,9 +16,9 @@ function nextAfter(objects, change) {
 }
 
 it.each([
-  ['is kept', [timeout(61)], [timeout(62)], 'proxy_next_upstream_timeout 61', 1],
+  ['is kept after its Ingress changes', [timeout(61)], [timeout(62)], 'proxy_next_upstream_timeout 61', 1],
   [
-    'is dropped under other settings',
+    'is dropped when the ConfigMap changes',
     [timeout(61)],
     [timeout(62), settings({ hsts: 'false' })],
     'proxy_next_upstream_timeout 61',
@@ -31,19 +31,19 @@ it.each([
     'proxy_ssl_certificate',
     0,
   ],
-])('an unused class %s', (_, objects, changes, directive, count) => {
+])('an unused settings class %s', (_, objects, changes, directive, count) => {
   const { text, classes, used } = nextAfter(objects, (cluster) => cluster.put(...changes))
   expect([text.includes(directive), classes.length - used.length]).toEqual([count > 0, count])
 })
 
-it('keeps at most 64 unused classes', () => {
+it('keeps at most 64 unused settings classes', () => {
   const pipeline = new Cluster(tea).updated()
   const { settings, frame, used } = new NextConfig(pipeline, undefined)
   const unused = Array.from({ length: 65 }, (_, at) => ({ ...used[0], name: `@class-${at}` }))
   expect(new NextConfig(pipeline, { settings, frame, classes: unused }).classes).toHaveLength(used.length + 64)
 })
 
-it('gets the data and files that are pushed while it loads', () => {
+it('amend() adds the data and files that are pushed during the reload', () => {
   const next = new NextConfig(new Cluster([...tea, site('a')]).updated(), undefined)
   const routes = { 'a.example.org': null, 'b.example.org': 'new' }
   next.amend({ backends: { b: 'new' }, servers: { s: 'new' }, certificates: { c: 'new' }, routes }, [

@@ -10,26 +10,38 @@ it.each([
   [{ ...limited, limitBytes: 200 }, 0],
   [unlimited, 200],
   [{ ...unlimited, machineBytes: 2 ** 40 }, 2 ** 30],
-])('the budget in %j is %d', (memory, bytes) => {
+])('the memory budget for old workers with %j is %d bytes', (memory, bytes) => {
   expect(oldWorkerBudget(memory)).toBe(bytes)
 })
 
-// Each worker takes 100 bytes, and is named by its age in seconds. The first is that of the latest reload.
+// Each worker uses 100 bytes, and its PID is its age in seconds. The first was replaced by the latest reload.
 it.each([
-  ['none within the budget, however old', limited, '0', [1, 99_999], []],
-  ['the oldest, until the rest fits', limited, '0', [1, 30, 5, 20], [30, 20]],
-  ['not the one that still finishes requests', { ...limited, limitBytes: 200 }, '0', [1, 5], [5]],
-  ['that one too after four minutes', { ...limited, limitBytes: 200 }, '0', [240], [240]],
-  ['without a limit, none before four minutes', unlimited, '0', [1, 2, 239, 240], [240]],
-  ['with a timeout, only those that have outlived it', limited, '1h30m', [1, 2, 5410, 5411], [5411]],
-  ['also with one in seconds', limited, '30', [40, 41], [41]],
-  ['those that nginx has no room for', unlimited, '0', [...Array(512).fill(1), 2], [2]],
+  ['no worker within the memory budget, however old', limited, '0', [1, 99_999], []],
+  ['the oldest workers until the rest fit into the budget', limited, '0', [1, 30, 5, 20], [30, 20]],
+  [
+    'an older worker, but not that of the latest reload, when the budget is zero',
+    { ...limited, limitBytes: 200 },
+    '0',
+    [1, 5],
+    [5],
+  ],
+  [
+    'the worker of the latest reload after four minutes, when the budget is zero',
+    { ...limited, limitBytes: 200 },
+    '0',
+    [240],
+    [240],
+  ],
+  ['no worker younger than four minutes if there is no memory limit', unlimited, '0', [1, 2, 239, 240], [240]],
+  ['only the workers that have outlived worker-shutdown-timeout by 10 s', limited, '1h30m', [1, 2, 5410, 5411], [5411]],
+  ['a worker that has outlived a timeout given without a unit', limited, '30', [40, 41], [41]],
+  ['the oldest worker if there are more than 512', unlimited, '0', [...Array(512).fill(1), 2], [2]],
 ])('stops %s', (_, memory, timeout, ages, stopped) => {
   const workers = ages.map((age, at) => ({ pid: age, bytes: 100, ageMs: 1000 * age, isLatest: at === 0 }))
   expect(workersToStop(workers, memory, timeout).map(({ pid }) => pid)).toEqual(stopped)
 })
 
-it('a Pod stops within its grace period', () => {
+it('shutdownLimitMs is 240 s without a timeout, and 290 s for a timeout of one day', () => {
   expect(['0', '0s', '1d'].map(shutdownLimitMs)).toEqual([240_000, 240_000, 290_000])
 })
 
@@ -40,6 +52,6 @@ it.each([
   [{ 'worker-shutdown-timeout': '240s' }, host, '240s'],
   [{ 'enable-serial-reloads': 'true' }, host, '240s'],
   [{}, undefined, '240s'],
-])('with %j and the controller %j, nginx has the timeout %s', (configMap, host, timeout) => {
+])('with the ConfigMap %j and the host options %j, worker_shutdown_timeout is %s', (configMap, host, timeout) => {
   expect(shop({ configMap, options: { host } }).text).toContain(`worker_shutdown_timeout ${timeout};`)
 })

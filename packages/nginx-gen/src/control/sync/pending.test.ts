@@ -11,7 +11,9 @@ const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.ke
 const block = { 'ssl-ciphers': 'HIGH' }
 const secure = site('t', {}, { host: 'tea.example', tls: 'cert' })
 
-/** A cluster that nginx runs, with the frame and the classes that nginx has loaded. */
+/**
+ * Creates a cluster that nginx has accepted, and returns it with the loaded base configuration and settings classes.
+ */
 function running(objects, flags = {}) {
   const cluster = new Cluster(withBasics(objects), flags)
   accept(cluster)
@@ -19,18 +21,42 @@ function running(objects, flags = {}) {
   return { cluster, frame, classes: new Set(outputs.classes.values().map(({ name }) => name)) }
 }
 
-describe('before a reload', () => {
+describe('the push before a reload', () => {
   const euApi = [...backend('shop/eu-api', '10.20.0.1'), ...backend('shop-eu/api', '10.20.0.2')]
 
   it.each([
-    ['a host with known settings is added', [site('a')], [site('b'), timeout('c', 61)], [], ['routes b.example.org']],
-    ['endpoints change', [site('a')], [backend('shop/tea', '10.9.9.1')[1]], [], ['backends shop-tea-80']],
-    ['a host is removed, but not its backend or certificate', [pair, secure], [], [secure], ['routes -tea.example']],
-    ['a host that gets a server block stays', [site('a')], [site('a', block)], [], []],
-    ['the default route stays', [], [site('all', block, { host: '' })], [], ['backends shop-tea-80']],
-    ['a route is removed', [httpRoute('r')], [], [httpRoute('r')], ['routes -Rhttp * r.routes.example']],
     [
-      'a backend name stays in its namespace',
+      'adds a host whose settings class is loaded, but not one that needs a new class',
+      [site('a')],
+      [site('b'), timeout('c', 61)],
+      [],
+      ['routes b.example.org'],
+    ],
+    ['includes changed endpoints', [site('a')], [backend('shop/tea', '10.9.9.1')[1]], [], ['backends shop-tea-80']],
+    [
+      'removes a deleted host, but not its backend or certificate',
+      [pair, secure],
+      [],
+      [secure],
+      ['routes -tea.example'],
+    ],
+    ['keeps the entry of a host that moves to a server block', [site('a')], [site('a', block)], [], []],
+    [
+      'keeps the default entry when the catch-all host moves to a server block',
+      [],
+      [site('all', block, { host: '' })],
+      [],
+      ['backends shop-tea-80'],
+    ],
+    [
+      'removes the entry of a deleted route',
+      [httpRoute('r')],
+      [],
+      [httpRoute('r')],
+      ['routes -Rhttp * r.routes.example'],
+    ],
+    [
+      'omits a backend whose name moves to a Service in another namespace',
       [...euApi, site('a', {}, { to: 'eu-api' })],
       [site('a', {}, { to: 'none' }), site('shop-eu/b', {}, { to: 'api' })],
       [],
@@ -51,7 +77,7 @@ describe('before a reload', () => {
     expect(entries).toEqual(wanted)
   })
 
-  it('the entry of a hostname stays while its route moves to another listener', () => {
+  it('keeps the entry of a hostname whose route moves to another listener', () => {
     const { cluster, classes } = running([httpRoute('r')])
     const moved = {
       ...around[1],
@@ -69,22 +95,22 @@ describe('the reasons for a reload', () => {
 
   it.each([
     [
-      'only hosts with new settings',
+      'only the hosts that need a new settings class',
       [timeout('b', 61, { host: 'a.example.org', path: '/b' }), site('c')],
       [isNew('a.example.org')],
     ],
     [
-      'the hostname of a route, once',
+      'the hostname of a route with new settings once',
       [own, httpRoute('r', { rules: [{ filters, backendRefs: [{ name: 'tea', port: 80 }] }] })],
       [isNew('r.routes.example')],
     ],
     [
-      'a server block, and no routed host',
+      'a host with a new server block, but no host in the routing table',
       [site('b', block), site('p', { 'ssl-passthrough': 'true' })],
       ['host b.example.org added'],
     ],
     [
-      'hosts before settings',
+      'hosts before ConfigMap keys',
       [settings({ 'keep-alive': '70' }), timeout('a', 61)],
       [isNew('a.example.org'), 'setting keep-alive changed'],
     ],
@@ -98,7 +124,7 @@ describe('the reasons for a reload', () => {
   })
 })
 
-it('new certificates are named with their hosts, the default one too', () => {
+it('newCertificates() pairs a host whose Secret is missing with the default certificate', () => {
   const { cluster } = running([pair, secure], { defaultCertificate: 'shop/cert' })
   cluster.remove(secure).put(site('b', {}, { tls: 'missing' }))
   expect(newCertificates(cluster.updated()).map(([host, { secret }]) => [host, secret.name])).toEqual([
@@ -107,7 +133,7 @@ it('new certificates are named with their hosts, the default one too', () => {
 })
 
 describe('a checkpoint', () => {
-  it('reports new problems and Ingresses once, and the Gateways for another nginx.conf', () => {
+  it('reports new problems and Ingresses once, and reports the Gateways as changed when nginx.conf changes', () => {
     const { cluster } = running([site('a'), site('b'), site('c')])
     const afterPut = (...changes) => {
       const { ingresses, problems, haveGatewaysChanged } = accept(cluster.put(...changes))
@@ -124,7 +150,7 @@ describe('a checkpoint', () => {
     ])
   })
 
-  it('makes last good what it saw, and leaves later changes pending', () => {
+  it('records the captured objects as last good, and leaves later changes pending', () => {
     const cluster = new Cluster([...around, site('a'), httpRoute('r'), settings({ hsts: 'false' })])
     const confirm = checkpoint(cluster.updated())
     const pipeline = cluster.put(timeout('a', 61), httpRoute('later'), settings({})).updated()

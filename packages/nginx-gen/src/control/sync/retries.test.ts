@@ -1,4 +1,4 @@
-// What a failing machine does to the quarantine, and how a quarantine ends.
+// Tests how an outage of the machine affects the quarantine, and how a quarantine ends.
 
 import { expect, it } from 'vitest'
 import { FailingMachine } from '../../testing/failing-machine.ts'
@@ -16,22 +16,25 @@ const has = (world, text) => JSON.stringify(world.nginx).includes(text)
 
 it.each([
   ['', []],
-  [', also in its last good version', [tenant({ 'proxy-next-upstream-timeout': '13' })]],
-])('a name that stays away takes its tenant out after a change has waited two minutes%s', async (_, edits) => {
-  const world = await (await machine(tenant()).pass(2)).put(...edits).pass(5)
-  world.failing.add('names')
-  await world.pass(130)
-  await world.put(timeout('b', 61)).pass(100)
-  await world.put(...backend('shop/tea', '10.9.9.1'), site('c')).pass(0.25)
-  expect([has(world, '10.9.9.1'), answerOf(world, 'c.example.org')]).toEqual([true, 'shop/c'])
-  expect(has(await world.pass(19), 'assets.example.test')).toBe(true)
-  await world.pass(15)
-  expect([answerOf(world, 'b.example.org'), answerOf(world, 'tenant.example.org')]).toEqual(['shop/b', '503'])
-  world.failing.clear()
-  expect(has(await world.pass(35), 'assets.example.test')).toBe(true)
-})
+  [', even if it is served in its last good version', [tenant({ 'proxy-next-upstream-timeout': '13' })]],
+])(
+  'quarantines an Ingress whose hostname does not resolve, once it has blocked a reload for two minutes%s',
+  async (_, edits) => {
+    const world = await (await machine(tenant()).pass(2)).put(...edits).pass(5)
+    world.failing.add('names')
+    await world.pass(130)
+    await world.put(timeout('b', 61)).pass(100)
+    await world.put(...backend('shop/tea', '10.9.9.1'), site('c')).pass(0.25)
+    expect([has(world, '10.9.9.1'), answerOf(world, 'c.example.org')]).toEqual([true, 'shop/c'])
+    expect(has(await world.pass(19), 'assets.example.test')).toBe(true)
+    await world.pass(15)
+    expect([answerOf(world, 'b.example.org'), answerOf(world, 'tenant.example.org')]).toEqual(['shop/b', '503'])
+    world.failing.clear()
+    expect(has(await world.pass(35), 'assets.example.test')).toBe(true)
+  },
+)
 
-it('an invalid Ingress is quarantined at once during an outage, and takes nobody with it', async () => {
+it('quarantines an invalid Ingress at once during a DNS outage, and no other Ingress later', async () => {
   const world = await machine(tenant()).pass(2)
   world.failing.add('names')
   expect((await world.put(timeout('bad', 13)).pass(3)).quarantined()).toEqual(['shop/bad'])
@@ -39,7 +42,7 @@ it('an invalid Ingress is quarantined at once during an outage, and takes nobody
 })
 
 it.each(['logs.example.test', 'other.example.test'])(
-  'leaves out a syslog-host %s that has blocked a reload for two minutes, until it resolves',
+  'quarantines the syslog-host %s once it has blocked a reload for two minutes, until it resolves',
   async (name) => {
     const world = await machine(settings(syslog)).pass(2)
     world.failing.add('names')
@@ -56,7 +59,7 @@ it.each([
   ['memory', syslog],
   ['names', { 'main-snippet': 'error_log syslog:server=logs.example.test;' }],
   ['names', { 'global-auth-url': 'http://logs.example.test/' }],
-])('leaves out no key while %s fail, with %o', async (outage, data) => {
+])('quarantines no ConfigMap key during a %s outage, with %o', async (outage, data) => {
   const world = await machine(settings(data)).pass(2)
   world.failing.add(outage)
   await world.put(timeout('b', 61)).pass(150)
@@ -66,13 +69,13 @@ it.each([
 it.each([
   ['global-auth-url', 'http://auth.example.org/$tier', 'http-snippet'],
   ['log-format-upstream', '$tier', 'log-format-upstream'],
-])('if a change breaks the unchanged %s: %s, the quarantine is for %s', async (key, value, blamed) => {
+])('if a change breaks the unchanged setting %s: %s, quarantines %s', async (key, value, blamed) => {
   const world = await machine(settings({ [key]: value, 'http-snippet': 'map $host $tier {}' })).pass(2)
   await world.put(settings({ [key]: value, 'http-snippet': 'map $host $other {}' })).pass(10)
   expect([world.quarantined(), world.synchronizer.state.phase]).toEqual([[blamed], 'idle'])
 })
 
-it('a start without names serves the others, and the rest once the names resolve', async () => {
+it('serves the other Ingresses when started during a DNS outage, and the rest once DNS works', async () => {
   const world = machine(tenant(), settings({ ...withSnippets, ...syslog }))
   world.failing.add('names')
   await world.pass(100)
@@ -82,7 +85,7 @@ it('a start without names serves the others, and the rest once the names resolve
   expect([has(world, 'assets.example.test'), has(world, 'logs.example.test')]).toEqual([true, true])
 })
 
-it('an nginx that exits during an outage does not wait two minutes', async () => {
+it('restarts an nginx that exits during a DNS outage without waiting two minutes', async () => {
   const world = await machine(tenant()).pass(2)
   world.failing.add('names')
   await world.put(timeout('b', 61)).pass(40)
@@ -90,7 +93,7 @@ it('an nginx that exits during an outage does not wait two minutes', async () =>
   expect(answerOf(await world.pass(8), 'a.example.org')).toBe('shop/a')
 })
 
-it('invalid Ingresses and one of a conflicting pair are retried without a report, until the rival goes', async () => {
+it('retests invalid and conflicting Ingresses without new reports, and releases a conflicting one when the other is deleted', async () => {
   const world = await machine(twice('first')).pass(2)
   await world.put(timeout('x', 13), timeout('y', 13), timeout('b', 61), twice('second')).pass(60)
   const [reports, tests] = [world.reports.length, world.tests]
@@ -101,13 +104,13 @@ it('invalid Ingresses and one of a conflicting pair are retried without a report
   expect([world.quarantined(), world.tests]).toEqual([[], (await world.pass(60)).tests])
 })
 
-it('a conflict is found although the running configuration has the name of a deleted tenant', async () => {
+it('finds a conflict although the running configuration fails on the hostname of a deleted Ingress', async () => {
   const world = await machine(tenant(), twice('first')).pass(2)
   world.failing.add('names')
   expect((await world.remove(tenant()).put(twice('second')).pass(140)).quarantined()).toEqual(['shop/second'])
 })
 
-it('a password file that cannot be written holds back its own route alone', async () => {
+it('keeps pushing endpoints while a password file cannot be written', async () => {
   const world = await machine(
     site('locked', { 'auth-type': 'basic', 'auth-secret': 'users' }),
     secret('shop/users', { auth: 'a:b' }),
@@ -119,7 +122,7 @@ it('a password file that cannot be written holds back its own route alone', asyn
   expect([has(world, '10.9.9.2'), world.violations, world.reports.at(-1).kind]).toEqual([true, [], 'failed'])
 })
 
-it('an extension is not blamed for an outage', async () => {
+it('keeps a new extension when nginx -t fails for lack of memory', async () => {
   const [world, extension] = [machine(), { file: 'own.mjs', families: [] }]
   world.pipeline.configure({}, { extension })
   world.failing.add('memory')

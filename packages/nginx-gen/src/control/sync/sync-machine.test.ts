@@ -9,7 +9,9 @@ const loaded = (frame = 'a', classes = ['x']) => ({ frame, classes: new Set(clas
 const reloaded = (frame?) => ({ kind: 'reloaded', loaded: loaded(frame) })
 const print = ({ kind, scope, atMs, failures }) => [kind, scope ?? atMs ?? failures].filter(Boolean).join(' ')
 
-/** Each row is an event and the commands that it must give, or a number that sets the clock. */
+/**
+ * Runs the machine through `rows`. Each row is an event with its expected commands, or a number that sets the clock.
+ */
 function play(rows, state = initialSyncState()) {
   let nowMs = 0
   for (const row of rows) {
@@ -34,16 +36,16 @@ const start = [
 ]
 const untilTest = [...start, 5000, ['changed', 'render'], [wants({ frame: 'b' }), 'push-early'], ['pushed', 'test']]
 
-describe('a start', () => {
-  it('tests, starts, pushes and accepts', () => {
+describe('the first sync', () => {
+  it('tests the configuration, starts nginx, pushes the data and accepts', () => {
     expect(play(start)).toMatchObject({ phase: 'idle', hasStarted: true })
   })
 
-  it('does nothing before the first change, and takes no nginx for foreign that it starts itself', () => {
+  it('does not begin before the first change, and does not treat nginx as foreign', () => {
     expect(play([['elapsed']])).toMatchObject({ phase: 'idle', isDirty: false, isForeign: false })
   })
 
-  it('waits for Secrets, which no later sync does', () => {
+  it('waits for Secrets that are being fetched, unlike later syncs', () => {
     const unread = wants({ unreadSecrets: 1 })
     play([
       ['changed', 'render'],
@@ -56,7 +58,7 @@ describe('a start', () => {
     ])
   })
 
-  it('has the new nginx compile the regexes', () => {
+  it('has the new nginx compile the regexes before the push', () => {
     const rows = [
       [wants({ hasNewPatterns: true }), 'test'],
       ['tested', 'reload'],
@@ -66,13 +68,13 @@ describe('a start', () => {
     play([['changed', 'render'], ...rows])
   })
 
-  it('pushes nothing while there is no nginx', () => {
+  it('makes no side push while nginx is not running', () => {
     play([['changed', 'render'], [wants(), 'test'], ['changed']])
   })
 })
 
 describe('an nginx that already runs', () => {
-  it('is adopted if it has the frame and the classes', () => {
+  it('is adopted if it has the wanted base configuration and settings classes', () => {
     const found = initialSyncState({ loaded: loaded('a', ['x', 'unused']) })
     play(
       [
@@ -85,10 +87,10 @@ describe('an nginx that already runs', () => {
   })
 
   it.each([
-    ['another frame', loaded('old')],
-    ['only some of the classes', loaded('a', ['x'])],
+    ['another base configuration', loaded('old')],
+    ['only some of the settings classes', loaded('a', ['x'])],
     ['an unknown configuration', undefined],
-  ])('is reloaded if it has %s, and gets no data before', (_, has) => {
+  ])('is reloaded if it has %s, and gets no push before that', (_, has) => {
     const rows = [['changed', 'render'], [wants({ classes: ['x', 'y'] }), 'test'], ['changed'], ['tested', 'reload']]
     const after = [{ kind: 'reloaded', loaded: loaded('a', ['x', 'y']) }, 'push all-but-routes']
     play([...rows, after], initialSyncState({ loaded: has }))
@@ -96,11 +98,11 @@ describe('an nginx that already runs', () => {
 })
 
 describe('a change', () => {
-  it('waits 50 ms after the last rendering, and a burst is one', () => {
+  it('is rendered no sooner than 50 ms after the last rendering, once for a whole burst', () => {
     play([...start, 49, ['changed', 'wake 50'], ['changed', 'wake 50'], 50, ['elapsed', 'render']])
   })
 
-  it('during a push is rendered after it', () => {
+  it('that arrives during a push is rendered after the push', () => {
     const rows = [
       ['changed', 'render'],
       [wants(), 'push changes'],
@@ -112,11 +114,11 @@ describe('a change', () => {
     play([...start, 100, ...rows])
   })
 
-  it('is not invented by a late timer', () => {
+  it('is not assumed when a timer fires while the machine is idle', () => {
     play([...start, 100, ['elapsed']])
   })
 
-  it('reloads at most at the rate limit', () => {
+  it('that needs a reload waits for the rate limit', () => {
     const rows = [
       ['changed', 'render'],
       [wants({ frame: 'b' }), 'push-early'],
@@ -129,12 +131,12 @@ describe('a change', () => {
     play([...start, 100, ...rows, ['pushed', 'wake 2000'], 2000, ...again])
   })
 
-  it('does not wait for the rate limit of another', () => {
+  it('is rendered at once while an earlier change waits for the reload rate limit', () => {
     const rows = [['changed', 'render'], [wants({ frame: 'b' }), 'push-early'], 200, ['changed'], ['pushed', 'render']]
     play([...start, 100, ...rows])
   })
 
-  it('waits for old workers with serial reloads', () => {
+  it('that needs a reload waits for old workers with enable-serial-reloads', () => {
     const rows = [
       ['changed', 'render'],
       [wants({ frame: 'b', mustDelayReload: true }), 'push-early'],
@@ -145,7 +147,7 @@ describe('a change', () => {
 })
 
 describe('during a test or reload', () => {
-  it('each change is pushed, one push at a time', () => {
+  it('each change starts a side push, one at a time', () => {
     const rows = [
       ['changed', 'push-meanwhile'],
       ['changed'],
@@ -155,7 +157,7 @@ describe('during a test or reload', () => {
     play([...untilTest, ...rows, ['tested', 'reload'], ['changed', 'push-meanwhile']])
   })
 
-  it('a change is pushed during the search for what nginx rejects too', () => {
+  it('a change starts a side push during the search for a rejected object too', () => {
     play([...untilTest, [{ kind: 'rejected', message: 'no' }, 'isolate'], ['changed', 'push-meanwhile']])
   })
 
@@ -165,18 +167,18 @@ describe('during a test or reload', () => {
     [{ kind: 'failed' }, ['report-failure 1', 'wake 6000']],
     [{ kind: 'quarantined' }, ['render']],
     [reloaded('b'), ['push all-but-routes']],
-  ])('%o waits for that push', (event, commands) => {
+  ])('the event %o is held until the side push has finished', (event, commands) => {
     play([...untilTest, ['changed', 'push-meanwhile'], [event], ['pushed-meanwhile', ...commands]])
   })
 })
 
 describe('a failure', () => {
-  it('of nginx -t costs no reload of the rate limit', () => {
+  it('of nginx -t does not count against the reload rate limit', () => {
     const rows = [[{ kind: 'rejected', message: 'no' }, 'isolate'], 5100, ['quarantined', 'render']]
     play([...untilTest, ...rows, [wants({ frame: 'c' }), 'push-early'], ['pushed', 'test']])
   })
 
-  it('of a regex keeps the rate limit', () => {
+  it('of a regex does not reset the reload rate limit', () => {
     const rows = [['changed', 'render'], [wants({ hasNewPatterns: true }), 'audit'], 200, ['quarantined', 'render']]
     play([...start, 100, ...rows, [wants({ frame: 'b' }), 'push-early'], ['pushed', 'wake 2000']])
   })
@@ -193,18 +195,18 @@ describe('a failure', () => {
     expect(play([...start, ...rows, ...end]).failures).toBe(0)
   })
 
-  it('of a reload may have happened, so even the old configuration is loaded again', () => {
+  it('of a reload forces another reload, even back to the old configuration', () => {
     const rows = [['tested', 'reload'], ['failed', 'report-failure 1', 'wake 6000'], 6000, ['elapsed', 'render']]
     play([...untilTest, ...rows, 20_000, [wants(), 'push-early'], ['pushed', 'test']])
   })
 
-  it('of the data in nginx has all of it pushed', () => {
+  it('that loses the data in nginx causes a full push', () => {
     play([...start, 100, ['data-lost', 'render'], [wants(), 'push all']])
   })
 })
 
 describe('when nginx exits', () => {
-  it('it is started at once, whatever the rate limit', () => {
+  it('it is restarted at once, regardless of the rate limit', () => {
     play([...start, 100, ['exited', 'render'], [wants(), 'test']])
   })
 
@@ -227,11 +229,11 @@ describe('when nginx exits', () => {
     ])
   })
 
-  it('during an early push, it is started at once', () => {
+  it('during the push before a reload, it is restarted at once', () => {
     play([...untilTest.slice(0, -1), ['exited'], ['pushed', 'test']])
   })
 
-  it('after a takeover, the next one is not taken for foreign', () => {
+  it('after a takeover, the next nginx is not treated as foreign', () => {
     expect(play([['exited', 'render']], initialSyncState({ loaded: loaded() })).isForeign).toBe(false)
   })
 })
