@@ -1,6 +1,6 @@
-// Codes of the problems of this package; a retired code is never used again.
+// The codes of the problems that this package reports. A retired code is never reused.
 
-/** What each code means, one line each; `docs/errors.md` is generated from it. */
+/** Maps each problem code to a one-line description. `docs/errors.md` is generated from it. */
 export const nginxProblemCodes = {
   NGX_ANNOTATION_BLOCKED:
     'The Ingress was rejected: an annotation contains a word from annotation-value-word-blocklist.',
@@ -41,5 +41,5 @@ export const nginxProblemCodes = {
   NGX_STREAM: 'A TCP or UDP service that cannot be exposed.',
 } as const
 
-/** A code of this package. */
+/** The `code` of a problem that this package reports. */
 export type NginxProblemCode = keyof typeof nginxProblemCodes

@@ -1,4 +1,5 @@
-// Rendering that keeps the last good version of each object, and the search for objects that nginx rejects
+// The entry point `@kubewire/nginx-gen/quarantine`: a search for the objects that make nginx reject a configuration,
+// and deprecated functions that keep serving their last valid version.
 
 export { frozenSnapshot } from './control/quarantine/frozen-snapshot.ts'
 export type { Rejection } from './control/quarantine/isolate.ts'

@@ -1,5 +1,7 @@
-// From a configuration that nginx rejects to one that it accepts: first the ConfigMap, then Ingresses that are invalid by
-// themselves, then Ingresses that conflict with others. nginx confirms every result.
+// Finds and quarantines the input that makes nginx reject a configuration. A quarantined object or setting is ignored,
+// or replaced by its last valid version. The search checks the ConfigMap first, then Ingresses that are invalid on
+// their own, then Ingresses that conflict with others, and confirms each result with nginx. Deprecated, and kept for
+// library users.
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
@@ -14,29 +16,32 @@ import {
 import { findGuilty } from '../control/quarantine/search.ts'
 import type { IngressFate, StateRenderer, WantedState } from './render-state.ts'
 
-/** What the search works with. */
+/**
+ * The inputs and callbacks of `recoverState`. `test` runs `nginx -t` on a state, and resolves to `undefined` if nginx
+ * accepts it.
+ */
 export interface RecoveryParts<R extends Rejection> {
   readonly renderer: StateRenderer
-  /** Must not change during the search: see `frozenSnapshot`. */
+  /** The cluster's objects. They must not change during the search; see `frozenSnapshot`. */
   readonly snapshot: ClusterSnapshot
-  /** `namespace/name` of the main ConfigMap. */
+  /** The main ConfigMap, as `namespace/name`. */
   readonly configMap: ObjectKey | undefined
-  /** Rejected values by key; the search adds to it. */
+  /** The rejected values of the ConfigMap, by key. The search adds to this map. */
   readonly leftOut: Map<string, string>
-  /** Must reflect the calls of `quarantine`. */
+  /** Returns how an Ingress is currently served. It must reflect earlier calls of `quarantine`. */
   readonly fateOf: (ingress: Ingress) => IngressFate
   readonly test: (state: WantedState) => Promise<R | undefined>
-  /** How many calls of `test` may run at once. Default: 1. */
+  /** The maximum number of concurrent calls of `test`. Default: 1. */
   readonly parallelTests?: number | undefined
   readonly quarantine: (ingress: Ingress, fate: 'previous' | 'drop', rejection: R) => void
   readonly onSetting: (key: string, rejection: R) => void
 }
 
 /**
- * Quarantines what nginx rejects in `wanted`.
+ * Quarantines settings and Ingresses until nginx accepts the configuration. `first` is nginx's rejection of `wanted`.
  *
  * @returns a state that nginx accepts
- * @throws Error when no Ingress and no setting is the cause
+ * @throws Error if neither an Ingress nor a setting causes the rejection
  *
  * @deprecated Since 0.2.0. Use `findGuilty`.
  */
@@ -80,7 +85,8 @@ async function rejectSetting<R extends Rejection>(
 ): Promise<boolean> {
   const snapshot = usable(parts)
   const keys = keysByDependency(mainConfigMap(snapshot, parts.configMap)?.data ?? {})
-  // Some settings, such as global authentication, only appear in the location of an Ingress.
+  // Tests with one plain Ingress, because some settings, such as global authentication, appear only in an Ingress's
+  // location.
   const sample = served.slice(0, 1).map(plainIngress)
   const test = (kept: readonly string[]): Promise<R | undefined> =>
     testIn(
@@ -116,14 +122,17 @@ async function rejectInvalid<R extends Rejection>(
   return invalid.size > 0
 }
 
-/** Whether nginx accepts the state without the settings classes that earlier states have left in it. */
+/**
+ * Reports whether nginx accepts the state without the unused settings classes (shared named locations) that are kept
+ * from earlier states.
+ */
 async function isValidAlone<R extends Rejection>(parts: RecoveryParts<R>, state: WantedState): Promise<boolean> {
   if (state.rendered.length === state.classes.length) return false
   return (await parts.test(parts.renderer.renderOnly(usable(parts), [...state.served.values()]))) === undefined
 }
 
-// An unused class may name a variable or a zone that is no longer defined. Until the new routes are pushed after the
-// reload, requests for a dropped class fail, so this is the last resort.
+// Drops the unused settings classes, because one may refer to a variable or zone that is no longer defined. This is the
+// last resort: after the reload, requests for a dropped class fail until the new routes are pushed.
 function dropUnusedClasses<R extends Rejection>({ renderer }: RecoveryParts<R>, state: WantedState): boolean {
   if (state.rendered.length === state.classes.length) return false
   renderer.keepClasses([])
@@ -138,7 +147,7 @@ async function rejectConflicting<R extends Rejection>(
   const test = withVariablesOf(served, (ingresses) =>
     parts.test(parts.renderer.render({ ...snapshot, ingresses: collectionOf(ingresses) }, () => 'serve')),
   )
-  // The search would blame the last Ingress for a failure that does not repeat.
+  // Confirms that the failure is reproducible. Otherwise the search would wrongly quarantine the last Ingress.
   const rejection = await test(served)
   if (rejection === undefined) return false
   const { guilty } = await findGuilty(served, rejection, test)
@@ -146,7 +155,8 @@ async function rejectConflicting<R extends Rejection>(
   return guilty.length > 0
 }
 
-// The rejected version may itself be the last good one, which a change elsewhere has broken.
+// Falls back to the last valid version of an Ingress, unless that is the rejected version: a change elsewhere may have
+// broken it.
 function quarantine<R extends Rejection>(parts: RecoveryParts<R>, version: Ingress, rejection: R): void {
   const { renderer, snapshot } = parts
   const current = snapshot.ingresses.get(version.metadata?.name ?? '', version.metadata?.namespace) ?? version

@@ -1,5 +1,5 @@
-// A model with new endpoints for some Services. Everything else of the model stays, so the
-// text of the configuration stays, too. Where endpoints do decide text, the answer is that only a translation can tell.
+// Updates the endpoints of some Services in a model without translating the cluster again. This is possible only if the
+// endpoints do not affect the text of nginx.conf. Deprecated, and kept for library users.
 
 import { type ClusterSnapshot, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import { errorHandling } from '../read/annotations/default-backend.ts'
@@ -10,11 +10,12 @@ import { withEndpoints } from '../read/translate/backends.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 
 /**
- * The model with the endpoints of these Services computed anew.
+ * Returns the model with the endpoints of these Services recomputed.
  *
- * @param snapshot - differs from the one that was translated in EndpointSlices of these Services only
- * @param services - `namespace/name`
- * @returns `undefined` where the change may reach the text: stream services, passthrough, default backends
+ * @param snapshot - must differ from the translated snapshot only in the EndpointSlices of these Services
+ * @param services - the changed Services, as `namespace/name`
+ * @returns `undefined` if the change may affect nginx.conf, as it does for stream services, SSL passthrough and default
+ * backends
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
@@ -33,7 +34,8 @@ export function refreshEndpoints(
   return { ...model, backends }
 }
 
-// Endpoints stand in the text of streams, and an empty backend with a default backend is another location.
+// Reports whether the endpoints of these Services can affect nginx.conf. Stream servers list their endpoints, and a
+// path with a `default-backend` annotation is rendered differently when its Service has none.
 function decidesText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
   if (model.options.balancing === 'static') return true
   if (model.stream.some(({ service }) => services.has(objectKey(service.namespace, service.name)))) return true
@@ -54,7 +56,8 @@ function decidesText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
   })
 }
 
-// A location whose own backend was empty names the default backend; its Service is still the one of the rule.
+// If a location's Service has no endpoints, its backend is the default backend, but `serviceName` is still the rule's
+// Service.
 function isMainOf(
   route: Model['servers'][number]['locations'][number]['route'],
   services: ReadonlySet<ObjectKey>,

@@ -1,5 +1,6 @@
-// Snapshot → wanted state of nginx. Serves the last good version of an Ingress whose new one is refused, and leaves out
-// what is in quarantine. Pure but for its memory of good versions.
+// Renders a cluster snapshot as the complete state that nginx should have: nginx.conf, files and shared memory. If an
+// update of an Ingress is rejected, its last valid version is served, and quarantined Ingresses are omitted. The only
+// state kept is those last valid versions and caches. Deprecated, and kept for library users.
 
 import {
   type ClusterSnapshot,
@@ -35,54 +36,66 @@ import type { NamedFile } from '../read/model/tls.ts'
 import { snapshotOfIngresses } from './additions.ts'
 import { refreshEndpoints } from './refresh-endpoints.ts'
 
-/** A wanted state with what led to it. */
+/** The state that nginx should have, with the input and the problems that produced it. */
 export interface WantedState extends NginxState {
   readonly problems: readonly Problem[]
-  /** Ingresses that the state is made of, in the version that was used; those served before first. */
+  /** The Ingresses that are served, in the version that was used. Those that nginx has already accepted come first. */
   readonly served: ReadonlyMap<ObjectKey, Ingress>
-  /** Every file the text names; contents decide the names. */
+  /** All files that nginx.conf refers to. Their names are derived from their contents. */
   readonly files: readonly NamedFile[]
-  /** The data of the main ConfigMap, as it was used. */
+  /** The data of the main ConfigMap that was used. */
   readonly settingTexts: SettingTexts
 }
 
-/** What becomes of an Ingress. Without a last good version, `previous` means `drop`. */
+/**
+ * Whether to serve an Ingress as it is, serve its last valid version (`previous`), or omit it (`drop`). If there is no
+ * valid version, `previous` means `drop`.
+ */
 export type IngressFate = 'serve' | 'previous' | 'drop'
 
-/** Makes wanted states. */
+/**
+ * Renders the states that nginx should have, and remembers the versions of Ingresses and settings that nginx last
+ * accepted.
+ */
 export interface StateRenderer {
-  /** The state of a snapshot; `fateOf` says which Ingresses are served in their last good version, or not at all. */
+  /** Renders a snapshot. `fateOf` decides which Ingresses are served in their last valid version, or not at all. */
   render(snapshot: ClusterSnapshot, fateOf: (ingress: Ingress) => IngressFate): WantedState
-  /** The state of a cluster that has only these Ingresses. Cheap, and leaves the caches of `render` alone. */
+  /** Renders a cluster that has only these Ingresses. This is cheap, and does not affect the caches of `render`. */
   renderOnly(snapshot: ClusterSnapshot, ingresses: readonly Ingress[]): WantedState
-  /** The settings that nginx accepted last. */
+  /** The settings that nginx last accepted. */
   readonly goodSettings: SettingTexts
-  /** Gives up the last good value of a setting, which nginx now rejects too. */
+  /** Discards the last valid value of a setting, because nginx now rejects that value too. */
   forgetSetting(key: string): void
-  /** Whether nginx has accepted this version of an Ingress. */
+  /** Reports whether nginx has accepted this version of an Ingress. */
   isAccepted(ingress: Ingress): boolean
-  /** Changes options from the next rendering on. */
+  /** Changes options for all later renderings. */
   configure(options: Partial<ControllerOptions>): void
-  /** Tells which classes of settings nginx has, so that those no route enters stay for a while. */
+  /**
+   * Records which settings classes (shared named locations) the running nginx has, so that unused ones can be kept for
+   * a while.
+   */
   keepClasses(names: readonly string[]): void
-  /** The state with the endpoints of these Services as they are now; `undefined` where only `render` can tell. */
+  /** Returns the state with the current endpoints of these Services, or `undefined` if the change needs `render`. */
   refresh(state: WantedState, snapshot: ClusterSnapshot, services: ReadonlySet<ObjectKey>): WantedState | undefined
-  /** Remembers the Ingresses of a state that nginx accepted as their last good versions. */
+  /** Records that nginx accepted a state. Its Ingresses, settings and extension become the last valid versions. */
   accept(state: WantedState): void
-  /** The same for the Ingresses alone. */
+  /** Like `accept`, but records only the Ingresses. */
   acceptIngresses(served: WantedState['served']): void
-  /** Whether there is a last good version of an Ingress. */
+  /** Reports whether an Ingress has a last valid version. */
   hasGood(key: ObjectKey): boolean
-  /** Uses an extension from the next rendering on. */
+  /** Sets the extension for all later renderings. */
   extend(extension: NamedExtension | undefined): void
-  /** Goes back to the last extension that nginx accepted; `undefined` when the one in use is that, else the one given up. */
+  /**
+   * Reverts to the last extension that nginx accepted. Returns the abandoned extension, or `undefined` if the accepted
+   * one was already in use.
+   */
   giveUpExtension(): NamedExtension | undefined
 }
 
 const noClasses: HeldClasses = { all: [], entered: [] }
 
 /**
- * Creates a renderer.
+ * Creates a `StateRenderer` that has no last valid versions yet.
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
@@ -175,7 +188,7 @@ function createPipeline(parts: StateRendererOptions): Pipeline {
     const { filesDir } = parts
     const certificate = defaultCertificateFile(model, parts.fallbackCertificate)
     const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }
-    // An extension that changes the whole tree expects a server for each host in it.
+    // An extension that transforms the tree expects a server block for each host, so it disables dynamic routing.
     const isRouted = parts.routes === 'data' && extension?.transform === undefined
     const { table, ...form } = isRouted
       ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))
@@ -190,7 +203,7 @@ function createPipeline(parts: StateRendererOptions): Pipeline {
   return { translator: createTranslator(parts.options), render }
 }
 
-/** The part of a state that depends on the form of the configuration. */
+/** The fields of a state that depend on whether dynamic routing is used. */
 type StateForm = Pick<NginxState, 'text' | 'frame' | 'classes' | 'rendered' | 'routed'> & {
   readonly table: RoutedConfig['table']
 }

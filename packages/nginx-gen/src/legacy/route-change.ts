@@ -1,5 +1,6 @@
-// The shortcut for changed routes. An entry of the table depends only on the routes of one hostname, so those are
-// rendered by themselves, at a cost that hardly depends on the size of the cluster.
+// A deprecated fast path for changed Gateway API routes, kept for library users. An entry of the routing table depends
+// only on the routes of one hostname, so only those routes are rendered. The cost hardly depends on the size of the
+// cluster.
 
 import { deepEqual, type EndpointSlice, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import {
@@ -16,14 +17,15 @@ import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts
 import { socketName } from '../read/model/gateway.ts'
 import type { WantedState } from './render-state.ts'
 
-/** Finds objects without going through all of them. */
+/** Looks up routes by hostname and EndpointSlices by Service, without scanning all objects. */
 export interface RouteIndex {
   routesOf(kind: 'HTTPRoute' | 'GRPCRoute', hostname: string): readonly GatewayRoute[]
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
 }
 
 /**
- * The snapshot with only the routes of these hostnames and their backends, and without Ingresses.
+ * Returns a snapshot with only the routes of these hostnames and their Services and EndpointSlices, and without
+ * Ingresses.
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
@@ -54,10 +56,10 @@ export function snapshotOfHostnames(
 }
 
 /**
- * The data to push so that nginx serves these hostnames as in `partial`, a rendering of `snapshotOfHostnames`. Backends
- * are only added: the next full sync removes those that are no longer used.
+ * Returns the data to push so that nginx serves these hostnames as in `partial`, which is a rendering of
+ * `snapshotOfHostnames`. Backends are only added; the next full sync removes the unused ones.
  *
- * @returns `undefined` where a reload or a full rendering is needed
+ * @returns `undefined` if a reload or a full rendering is needed
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */

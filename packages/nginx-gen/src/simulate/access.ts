@@ -1,4 +1,5 @@
-// The access phase: address lists, password, subrequest; `satisfy any` lets one of them do.
+// Simulates nginx's access phase for run.ts: `allow` and `deny`, basic authentication, and auth subrequests. With
+// `satisfy any`, passing one check is enough.
 // Source: nginx ngx_http_access_module, ngx_http_auth_basic_module, ngx_http_auth_request_module, satisfy.
 
 import { covers } from './address.ts'
@@ -6,17 +7,20 @@ import { inForce, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 import { expand, type RequestState, variable } from './variables.ts'
 
-/** What one check says; `unknown` where only the running service can tell. */
+/** The result of one access check. It is `unknown` if it depends on a password file or an auth service. */
 export interface AccessCheck {
   readonly node: SourceNode
   readonly verdict: 'allowed' | 'refused' | 'unknown'
   readonly status: number
   readonly what: string
-  /** What it means if this check decides. */
+  /** The tag that the trace gets if this check decides the request. */
   readonly fact: NonNullable<TraceStep['fact']>
 }
 
-/** All checks in force, the status they come to (`undefined`: the request goes on), and which of them decides. */
+/**
+ * Runs the access checks that apply to a request. Returns the checks that ran, the status of a denial (`undefined` if
+ * the request continues), and the tag of the deciding check.
+ */
 export function checkAccess(
   levels: readonly (readonly SourceNode[])[],
   state: RequestState,
@@ -26,7 +30,7 @@ export function checkAccess(
   )
   const refused = checks.filter((check) => check.verdict === 'refused')
   const satisfiesAny = inForce(levels, 'satisfy')[0]?.args[0] === 'any'
-  // Where all have to be satisfied the first refusal ends the phase: nobody is asked after it.
+  // With `satisfy all`, the first denial ends the phase, and later checks do not run.
   const [first] = refused
   if (!satisfiesAny && first !== undefined) {
     return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status, fact: first.fact }
@@ -34,12 +38,12 @@ export function checkAccess(
   const isAdmitted = satisfiesAny && checks.some(({ verdict }) => verdict === 'allowed')
   const fact = isAdmitted ? undefined : checks.findLast(({ verdict }) => verdict !== 'allowed')?.fact
   if (satisfiesAny && checks.some((check) => check.verdict !== 'refused')) return { checks, status: undefined, fact }
-  // With `any`, a 401 outlives a 403: the client may still log in.
+  // With `satisfy any`, 401 takes precedence over 403, because the client may still authenticate.
   const status = refused.find((check) => satisfiesAny && check.status === 401)?.status ?? refused[0]?.status
   return { checks, status, fact }
 }
 
-// `allow` and `deny` are one list: the innermost level that has either.
+// `allow` and `deny` form one list, which comes from the innermost block that has either directive.
 function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const level = levels.findLast((nodes) => nodes.some(isRule))
   const passed: SourceNode[] = []
@@ -65,7 +69,7 @@ function isRule(node: SourceNode): boolean {
 function passwordCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const node = inForce(levels, 'auth_basic')[0]
   const users = inForce(levels, 'auth_basic_user_file')[0]
-  // Without a file of users the module does nothing (ngx_http_auth_basic_handler).
+  // Without `auth_basic_user_file`, the module does nothing (ngx_http_auth_basic_handler).
   if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
   const has = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
   if (has) return { node, verdict: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }

@@ -1,14 +1,14 @@
-// Address lists of `allow`, `deny` and `geo`: an address, a CIDR, or `all`.
+// Matches client addresses against the arguments of `allow`, `deny` and `geo`, for the simulator.
 
 import { type Cidr, cidrOf, contains, familyBits, parseCidr, parseIp } from '@kubewire/kube-model'
 
-/** A CIDR, or an address as the CIDR that holds it alone. */
+/** Parses a CIDR, or a single address as a /32 or /128. Returns `undefined` for other text. */
 export function addressRange(text: string): Cidr | undefined {
   const address = parseIp(text)
   return address === undefined ? parseCidr(text) : cidrOf(address, familyBits(address.family))
 }
 
-/** Whether the address lies in what `text` names; a text that names nothing holds nothing. */
+/** Reports whether `address` matches `text`, which is an address, a CIDR or `all`. Invalid text matches nothing. */
 export function covers(text: string, address: string): boolean {
   if (text === 'all') return true
   const range = addressRange(text)

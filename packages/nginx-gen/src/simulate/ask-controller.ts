@@ -1,4 +1,5 @@
-// One request through ingress-ts or ingress-nginx: to the Gateway that takes it, or else to the Ingresses.
+// Simulates one request to an ingress controller, and is the entry point for the offline tools and test matchers. The
+// request goes to the Gateway that matches it, or else to the Ingresses.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { Model } from '../read/model/model.ts'
@@ -8,24 +9,27 @@ import { simulateIngress } from './ingress.ts'
 import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
 
-/** What happens to one share of the requests. */
+/** The trace and decision for one weighted share of the requests. */
 export interface Branch extends GatewayBranch {
   readonly decision: Decision
 }
 
-/** What the controller does with a request. */
+/** The result of simulating a request. */
 export interface ControllerAnswer {
-  /** Set if a listener of a Gateway takes it. */
+  /** Set if a Gateway's listener receives the request. */
   readonly gateway: GatewayTrace | undefined
-  /** One for each weighted backend of a route. An Ingress has one, whose decision lists its canary. */
+  /**
+   * One branch for each weighted backend of a route. An Ingress has a single branch, whose decision lists any canary.
+   */
   readonly branches: readonly [Branch, ...Branch[]]
 }
 
 /**
- * Simulates a request, and decides what becomes of it.
+ * Simulates a request, and classifies the outcome of each branch.
  *
- * @param gateway - `namespace/name` of the Gateway whose address the client uses; default: chosen by the host
- * @param traceIngresses - for a caller that brings its own configuration of the Ingresses
+ * @param gateway - the Gateway whose address the client connects to, as `namespace/name`; by default it is chosen by
+ * the host
+ * @param traceIngresses - replaces the simulation of Ingresses, for a caller that has its own nginx configuration
  */
 export function askController(
   model: Model,
@@ -44,9 +48,9 @@ export function askController(
 }
 
 /**
- * The same for a client that is known to use the address of the Ingresses.
+ * Like `askController`, but ignores Gateways, for a client that is known to connect to the address of the Ingresses.
  *
- * @param problems - those of the translation, which say why a location denies
+ * @param problems - the translation's problems, which explain why a location denies requests
  */
 export function askIngresses(model: Model, request: SimulatedRequest, problems?: readonly Problem[]): Branch {
   return ingressBranch(model, request, simulateIngress(model, request), problems)

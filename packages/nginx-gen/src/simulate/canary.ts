@@ -1,4 +1,5 @@
-// Canary selection for a simulated request; mirrors lua/kubewire/canary.lua.
+// Decides whether a simulated request goes to a backend or to its canary. This is a TypeScript copy of
+// lua/kubewire/canary.lua that returns probabilities instead of a random choice.
 
 import { md5 } from '@noble/hashes/legacy.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
@@ -7,17 +8,20 @@ import { type Backend, backendLabel } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
 import { fullRequest, type SimulatedRequest } from './request.ts'
 
-/** A backend that may get a request. */
+/** A backend that may get a request, with the probability that it does. */
 export interface ServingBackend {
   readonly backend: Backend
   readonly probability: number
-  /** What decides, where there is a canary. */
+  /** The reason for the choice. Set only if there is a canary. */
   readonly why?: string
-  /** Set where neither a header nor a cookie has decided. */
+  /** True if the canary's weight decides, rather than a header or a cookie. */
   readonly isByWeight?: boolean
 }
 
-/** The backends that may get a request which the configuration sends to `upstream`: one, or a canary pair. */
+/**
+ * Returns the backends that may get a request that the configuration sends to `upstream`: that backend, its canary, or
+ * both with their probabilities. The list is empty if the model has no such backend.
+ */
 export function servingBackends(
   model: Model,
   upstream: string | undefined,
@@ -41,7 +45,7 @@ export function servingBackends(
 
 const indexes = new WeakMap<Model, ReadonlyMap<string, Backend>>()
 
-/** The backends of a model, sorted out once for many requests. */
+/** Returns the backends of a model by name. The map is cached per model. */
 export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
   const index = indexes.get(model) ?? new Map(model.backends.map((backend) => [backend.name, backend]))
   indexes.set(model, index)
@@ -50,7 +54,7 @@ export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
 
 type Share = Omit<ServingBackend, 'backend'>
 
-/** An affinity cookie, `ENDPOINT|BACKEND`, keeps a client on the backend that it names. */
+/** Decides by the affinity cookie. Its value has the form `ENDPOINT|BACKEND`, and keeps a client on that backend. */
 function affinityShare(main: Backend, alternative: Backend, request: SimulatedRequest): Share | undefined {
   const hash = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
   const named = [main, alternative].find(({ name, affinity, endpoints }) => {
@@ -62,7 +66,10 @@ function affinityShare(main: Backend, alternative: Backend, request: SimulatedRe
   return named && { probability: named === main ? 0 : 1, why: `the affinity cookie names ${named.name}` }
 }
 
-/** Whether a request goes to the alternative, by the canary's own order: header, then cookie, then weight. */
+/**
+ * Returns the probability that the canary gets the request. Its header takes precedence over its cookie, and the cookie
+ * over the weight.
+ */
 function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | undefined {
   if (canary === undefined) return undefined
   const { headers } = fullRequest(request)
@@ -85,7 +92,7 @@ function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | un
 function headerDecision(value: string, wanted: string | undefined, pattern: string | undefined): 0 | 1 | undefined {
   if (wanted !== undefined) return value === wanted ? 1 : undefined
   if (pattern !== undefined) {
-    // A pattern that does not compile sends the request to the main backend; the translation reports it.
+    // If the pattern does not compile, the request goes to the main backend. The translation reports such a pattern.
     const compiled = compilePattern(pattern, false)
     if (compiled === undefined) return 0
     return compiled.test(value) ? 1 : undefined

@@ -1,4 +1,5 @@
-// Who makes the answer once a location is chosen, what the backend gets, which headers are added.
+// Simulates nginx's content phase for run.ts: which handler serves the request in the selected location, which URI and
+// headers the backend gets, and which response headers are added.
 // Source: nginx ngx_http_proxy_module (URI and headers), headers and headers-more modules.
 
 import { escapePath } from '../language/encoding/escape-path.ts'
@@ -6,13 +7,16 @@ import { inForce, type SourceNode } from './source-tree.ts'
 import type { RequestOutcome } from './trace.ts'
 import { expand, type RequestState } from './variables.ts'
 
-/** The content of a request for these levels (http, server, location …, innermost last). */
+/**
+ * Returns the directive that serves the request, and the outcome. `levels` contains the directives of `http`, the
+ * server and the locations, with the innermost last.
+ */
 export function contentOf(
   levels: readonly (readonly SourceNode[])[],
   locationText: string | undefined,
   state: RequestState,
 ): { readonly node: SourceNode | undefined; readonly outcome: RequestOutcome } {
-  // Handlers are not inherited by nested locations, but an `if` block takes its location's.
+  // Content handlers are not inherited from `http` or the server, but an `if` block inherits its location's handler.
   const handlers = levels.slice(2)
   const pass =
     inForce(handlers, 'proxy_pass')[0] ?? inForce(handlers, 'grpc_pass')[0] ?? inForce(handlers, 'fastcgi_pass')[0]
@@ -26,7 +30,7 @@ export function contentOf(
   return { node: undefined, outcome: { kind: 'other', by: 'static files' } }
 }
 
-/** Response headers that the configuration adds for this status. */
+/** Returns the response headers that `add_header` and `more_set_headers` add for this status. */
 export function addedHeaders(
   levels: readonly (readonly SourceNode[])[],
   status: number | undefined,
@@ -39,14 +43,14 @@ export function addedHeaders(
     const text = expand(value, state)
     if (text !== '') headers[name.toLowerCase()] = text
   }
-  // headers-more runs every level, outermost first.
+  // Unlike `add_header`, headers-more applies the directives of every level, outermost first.
   for (const level of levels) {
     for (const node of level.filter((child) => child.name === 'more_set_headers')) setMore(node, headers, state)
   }
   return headers
 }
 
-// Without `always`, add_header is limited to these.
+// Without `always`, `add_header` applies only to these statuses.
 const plainStatuses: ReadonlySet<number> = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308])
 
 function setMore(node: SourceNode, headers: { [name: string]: string }, state: RequestState): void {
@@ -85,7 +89,8 @@ function proxied(
   }
 }
 
-// With a URI in proxy_pass the part that the location matched is replaced; with variables the URI goes as it is.
+// Returns the request target that the backend gets. A URI in `proxy_pass` replaces the prefix that the location
+// matched. If `proxy_pass` contains variables, its URI is sent unchanged.
 function backendPath(
   uri: string | undefined,
   written: string,

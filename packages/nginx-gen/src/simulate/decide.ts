@@ -1,4 +1,5 @@
-// The one reading of a trace. `explain`, `diff`, the matchers, scenarios and the page switch on its result.
+// Classifies a simulation's trace as one outcome, such as proxied, redirected or denied. `explain`, `diff`, the test
+// matchers, scenarios and the web UI all use this result, so they cannot interpret a trace differently.
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
@@ -10,35 +11,45 @@ import { backendsByName, type ServingBackend, servingBackends } from './canary.t
 import { hostName, type SimulatedRequest } from './request.ts'
 import type { Trace, TraceStep } from './trace.ts'
 
-/** What becomes of a request. */
+/** The classified outcome of a request. */
 export type Outcome =
   | { readonly kind: 'proxied'; readonly isPassthrough: boolean }
   | { readonly kind: 'redirected'; readonly url: string }
-  /** `directive` is any other answer of nginx itself, such as the `return` of a snippet. */
+  /** `directive` covers any other response from nginx itself, such as the `return` of a snippet. */
   | { readonly kind: 'denied'; readonly by: 'listener' | 'no-rule' | 'address' | 'directive' }
-  /** A setting cannot be applied. `problems` is empty if the caller passed none. */
+  /** The request is denied because a setting cannot be applied. `problems` is empty if the caller passed none. */
   | { readonly kind: 'denied'; readonly by: 'problem'; readonly problems: readonly Problem[] }
   | { readonly kind: 'needs-credentials'; readonly by: 'password' | 'subrequest' | 'certificate' }
   | { readonly kind: 'no-endpoints' }
-  /** A regex cannot be evaluated, files or Lua answer, or the upstream is not a Service. */
+  /**
+   * The outcome is unknown because a regex cannot be evaluated, static files or Lua serve the request, or the upstream
+   * is not a Service.
+   */
   | { readonly kind: 'unknown'; readonly by: 'regex' | 'content' | 'upstream' }
 
-/** An outcome, and what the simulation found. It goes on as if credentials were accepted and such a regex did not match. */
+/**
+ * An outcome with the details that the simulation found. The details assume that credentials are accepted, and that a
+ * regex that cannot be evaluated does not match.
+ */
 export type Decision = Outcome & Found
 
 interface Found {
-  /** The status, if the controller answers by itself. */
+  /** The response status, if the controller responds itself instead of a backend. */
   readonly status: number | undefined
-  /** The backends that the rule leads to, whether or not they get the request. */
+  /** The backends of the matching rule, even if the request does not reach them. */
   readonly targets: readonly ServingBackend[]
-  /** The backends that get it over HTTP, the built-in default backend included. */
+  /** The backends that receive the request over HTTP, including the built-in default backend. */
   readonly backends: readonly ServingBackend[]
-  /** Both are absent for a request to a Gateway. */
+  /** `server` and `location` are `undefined` for a request to a Gateway. */
   readonly server: Server | undefined
   readonly location: Location | undefined
 }
 
-/** @param problems - those of the translation, which say why a location denies */
+/**
+ * Classifies the trace of a request, and finds the server, location and backends in the model.
+ *
+ * @param problems - the translation's problems, which explain why a location denies requests
+ */
 export function decideRequest(
   model: Model,
   request: SimulatedRequest,
@@ -57,7 +68,7 @@ export function decideRequest(
   const targets =
     main && isPassthrough ? [{ backend: main, probability: 1 }] : servingBackends(model, main?.name, request)
   const chosen = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
-  // Beside a canary, the share of a backend without endpoints gets 503.
+  // In a canary pair, the share of a backend without endpoints gets 503, so that backend is omitted.
   const backends = chosen.length > 1 ? chosen.filter(({ backend }) => backend.endpoints.length > 0) : chosen
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
   const status = outcome.kind === 'answer' ? outcome.status : isBuiltIn ? 404 : undefined
@@ -65,12 +76,12 @@ export function decideRequest(
   return { ...found, ...outcomeOf(request, trace, found, problems) }
 }
 
-/** Whether a backend is the controller's own, which answers 404. */
+/** Reports whether a backend is the controller's built-in default backend, which answers 404. */
 export function isBuiltInBackend({ name, service }: Backend): boolean {
   return name === defaultBackendName && service === undefined
 }
 
-/** In the order in which nginx decides. */
+/** Determines the outcome. The checks are in the order in which nginx makes them. */
 function outcomeOf(
   request: SimulatedRequest,
   trace: Trace,
@@ -90,7 +101,8 @@ function outcomeOf(
   if (has(trace, 'needs-password')) return { kind: 'needs-credentials', by: 'password' }
   if (has(trace, 'needs-subrequest')) return { kind: 'needs-credentials', by: 'subrequest' }
   if (url !== undefined) return { kind: 'redirected', url }
-  // Such a server answers by a directive where the simulated client, which has no certificate, lacks the name.
+  // The simulated client has no certificate, so a server that checks the common name rejects it with `return 403`.
+  // Report that as missing credentials.
   if (clientAuth?.matchCn !== undefined || (request.scheme === 'https' && clientAuth?.verifyClient === 'on'))
     return { kind: 'needs-credentials', by: 'certificate' }
   if (outcome.kind === 'other') return { kind: 'unknown', by: 'content' }
@@ -121,7 +133,7 @@ const serverIndex = oncePerObject(({ servers, wwwRedirects }: Model) => ({
   redirected: new Set(wwwRedirects.map(({ from }) => from)),
 }))
 
-/** The server of the model that has a host; `undefined` for a host that only redirects. */
+/** Returns the model's server for a host, or `undefined` for a host that only has a www redirect. */
 export function serverFor(model: Model, host: string): Server | undefined {
   const { byName, patterns, redirected } = serverIndex(model)
   if (redirected.has(host)) return undefined

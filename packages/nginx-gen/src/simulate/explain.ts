@@ -1,10 +1,14 @@
-// A trace as an explanation for people: where the request was, what decided, which object said so.
+// Formats a simulation's trace for people: which blocks the request passed through, what decided each step, and which
+// Kubernetes object caused it. Used by `explain` and by the failure messages of test matchers.
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 import type { ConfigNode } from '../language/syntax/node.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
 
-/** The steps of a trace, with the outcome as the first line; origins are the Ingresses the nodes were made from. */
+/**
+ * Converts a trace into an `Explanation` with the outcome as its first line, followed by the steps and headers. Its
+ * origins are the Ingresses that the matched locations were generated from.
+ */
 export function explainRequest(trace: Trace): Explanation {
   const origin = [...new Set(trace.location.map((node) => originOf(node.source)).filter((ref) => ref !== undefined))]
   const unread = trace.steps.flatMap(({ node }) => (node?.name === 'include' ? node.args : []))
@@ -30,7 +34,7 @@ export function explainRequest(trace: Trace): Explanation {
   }
 }
 
-/** One line for an outcome. */
+/** Describes an outcome in one line, such as `answers 308 to https://shop.example.org/api`. */
 export function printOutcome(outcome: RequestOutcome): string {
   switch (outcome.kind) {
     case 'refused':

@@ -1,4 +1,5 @@
-// The pure twin of lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
+// Simulates the filters of a Gateway API rule (its "action") for gateway.ts. This is a TypeScript copy of
+// lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
 import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entry.ts'
@@ -10,7 +11,13 @@ import type { Trace } from './trace.ts'
 import type { RequestState } from './variables.ts'
 import { variable } from './variables.ts'
 
-/** Answers the request, or changes it for the backend. `prefix` is what the match covered, `port` the client's. */
+/**
+ * Applies an action before the request is proxied. Returns a response if a filter answers the request. Otherwise it
+ * updates the variables in `state` and returns `undefined`.
+ *
+ * @param prefix - the path prefix that the rule matched
+ * @param port - the port that the client connected to
+ */
 export function beginAction(
   action: ActionEntry,
   prefix: string,
@@ -51,7 +58,9 @@ export function beginAction(
   return undefined
 }
 
-/** The trace with the changes that no directive shows. A removed header has an empty value. */
+/**
+ * Adds to a trace the header and path changes that Lua makes without a directive. A removed header has an empty value.
+ */
 export function finishAction(action: ActionEntry, request: FullRequest, trace: Trace): Trace {
   const apply = (
     headers: Record<string, string>,
@@ -83,7 +92,10 @@ export function finishAction(action: ActionEntry, request: FullRequest, trace: T
   }
 }
 
-/** The simulated authentication service admits the request, and sends no header. */
+/**
+ * Returns the request header changes. The simulated auth service allows the request and returns no headers, so those
+ * that would be copied from it are removed.
+ */
 function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
   const cleared = (auth?.copied ?? []).map(
     (name) => ({ action: 'remove', name, variable: auth?.variables[name] }) as const,

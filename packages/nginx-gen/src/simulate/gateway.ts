@@ -1,4 +1,5 @@
-// A request to a Gateway, through the table and the configuration that nginx would get.
+// Simulates a request to a Gateway, using the routing table and nginx.conf that ingress-ts would generate. Called by
+// `askController`, and exported from `@kubewire/nginx-gen/gateway`.
 
 import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import {
@@ -33,27 +34,30 @@ import { runningConfig } from './running-config.ts'
 import type { Trace } from './trace.ts'
 import { type RequestState, variable } from './variables.ts'
 
-/** What a Gateway does with a request. */
+/** The result of simulating a request to a Gateway. */
 export interface GatewayTrace {
   readonly port: GatewayPort
   readonly listener: ResolvedListener
-  /** The rules that match, by precedence. The first one takes the request; without any, the answer is 404. */
+  /**
+   * The matching rules, in order of precedence. The first one serves the request. If there is none, the response is
+   * 404.
+   */
   readonly rules: readonly { readonly route: ObjectRef; readonly rule: ResolvedRule; readonly match: MatchEntry }[]
-  /** One for each share of the requests. */
+  /** One branch for each weighted backend of the first rule, or a single branch if no rule matches. */
   readonly branches: readonly [GatewayBranch, ...GatewayBranch[]]
-  /** Other Gateways that have a rule for the request. */
+  /** The other Gateways that also have a rule for the request. */
   readonly others: readonly ObjectRef[]
-  /** Whether a regex could not be evaluated. */
+  /** Whether a regex could not be evaluated, so that nginx may choose another rule. */
   readonly isUncertain: boolean
 }
 
-/** What happens to one share of the requests. */
+/** The trace for one weighted share of the requests. */
 export interface GatewayBranch {
   readonly probability: number
   readonly trace: Trace
   readonly target?: RuleTarget | undefined
   readonly features?: FeatureValues | undefined
-  /** Whether the rule passes a protection because it only answers ACME challenges. */
+  /** Whether the rule is exempt from an access rule because it only answers ACME challenges. */
   readonly isExempt?: boolean
 }
 
@@ -62,10 +66,11 @@ const routesByName = oncePerObject(
 )
 
 /**
- * Traces a request; `undefined` if an Ingress takes it, or if no listener does.
+ * Simulates a request to the model's Gateways. Returns `undefined` if an Ingress serves the request, or if no listener
+ * matches it.
  *
- * @param gateway - `namespace/name` of the Gateway whose address the client uses. By default Ingresses keep their hosts,
- * as on a shared address, and of several Gateways the one with the most specific hostname is taken.
+ * @param gateway - the Gateway whose address the client connects to, as `namespace/name`. By default, Ingresses keep
+ * their hosts, as on a shared address, and the Gateway with the most specific hostname is chosen.
  */
 export function simulateGateway(model: Model, request: SimulatedRequest, gateway?: string): GatewayTrace | undefined {
   if (!model.gateway?.ports.length) return undefined
@@ -94,10 +99,10 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
     if (aliases.some((alias) => matchesHost(alias, host))) return undefined
     const isSolved = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
     const caught = matchRoute(lookupIn(table), { ...asked, host: isSolved ? catchAllHost : host, variable: () => '' })
-    // The table lacks the default server when an Ingress has it as a server block.
+    // No match means that an Ingress has the default server as a server block, so it is not in the table.
     if (caught.kind !== 'class' || caught.set['ingress_name']) return undefined
   }
-  // A gRPC match that wins a tie is in the table twice.
+  // A GRPCRoute match that wins a tie is in the table twice.
   const isRepeated = (match: MatchEntry, at: number): boolean =>
     match.source[0] === 'GRPCRoute' && found.matches.findIndex(({ source }) => source === match.source) < at
   const distinct = found.matches.filter((match, at) => !isRepeated(match, at))
@@ -126,7 +131,7 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   return { port, listener, rules, branches: [first, ...more], others, isUncertain: found.isUncertain }
 }
 
-/** Whether a TLS listener takes the connections for a host before they reach this port. */
+/** Reports whether a TLS passthrough listener takes the connections for a host before they reach this HTTPS port. */
 export function isPassedThrough({ gateway }: Model, { scheme, localPort }: GatewayPort, host: string): boolean {
   const names = coveringHostnames(host)
   return (scheme === 'https' ? (gateway?.passthrough ?? []) : []).some(({ own, hosts }) => {
@@ -144,7 +149,10 @@ function isForIngress(model: Model, host: string, uri: string): boolean {
   return hasIngressHost(model, host) || (solversOf(model).get(host)?.includes(uri) ?? false)
 }
 
-/** The listeners that could get the request, best first. On the host of an Ingress, only a solver route of an HTTP listener can, under either scheme. */
+/**
+ * Returns the listeners that could get the request, best first. For the host of an Ingress, only an HTTP listener with
+ * an ACME solver route qualifies, even for an HTTPS request.
+ */
 function candidates(
   { ports }: GatewayModel,
   table: RouteTable,
@@ -153,7 +161,7 @@ function candidates(
   isOfIngress: boolean,
 ): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly found: GatewayMatch }[] {
   const names = coveringHostnames(request.host)
-  // DNS sends a host to one Gateway, whatever the path.
+  // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path.
   const rank = ({ listener, hostnames: [name] }: GatewayMatch): number =>
     name === undefined ? names.length : Math.min(names.indexOf(listener), names.indexOf(name))
   return ports
@@ -210,7 +218,7 @@ function traceTarget(
   return { ...finished, outcome: { ...outcome, headers: { ...identity, ...outcome.headers } } }
 }
 
-/** The twin of `take_shared_origin` in lua/kubewire/route.lua. */
+/** A TypeScript copy of `take_shared_origin` in lua/kubewire/route.lua. */
 function takeSharedOrigin(state: RequestState): void {
   const scheme = variable('gateway_scheme_shared', state)
   state.values.set('pass_access_scheme', scheme)

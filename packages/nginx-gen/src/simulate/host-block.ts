@@ -1,5 +1,6 @@
-// A host of the routing table, written as the server block that `renderConfig` gives it. No request runs through that block:
-// it is how a trace names the host, the path, the Ingress and their settings.
+// Renders a host of the routing table as the equivalent `server` block, the one that `renderConfig` would produce. No
+// request is simulated in that block. A trace uses it only to show the host, path, Ingress and settings, which the
+// shared server and locations of dynamic routing do not name.
 
 import { mayHoist } from '../generate/nginx-conf/inherit.ts'
 import { defaultConfigPaths } from '../generate/nginx-conf/paths.ts'
@@ -27,18 +28,20 @@ const hostBlocks = oncePerObject((model: Model) => {
 })
 
 /**
- * The block for the `Host` of a request. Each is rendered when it is first needed.
+ * Returns the equivalent server block for a request's Host header. Each block is rendered on first use.
  *
- * @param routeHost - the entry of the table that the router chose, if it got that far
+ * @param routeHost - the name of the table entry that the Lua router chose, if the request got that far
  */
 export function hostBlock(model: Model, host: string, routeHost: string = hostName(host)): ServerMatch | undefined {
   const { redirects, blockFor } = hostBlocks(model)
   const served = redirects.get(routeHost) ?? serverFor(model, routeHost)
-  // A host has the same block on all ports.
+  // Any port will do, because a host has the same block on all of them.
   return served && matchServer(blockFor(served), fullRequest({ host, port: model.options.httpPort }))
 }
 
-/** The first argument of a directive, as the location that answered has or inherits it. */
+/**
+ * Returns the first argument of a directive in the location that served the traced request, including an inherited one.
+ */
 export function argumentInForce(model: Model, { server, location }: Trace, name: string): string | undefined {
   const outer = [httpLevel(runningConfig(model).nodes), hostBlocks(model).inherited]
   const inner = [server, ...location].map((node) => node?.children ?? [])

@@ -1,4 +1,5 @@
-// A request to an Ingress, through the table and the configuration that nginx would get.
+// Simulates a request to an Ingress, using the routing table and nginx.conf that ingress-ts would generate. Called by
+// `askController` and by the scenario runner.
 
 import type { Model } from '../read/model/model.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
@@ -14,8 +15,9 @@ import type { Trace, TraceStep } from './trace.ts'
 import { unknownPatternSteps } from './unknown-patterns.ts'
 
 /**
- * Traces a request. The router's server and a settings class are shared by many hosts, and name no Ingress. So `server` and
- * `location` of the trace are those of the host's own block, as callers of `explainIngress` and `ingressOf` expect.
+ * Simulates a request and returns its trace. With dynamic routing, many hosts share one server and one named location,
+ * which name no Ingress. The trace's `server` and `location` are therefore replaced by those of the host's equivalent
+ * server block, as callers of `explainIngress` and `ingressOf` expect.
  */
 export function simulateIngress(model: Model, request: SimulatedRequest): Trace {
   const running = runningConfig(model)
@@ -38,7 +40,10 @@ function callsRouter(location: SourceNode | undefined): boolean {
   return location?.children.some(({ code }) => code !== undefined && isRouterCall(code)) ?? false
 }
 
-/** The router's server has the regexes of other hosts' settings, and lacks those of this host's paths. */
+/**
+ * Replaces the shared server in a trace by the host's own. The warnings about unknown regexes are replaced too, because
+ * the shared server has the regexes of other hosts' settings and lacks those of this host's paths.
+ */
 function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { path = '/' }: SimulatedRequest): Trace {
   const steps = trace.steps.flatMap((step): readonly TraceStep[] => {
     if (step.fact === 'unknown-regex') return []
@@ -52,7 +57,7 @@ function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { pa
   return { ...trace, server: trace.server && server, steps }
 }
 
-/** Names the location of each route in place of the router's `location /` and its jump to a settings class. */
+/** Replaces the router's `location /` and its jump to a shared named location by the route's own location. */
 function withLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
   const uris = [...routedUris]
   const steps: TraceStep[] = []
@@ -64,7 +69,7 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
       continue
     }
     const uri = uris.shift() ?? ''
-    // The redirect of a whole host, such as `app-root`, belongs to no path.
+    // A host-wide redirect, such as that of `app-root`, belongs to no path.
     const isRouted = trace.steps[at + 1]?.fact === 'enters-class'
     const match = isRouted ? matchLocation(server.children, uri) : undefined
     const node = match?.path.at(-1)

@@ -1,5 +1,6 @@
-// The seam for Lua in a simulation, and the pure twin of our own rewrite step (lua/kubewire/redirect.lua, canary.lua).
-// nginx's rules do not say what Lua does; whoever wrote the code must.
+// The interface through which the simulator runs Lua blocks, and its implementation for this project's Lua code. The
+// simulator cannot execute Lua, so the caller supplies a function that models it. `kubewireLua` is a TypeScript copy of
+// the rewrite phase (lua/kubewire/redirect.lua, canary.lua).
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
 import { earlyAnswers } from '../generate/routing/settings-class.ts'
@@ -9,45 +10,60 @@ import { applyRouteData } from './route-data.ts'
 import type { TraceStep } from './trace.ts'
 import { type RequestState, variable } from './variables.ts'
 
-/** What a Lua block did: an answer, a named location to go on with, or only a note. `undefined`: nothing worth telling. */
+/**
+ * The effect of a Lua block: it sends a response (`answer`), jumps to a named location (`enter`), or only adds a step
+ * to the trace (`note`).
+ */
 export type LuaEffect =
   | {
       readonly kind: 'answer'
       readonly what: string
       readonly status: number
       readonly location?: string
-      /** It is given only to a request that passes the access checks. */
+      /** Whether the response is sent only after the request has passed the access checks. */
       readonly followsAccess?: boolean
       readonly fact?: TraceStep['fact']
     }
   | { readonly kind: 'enter'; readonly what: string; readonly location: string }
   | { readonly kind: 'note'; readonly what: string }
 
-/** Called with the code of the block and the state of the request, whose variables it may set. */
+/**
+ * Models a Lua block. It receives the block's code and the request's state, whose variables it may set. It returns
+ * `undefined` if the block has no effect to report.
+ */
 export type LuaPort = (code: string, state: RequestState) => LuaEffect | undefined
 
-/** What the running nginx would hold in its dictionaries. */
+/** The contents of a running nginx's shared dictionaries, as `kubewireLua` needs them. */
 export interface DataPlaneFacts {
-  /** Whether a certificate is registered for this host or mask. */
+  /** Reports whether a certificate is registered for this host or wildcard. */
   readonly hasCertificate: (host: string) => boolean
-  /** Whether the host is claimed, and its mask belongs to an alias. */
+  /**
+   * Reports whether the host must not use a matching wildcard certificate, because that belongs to another host's
+   * alias.
+   */
   readonly isUnderAlias?: (host: string) => boolean
-  /** Number of endpoints of a backend; `undefined` for an unknown one. */
+  /** Returns the number of endpoints of a backend, or `undefined` for an unknown backend. */
   readonly endpointCount: (backend: string) => number | undefined
-  /** Whether a backend has this qualified name, because several Services share its usual one. */
+  /**
+   * Reports whether a backend has this qualified name, which is used when several Services would get the same ordinary
+   * name.
+   */
   readonly isQualified?: (backend: string) => boolean
-  /** The probability that the canary of a backend gets a request with these headers. */
+  /** Returns the probability that a backend's canary gets a request with these headers. */
   readonly canaryShare?: (backend: string, headers: ReadonlyMap<string, string>) => number
-  /** The table of routes, where hosts are data. */
+  /** The routing table, if dynamic routing is used. */
   readonly routes?: RouteLookup
 }
 
-/** The twin of our rewrite steps: the router; the redirect to https, and 503 for a backend without endpoints. */
+/**
+ * Creates a model of the Lua code that ingress-ts runs in the rewrite phase: the router, the redirect to HTTPS, and 503
+ * for a backend without endpoints. To get one for a model, use `modelLua`.
+ */
 export function kubewireLua(facts: DataPlaneFacts): LuaPort {
   const hasEndpoints = (backend: string): boolean => (facts.endpointCount(backend) ?? 0) > 0
   return (code, state) => {
     const { values } = state
-    // `simulateGateway` traces the requests that a Gateway takes.
+    // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
     if (isRouterCall(code)) return enterRoute(facts.routes ?? (() => undefined), state)
     if (code.trim() === 'kubewire.count_hop()' && facts.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
       values.set('proxy_upstream_name', defaultBackendName)
@@ -74,12 +90,14 @@ export function kubewireLua(facts: DataPlaneFacts): LuaPort {
   }
 }
 
-/** Whether Lua code calls the router of Ingresses. On an address that Gateways share, the call has arguments. */
+/**
+ * Reports whether Lua code calls the router for Ingresses. On an address shared with Gateways, the call has arguments.
+ */
 export function isRouterCall(code: string): boolean {
   return /^kubewire\.route(_shared)?\([\w,]*\)$/.test(code.trim())
 }
 
-/** What the router reads of a request. */
+/** Extracts the parts of a request that the Lua router reads. */
 export function routedRequest(state: RequestState): RoutedRequest {
   return {
     host: variable('host', state),
@@ -94,7 +112,8 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   const match = matchRoute(lookup, routedRequest(state))
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
-  // nginx checks the body size and the trailing slash before a location sets its variables, and so does the router.
+  // nginx checks the body size and the trailing slash before a location sets its variables, and the router does the
+  // same.
   const isEarly = Object.values(earlyAnswers).some((name) => name in match.set)
   for (const name of Object.values(earlyAnswers)) state.values.set(name, '')
   for (const [name, value] of Object.entries(match.set))

@@ -1,20 +1,24 @@
-// Which location takes a URI: exact, then the longest prefix, then the first expression, also in nested blocks.
+// Selects the `location` for a URI as nginx does, for the simulator. An exact match wins, then the first matching
+// regex, then the longest prefix; `^~` on that prefix skips the regexes. Nested locations are searched too.
 // Source: nginx ngx_http_core_module location, ngx_http_core_find_location.
 
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 
-/** The chosen location and the rule that chose it. */
+/** The selected location, and the reason why it was selected. */
 export interface LocationMatch {
-  /** The blocks from the outermost location to the chosen one. */
+  /** The location blocks from the outermost to the selected one. */
   readonly path: readonly SourceNode[]
   readonly why: string
   readonly captures: ReadonlyMap<string, string>
-  /** nginx answers 301 to the URI with a slash at the end. */
+  /** Whether nginx answers 301 to add a trailing slash to the URI. */
   readonly redirectsToSlash: boolean
 }
 
-/** The location for a normalised URI; `undefined` when the level above answers itself. */
+/**
+ * Selects a location among the nodes of one block for a normalized URI. Returns `undefined` if none matches, in which
+ * case the enclosing block serves the request.
+ */
 export function matchLocation(level: readonly SourceNode[], uri: string): LocationMatch | undefined {
   const locations = locationsOf(level)
   const exact = locations.find((location) => location.modifier === '=' && location.text === uri)
@@ -42,7 +46,7 @@ function locationsOf(level: readonly SourceNode[]): readonly ReadLocation[] {
   return read
 }
 
-/** A location's modifier (`=`, `^~`, `~`, `~*`, `@` or none) and its text. */
+/** Splits a location's arguments into its modifier (`=`, `^~`, `~`, `~*`, `@` or none) and its path, regex or name. */
 export function readLocation(node: SourceNode): ReadLocation {
   const [first = '', second] = node.args
   if (second !== undefined) return { node, modifier: first, text: second }
@@ -79,7 +83,8 @@ function firstExpression(locations: readonly ReadLocation[], uri: string): Locat
   return undefined
 }
 
-// A location that proxies and ends in a slash sends its text without the slash there by 301 (auto_redirect).
+// Reports whether nginx redirects the URI to this location by adding a slash. It does so for a location that ends in a
+// slash and proxies (auto_redirect).
 function isSlashOf(location: ReadLocation, uri: string): boolean {
   if (!['', '^~', '='].includes(location.modifier) || location.text !== `${uri}/`) return false
   return location.node.children.some((child) => /^(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass$/.test(child.name))

@@ -1,20 +1,21 @@
-// Which server answers: first by the listener, then by name.
+// Selects the `server` block for a request as nginx does, for the simulator: first by port, then by exact name,
+// wildcard, regex and finally the default server.
 // Source: nginx "How nginx processes a request", ngx_http_core_module server_name.
 
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { type FullRequest, hostName } from './request.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 
-/** The chosen server and the rule that chose it. */
+/** The selected server, and the reason why it was selected. */
 export interface ServerMatch {
   readonly server: SourceNode
   readonly why: string
-  /** The name that matched, as nginx's `$server_name` has the first one. */
+  /** The server's first `server_name`, which is the value of nginx's `$server_name`. */
   readonly serverName: string
   readonly captures: ReadonlyMap<string, string>
 }
 
-/** The server block that answers, `undefined` when nothing listens on the port. */
+/** Selects the server for a request. Returns `undefined` if no server listens on its port. */
 export function matchServer(http: readonly SourceNode[], request: FullRequest): ServerMatch | undefined {
   const listener = listenerOn(http, request.port)
   if (listener === undefined) return undefined
@@ -33,7 +34,7 @@ interface NamedServer {
   readonly name: string
 }
 
-/** The servers of one port, sorted by what their names are. */
+/** The servers of one port, grouped by the kind of their names. */
 interface Listener {
   readonly exact: ReadonlyMap<string, NamedServer>
   readonly wildcards: readonly NamedServer[]
@@ -41,7 +42,7 @@ interface Listener {
   readonly fallback: { readonly server: SourceNode; readonly isDefault: boolean }
 }
 
-// As nginx builds its hashes: once for a configuration, not once for a request.
+// Like nginx's hash tables, this index is built once per configuration and not for each request.
 const listeners = new WeakMap<readonly SourceNode[], Map<number, Listener | undefined>>()
 
 function listenerOn(http: readonly SourceNode[], port: number): Listener | undefined {
@@ -59,7 +60,7 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
   const named = servers.flatMap((server) => namesOf(server).map((name): NamedServer => ({ server, name })))
   const exact = new Map<string, NamedServer>()
   for (const one of named) {
-    // `.example.org` is the name itself, too.
+    // A name such as `.example.org` also matches `example.org` itself.
     const host = one.name.replace(/^\./, '').toLowerCase()
     if (!exact.has(host)) exact.set(host, one)
   }
@@ -71,7 +72,7 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
   }
 }
 
-/** The first `server_name`, or the empty text. */
+/** Returns the first `server_name`, or the empty string. */
 function firstName(server: SourceNode): string {
   return namesOf(server)[0] ?? ''
 }
@@ -82,7 +83,7 @@ function namesOf(server: SourceNode): readonly string[] {
 
 function listensOn(server: SourceNode, port: number): boolean {
   const listens = childrenNamed(server.children, 'listen')
-  // A server without `listen` listens on port 80 (as root).
+  // A server without `listen` listens on port 80, if nginx runs as root.
   if (listens.length === 0) return port === 80
   return listens.some((listen) => listenPort(listen) === port)
 }
@@ -94,7 +95,7 @@ function isDefault(server: SourceNode, port: number): boolean {
   )
 }
 
-/** The port of a `listen` directive; `undefined` for a Unix socket. */
+/** Returns the port of a `listen` directive, or `undefined` for a Unix socket. */
 export function listenPort(listen: SourceNode): number | undefined {
   const address = listen.args[0] ?? ''
   if (address.startsWith('unix:')) return undefined
@@ -103,7 +104,7 @@ export function listenPort(listen: SourceNode): number | undefined {
   return port === undefined ? 80 : Number(port)
 }
 
-// The longest name with a leading asterisk, then the longest with a closing one.
+// Returns the longest matching name that starts with an asterisk, or else the longest that ends with one.
 function wildcard(names: readonly NamedServer[], host: string): ServerMatch | undefined {
   for (const side of [leadingLabel, closingLabel]) {
     let best: NamedServer | undefined
@@ -129,7 +130,7 @@ function closingLabel(name: string): string | undefined {
 
 function expression(names: readonly NamedServer[], host: string): ServerMatch | undefined {
   for (const { server, name } of names) {
-    // nginx compares expressions of server names without regard to case.
+    // nginx matches regex server names case-insensitively.
     const match = compilePattern(name.slice(1), true)?.exec(host)
     if (match) return { ...found(server, `server_name ${name} matches`), captures: capturesOf(match) }
   }

@@ -1,4 +1,5 @@
-// What the dictionaries of a running nginx would hold for a model, for the twin of our Lua code.
+// Builds the simulator's model of the Lua code for a translated cluster, by giving `kubewireLua` the data that a
+// running nginx would have in its shared dictionaries.
 
 import { namesUnderAliases } from '../generate/routing/listed-names.ts'
 import type { RouteLookup } from '../generate/routing/match.ts'
@@ -8,14 +9,17 @@ import { kubewireLua, type LuaPort } from './lua-port.ts'
 
 const known = new WeakMap<Model, LuaPort>()
 
-/** The Lua of an nginx that serves this model: its certificates and the endpoints of its backends. */
+/**
+ * Returns the `lua` option of `simulateRequest` for a model. It simulates HTTPS redirects by the model's certificates,
+ * and 503 for backends without endpoints. The result is cached per model.
+ */
 export function modelLua(model: Model): LuaPort {
   const lua = known.get(model) ?? readModel(model)
   known.set(model, lua)
   return lua
 }
 
-/** The same where hosts are data. */
+/** Like `modelLua`, for a configuration with dynamic routing and this routing table. */
 export function routedLua(model: Model, routes: RouteLookup): LuaPort {
   return readModel(model, routes)
 }

@@ -1,4 +1,5 @@
-// A stream server in front of the HTTP servers, which chooses by the server name of the TLS handshake.
+// Simulates SSL passthrough for run.ts: a stream server in front of the HTTP servers, which routes connections by the
+// SNI name of the TLS handshake.
 // Source: ngx_stream_ssl_preread_module, ngx_stream_map_module.
 
 import { compilePattern } from '../language/values/pattern.ts'
@@ -6,12 +7,18 @@ import { listenPort } from './match-server.ts'
 import { type FullRequest, hostName } from './request.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 
-/** Where the stream server sends a connection. */
+/**
+ * Where the stream server sends a connection: to a local HTTPS port (`terminated`), or directly to a backend
+ * (`passed`).
+ */
 export type Preread =
   | { readonly kind: 'terminated'; readonly node: SourceNode; readonly port: number }
   | { readonly kind: 'passed'; readonly node: SourceNode; readonly target: string }
 
-/** `undefined` unless such a server has the port of an HTTPS request. */
+/**
+ * Follows an HTTPS request through the stream server on its port. Returns `undefined` if no such server routes by SNI
+ * name.
+ */
 export function followPreread(nodes: readonly SourceNode[], request: FullRequest): Preread | undefined {
   if (request.scheme !== 'https') return undefined
   const stream = childrenNamed(nodes, 'stream').flatMap(({ children }) => children)
@@ -34,7 +41,10 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
   return { kind: 'passed', node, target: second.startsWith('$') ? 'the backend' : second }
 }
 
-/** The request as the HTTP server sees it. If that takes the client from a header which is absent, it is the stream server. */
+/**
+ * Returns the request as the HTTP server behind the stream server sees it. If the HTTP server reads the client's
+ * address from a header that is missing, it sees the stream server's address, 127.0.0.1.
+ */
 export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
   const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''
   const knowsClient =
@@ -44,7 +54,7 @@ export function afterPreread(http: readonly SourceNode[], request: FullRequest, 
   return { ...request, port, clientAddress: knowsClient ? request.clientAddress : '127.0.0.1' }
 }
 
-/** The entry of a map. One with wildcard names is not evaluated. */
+/** Returns the map entry for a host. A map with the `hostnames` flag is not evaluated. */
 function entryFor(entries: readonly SourceNode[], host: string): SourceNode | undefined {
   if (childrenNamed(entries, 'hostnames').length > 0) return undefined
   return (

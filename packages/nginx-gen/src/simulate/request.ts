@@ -1,40 +1,43 @@
-// The request that a simulation is asked about, and nginx's normalisation of its target.
+// The request that the simulator takes as input, and nginx's normalization of its path and host.
 // Source: nginx ngx_http_parse_complex_uri, ngx_http_core_module merge_slashes.
 
-/** One request as a client would send it. */
+/** An HTTP request to simulate, as a client would send it. */
 export interface SimulatedRequest {
-  /** `http` unless given. */
+  /** Default: `http`. */
   readonly scheme?: 'http' | 'https'
-  /** The Host header, with port if the client would send one; also the SNI of a TLS handshake. */
+  /** The Host header, with a port if the client would send one. It is also the SNI name of an HTTPS request. */
   readonly host: string
-  /** Request target as sent: path and query. `/` unless given. */
+  /** The request target as sent, with path and query. Default: `/`. */
   readonly path?: string
-  /** `GET` unless given. */
+  /** Default: `GET`. */
   readonly method?: string
-  /** Names in any case. */
+  /** The request headers. Names are case-insensitive. */
   readonly headers?: { readonly [name: string]: string }
-  /** 127.0.0.1 unless given. */
+  /** The client's IP address. Default: 127.0.0.1. */
   readonly clientAddress?: string
-  /** The address of a proxy that the connection comes from. nginx is taken to know the client's address all the same. */
+  /**
+   * The address of a proxy that the connection comes through. The simulation assumes that nginx still learns
+   * `clientAddress`.
+   */
   readonly proxyAddress?: string
-  /** Port of the listener; 80 or 443 by the scheme unless given. */
+  /** The port that the client connects to. Default: 80 for HTTP and 443 for HTTPS. */
   readonly port?: number
 }
 
-/** A request with everything filled in. */
+/** A `SimulatedRequest` with all defaults applied. */
 export interface FullRequest {
   readonly scheme: 'http' | 'https'
   readonly host: string
   readonly target: string
   readonly method: string
-  /** Lower-case names. */
+  /** Keyed by lower-case header name. */
   readonly headers: ReadonlyMap<string, string>
   readonly clientAddress: string
   readonly proxyAddress?: string
   readonly port: number
 }
 
-/** Fills in the defaults. */
+/** Applies the defaults to a request, and adds its Host header. */
 export function fullRequest(request: SimulatedRequest): FullRequest {
   const scheme = request.scheme ?? 'http'
   const headers = new Map<string, string>([['host', request.host]])
@@ -51,7 +54,10 @@ export function fullRequest(request: SimulatedRequest): FullRequest {
   }
 }
 
-/** The URI nginx matches locations with, and the query. `undefined`: nginx answers 400. */
+/**
+ * Splits a request target into the query and the decoded, normalized URI that nginx matches locations against. Returns
+ * `undefined` if nginx would answer 400.
+ */
 export function normalizeTarget(
   target: string,
   mergesSlashes = true,
@@ -76,13 +82,16 @@ export function normalizeTarget(
   return { uri: `/${parts.join('/')}`, args: mark === -1 ? '' : beforeFragment.slice(mark + 1) }
 }
 
-/** The host nginx compares with server names: lower case, no port, no closing dot. */
+/**
+ * Normalizes a Host header as nginx does before it compares server names: lower case, without a port or a trailing dot.
+ */
 export function hostName(host: string): string {
   const bare = /^\[[^\]]*\]/.exec(host)?.[0] ?? host.split(':')[0] ?? ''
   return bare.toLowerCase().replace(/\.$/, '')
 }
 
-// Percent decoding as bytes read as UTF-8; a broken escape is a bad request.
+// Percent-decodes a path as UTF-8, or byte by byte if it is not valid UTF-8. Returns `undefined` for a malformed escape
+// or `%00`.
 function decodePath(path: string): string | undefined {
   if (!path.includes('%')) return path
   if (/%(?![0-9a-f]{2})/i.test(path) || /%00/.test(path)) return undefined

@@ -1,26 +1,30 @@
-// The directives of the rewrite module: `set`, `if`, `return`, `rewrite`, `break`, in the order of the file.
+// Simulates the directives of nginx's rewrite module for run.ts: `set`, `if`, `return`, `rewrite` and `break`, in the
+// order in which they are written.
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
 import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'
 import type { SourceNode } from './source-tree.ts'
 import { expand, type RequestState } from './variables.ts'
 
-/** What the directives of one block came to. */
+/** The result of running the rewrite directives of one block: the request either continues or gets a response. */
 export type RewriteResult =
   | { readonly kind: 'continue'; readonly ifBlocks: readonly SourceNode[]; readonly uriChanged: boolean }
   | {
       readonly kind: 'return'
-      /** The blocks it stands in; the last one's settings are in force. */
+      /** The `if` blocks that the request entered. The settings of the last one apply. */
       readonly ifBlocks: readonly SourceNode[]
       readonly status: number
       readonly text: string | undefined
       readonly node: SourceNode
     }
 
-/** A step worth telling: which directive, and what it did. */
+/** Adds a step to the trace, with the directive and a description of its effect. */
 export type TellStep = (node: SourceNode, what: string) => void
 
-/** Runs the directives of one level on the state. `uriChanged` asks for another search of a location. */
+/**
+ * Runs the rewrite directives of one block, and updates `state`. If the result has `uriChanged`, the caller must select
+ * a location again.
+ */
 export function runRewrite(level: readonly SourceNode[], state: RequestState, tell: TellStep): RewriteResult {
   const progress: Progress = { uriChanged: false, stopped: false, ifBlocks: [] }
   const ended = runLevel(level, state, tell, progress)
@@ -66,7 +70,7 @@ function runLevel(
 
 function returned(node: SourceNode, state: RequestState): Returned {
   const [first = '', second] = node.args
-  // `return URL;` alone is a 302.
+  // `return URL;` without a status is a 302 redirect.
   if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expand(first, state), node }
   const text = second === undefined ? undefined : expand(second, state)
   return { kind: 'return', status: Number(first), text, node }
@@ -86,7 +90,7 @@ function rewriteUri(node: SourceNode, state: RequestState, tell: TellStep, progr
   const before = state.uri
   state.uri = path
   state.wasRewritten = true
-  // The query of the request is appended, unless the replacement ends in a question mark.
+  // The request's query is appended to the new one, unless the replacement ends in a question mark.
   if (query.length > 0) {
     const own = query.join('?')
     state.args = target.endsWith('?') || state.args === '' ? own.replace(/\?$/, '') : `${own}&${state.args}`
@@ -97,6 +101,7 @@ function rewriteUri(node: SourceNode, state: RequestState, tell: TellStep, progr
   return undefined
 }
 
+/** Evaluates the condition of an `if`. File tests such as `-f` assume that the file does not exist. */
 function holds(node: SourceNode, state: RequestState): boolean {
   const [left = '', operator, right = ''] = node.args
   if (left.startsWith('-') || left.startsWith('!-')) return left.startsWith('!')

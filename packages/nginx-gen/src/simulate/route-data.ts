@@ -1,4 +1,5 @@
-// The pure twin of lua/kubewire/route_data.lua.
+// Applies a route's data from the routing table, such as its source ranges and CORS origins, to a simulated request.
+// This is a TypeScript copy of lua/kubewire/route_data.lua.
 
 import type { RouteLookup } from '../generate/routing/match.ts'
 import { directive, literal } from '../language/syntax/node.ts'
@@ -7,7 +8,10 @@ import type { RouteData } from '../read/model/route-data.ts'
 import { sourceTree } from './source-tree.ts'
 import type { RequestState } from './variables.ts'
 
-/** Applies the entry that the router has named; false if the table lacks it. Source ranges become the directives that they stand for. */
+/**
+ * Applies the table entry with this key to `state`, and returns false if the entry is missing. Source ranges are
+ * converted to the equivalent `allow` and `deny` directives.
+ */
 export function applyRouteData(key: string | undefined, lookup: RouteLookup, state: RequestState): boolean {
   const data = key === undefined ? {} : (lookup(key) as RouteData | undefined)
   if (data === undefined) return false

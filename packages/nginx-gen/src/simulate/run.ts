@@ -1,5 +1,6 @@
-// A request through a configuration tree, phase by phase, as nginx would take it. Knows nginx's rules and nothing of
-// ours, so any parsed nginx.conf can be asked. What only a running system knows (backends, passwords) stays open.
+// The nginx simulator: it takes a request through a configuration tree, phase by phase, as nginx would. It implements
+// only nginx's own rules, so it works on any parsed nginx.conf. Whatever depends on a running system, such as backend
+// responses and passwords, is reported as unknown.
 
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
@@ -16,23 +17,27 @@ import { unknownPatternSteps } from './unknown-patterns.ts'
 import { unreadIncludeSteps } from './unread-includes.ts'
 import { expand, type RequestState } from './variables.ts'
 
-/** What a simulation may ask besides the tree. */
+/** The options of `simulateRequest`. */
 export interface SimulateOptions {
-  /** Stands in for Lua blocks; without it they do nothing. */
+  /** Models the configuration's Lua blocks, such as `modelLua(model)`. Without it, Lua blocks do nothing. */
   readonly lua?: LuaPort
 }
 
 /**
- * Takes one request through a tree: listener, server, rewrite, location, access, content, error pages.
+ * Simulates one request against a configuration tree, through nginx's phases: listener, server, rewrite, location,
+ * access, content and error pages. The tree can come from `renderConfig` or `parseConfig`. Format the result with
+ * `printOutcome` or `explainRequest`.
  *
- * @returns a trace whose outcome is nginx's own answer or the request that a backend gets
+ * @returns a trace whose outcome is nginx's own response, or the request that a backend gets
  * @see nginx "How nginx processes a request"; ngx_http_core_module phases
  */
 export function simulateRequest(tree: ConfigTree, request: SimulatedRequest, options: SimulateOptions = {}): Trace {
   return simulateSource(sourceTree(tree), request, options)
 }
 
-/** The same for a tree that was read before, when many requests are asked. */
+/**
+ * Like `simulateRequest`, for the result of `sourceTree`. Use it to simulate many requests against one configuration.
+ */
 export function simulateSource(
   nodes: readonly SourceNode[],
   request: SimulatedRequest,
@@ -113,14 +118,15 @@ function runServer(run: Run): RequestOutcome {
   return runLocations(run)
 }
 
-// An `if` block that holds is a location of its own: its settings are in force from there on.
+// Runs the rewrite directives of a block. An `if` whose condition is true acts as a nested location, so its settings
+// apply from then on.
 function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
   const result = runRewrite(level, run.state, tellRewrite(run))
   run.levels = [...run.levels, ...result.ifBlocks.slice(-1).map((block) => block.children)]
   return result
 }
 
-// nginx gives up after ten rewrites to another location (500).
+// nginx answers 500 after ten internal redirects to another location.
 const mostRewrites = 10
 
 function runLocations(run: Run): RequestOutcome {
@@ -187,7 +193,8 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   return outcome
 }
 
-// `error_page 404 = @named` or a URI: the answer is made again by that location, once per page.
+// Applies `error_page`: a matching status is served again by the named location or URI. Error pages are not applied
+// recursively.
 function errorPages(run: Run, outcome: RequestOutcome, depth: number): RequestOutcome {
   if (outcome.kind !== 'answer' || outcome.status < 300 || depth > 0) return outcome
   for (const node of inForce(run.levels, 'error_page')) {
@@ -233,8 +240,8 @@ function answer(
     : { kind: 'answer', status: result.status, body: result.text }
 }
 
-// A redirect to a path gets scheme, host and port in front (ngx_http_header_filter): the host as nginx holds it, the port
-// where it is not the scheme's own.
+// Makes a redirect to a path absolute, as ngx_http_header_filter does. It prepends the scheme, the normalized host, and
+// the port unless that is the scheme's default.
 function absolute({ state, levels }: Run, target: string): string {
   const isOff = (name: string): boolean => inForce(levels, name)[0]?.args[0] === 'off'
   if (!target.startsWith('/') || isOff('absolute_redirect')) return target

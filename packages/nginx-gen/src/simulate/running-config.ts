@@ -1,4 +1,5 @@
-// What the nginx of ingress-ts holds for a model. Requests to Ingresses and to Gateways are simulated on it.
+// Renders the configuration that the nginx of ingress-ts would run for a model, in the form that the simulator needs.
+// Requests to both Ingresses and Gateways are simulated against it.
 
 import type { RouteLookup } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
@@ -11,20 +12,26 @@ import type { LuaPort } from './lua-port.ts'
 import { routedLua } from './model-lua.ts'
 import { type SourceNode, sourceTree } from './source-tree.ts'
 
-/** nginx.conf, the routing table, and the Lua that reads the table. */
+/** The nodes of nginx.conf, the routing table, and the model of the Lua code that reads the table. */
 export interface RunningConfig {
   readonly nodes: readonly SourceNode[]
   readonly table: RouteTable
   readonly lua: LuaPort
 }
 
-/** Renders a model once, in the form that `chooseForm` gives the daemon for the same options. */
+/**
+ * Renders a model in the form that `chooseForm` selects for the controller with the same options. The result is cached
+ * per model.
+ */
 export const runningConfig: (model: Model) => RunningConfig = oncePerObject((model: Model) => {
   const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
   return { nodes: sourceTree(tree), table, lua: routedLua(model, cachedLookup(table)) }
 })
 
-/** An entry is JSON with all paths of its host, and a tool may send a request to each of them. */
+/**
+ * Caches parsed entries, because one entry contains all paths of its host and a tool may send a request to each of
+ * them.
+ */
 function cachedLookup(table: RouteTable): RouteLookup {
   const lookup = lookupIn(table)
   const entries = new Map<string, HostEntry | undefined>()

@@ -1,24 +1,25 @@
-// The tree as the simulator walks it: texts as nginx holds them, each node with the node it came from, so that a trace
-// can name objects. Raw text is parsed here: nginx would read it too.
+// Converts a configuration tree into the form that the simulator walks, and looks up directives in it. Arguments become
+// plain strings, and snippets are parsed. Each node keeps a reference to its source node, so that a trace can name the
+// Kubernetes object behind it.
 
 import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { argumentText } from '../language/syntax/quote.ts'
 
-/** One node as nginx reads it. */
+/** A directive or block with its arguments as plain strings. `source` is the tree node that it was converted from. */
 export interface SourceNode {
   readonly name: string
   readonly args: readonly string[]
   readonly children: readonly SourceNode[]
-  /** Code of a Lua block. */
+  /** The code of a Lua block. */
   readonly code?: string
   readonly source: ConfigNode
 }
 
-// Locations with equal settings share their nodes.
+// A cache, because locations with equal settings share their nodes.
 const inLocations = new WeakMap<ConfigNode, SourceNode[]>()
 
-/** Reads a tree once, for any number of requests. */
+/** Converts a tree for `simulateSource`. The result can be reused for any number of requests. */
 export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[] {
   return tree.flatMap((node): SourceNode[] => {
     switch (node.kind) {
@@ -41,14 +42,14 @@ export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[]
   })
 }
 
-// Many requests are asked of one tree: what a level holds under each name is sorted out at the first question. Lists of
-// nodes never change, so the list itself is the key.
+// Each block's children are indexed by name on first use, because many requests are simulated against one tree. Lists
+// of nodes never change, so the list itself is the cache key.
 const levelIndexes = new WeakMap<readonly SourceNode[], ReadonlyMap<string, readonly SourceNode[]>>()
-// Short levels are walked faster than they are indexed.
+// Scanning a list up to this length is faster than indexing it.
 const fewNodes = 12
 const none: readonly SourceNode[] = []
 
-/** Children of that name. */
+/** Returns the nodes that have this name, in order. */
 export function childrenNamed(nodes: readonly SourceNode[], name: string): readonly SourceNode[] {
   if (nodes.length <= fewNodes) return nodes.filter((node) => node.name === name)
   let index = levelIndexes.get(nodes)
@@ -69,17 +70,17 @@ function indexByName(nodes: readonly SourceNode[]): ReadonlyMap<string, readonly
   return index
 }
 
-/** What the `http` block holds; of several, all of it. */
+/** Returns the children of the `http` block. If there are several such blocks, their children are concatenated. */
 export function httpLevel(nodes: readonly SourceNode[]): readonly SourceNode[] {
   const [only = none, ...more] = childrenNamed(nodes, 'http').map((node) => node.children)
   return more.length === 0 ? only : [only, ...more].flat()
 }
 
 /**
- * The directives of a name that are in force in the innermost of these blocks: nginx inherits them from the outer level
- * only where the inner one has none.
+ * Returns the directives of one name that apply in the innermost block. As in nginx, a block inherits them from the
+ * enclosing block only if it has none itself.
  *
- * @param levels - children of http, server, location …, outermost first
+ * @param levels - the children of `http`, the server and each location, outermost first
  */
 export function inForce(levels: readonly (readonly SourceNode[])[], name: string): readonly SourceNode[] {
   for (let at = levels.length - 1; at >= 0; at--) {

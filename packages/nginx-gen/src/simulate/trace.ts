@@ -1,14 +1,14 @@
-// What a simulation answers: the way of the request through the blocks, and what became of it.
+// The types of a simulation's result: the steps that a request takes through the configuration, and its outcome.
 
 import type { SourceNode } from './source-tree.ts'
 
-/** One step on the way. */
+/** One step of a simulated request: the nginx phase, the directive or block involved, and a description. */
 export interface TraceStep {
   readonly phase: 'listen' | 'server' | 'rewrite' | 'location' | 'access' | 'content' | 'error-page'
   readonly node: SourceNode | undefined
   readonly what: string
   readonly why?: string
-  /** What the step means for the request, where that shows in no other field. */
+  /** A machine-readable tag for an event that the trace's other fields do not show. */
   readonly fact?:
     | 'passthrough'
     | 'unknown-regex'
@@ -19,48 +19,51 @@ export interface TraceStep {
     | 'needs-subrequest'
 }
 
-/** What became of the request. */
+/** The final result of a simulated request. */
 export type RequestOutcome =
-  /** No listener on that port, or the TLS handshake is rejected. */
+  /** Nothing listens on the port, or the TLS handshake is rejected. */
   | { readonly kind: 'refused' }
-  /** nginx answers itself. */
+  /** nginx sends the response itself. */
   | { readonly kind: 'answer'; readonly status: number; readonly location?: string; readonly body?: string }
-  /** The request goes to a backend. */
+  /** The request is proxied to a backend. */
   | {
       readonly kind: 'proxy'
-      /** `proxy_pass`, `grpc_pass`, `fastcgi_pass`. */
+      /** The directive: `proxy_pass`, `grpc_pass` or `fastcgi_pass`. */
       readonly by: string
-      /** Target with variables filled in, as far as they are known. */
+      /** The directive's argument, with the known variables expanded. */
       readonly target: string
-      /** Value of `$proxy_upstream_name`, or the name in the target. */
+      /** The value of `$proxy_upstream_name`, or else the host in `target`. */
       readonly upstream: string
-      /** Method and request target that the backend gets. */
+      /** `method` and `path` are the method and request target that the backend gets. */
       readonly method: string
       readonly path: string
-      /** Request headers that the configuration sets, lower-case names; empty values are not sent. */
+      /**
+       * The request headers that the configuration sets, by lower-case name. nginx does not send those with an empty
+       * value.
+       */
       readonly headers: { readonly [name: string]: string }
     }
-  /** Something else answers: files, Lua, the status page. */
+  /** Another handler serves the request, such as static files, Lua or the status page. */
   | {
       readonly kind: 'other'
       readonly by: string
-      /** What `try_files` falls back to when it finds no file: a named location, a URI or a code behind `=`. */
+      /** The fallback of `try_files` if no file exists: a named location, a URI, or `=` and a status code. */
       readonly otherwise?: string
     }
 
-/** Result of `simulateRequest`. */
+/** The result of `simulateRequest`: the steps of the request, the selected server and location, and the outcome. */
 export interface Trace {
   readonly steps: readonly TraceStep[]
   readonly server: SourceNode | undefined
-  /** The location that answered, innermost last. */
+  /** The location that served the request, preceded by any locations that enclose it. */
   readonly location: readonly SourceNode[]
   readonly outcome: RequestOutcome
-  /** Response headers that the configuration adds, lower-case names. */
+  /** The response headers that the configuration adds, by lower-case name. */
   readonly responseHeaders: { readonly [name: string]: string }
-  /** Values of variables set on the way. */
+  /** The final values of the variables that were set during the request. */
   readonly variables: { readonly [name: string]: string }
-  /** Variables that were read and whose value only a running nginx knows. */
+  /** The variables that were read but whose value only a running nginx knows. They were treated as empty. */
   readonly unknownVariables: readonly string[]
-  /** Set if a listener of a Gateway took the request. */
+  /** True if a Gateway's listener received the request. */
   readonly isGateway?: boolean
 }

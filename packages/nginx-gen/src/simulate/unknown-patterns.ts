@@ -1,4 +1,5 @@
-// Regular expressions of a server that the simulator cannot evaluate. The trace names them, since they may decide.
+// Finds the regexes in a server that the simulator cannot evaluate. The trace lists them, because in a real nginx they
+// may change the outcome.
 
 import { compilePattern, mayHitMatchLimit } from '../language/values/pattern.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
@@ -11,7 +12,7 @@ interface UsedPattern {
   readonly isCompiled: boolean
 }
 
-/** One step for each regex of a block that cannot be evaluated for this request target. */
+/** Returns a trace step for each regex in a block that cannot be evaluated for this request target. */
 export function unknownPatternSteps(block: SourceNode, target: string): readonly TraceStep[] {
   return patternsOf(block)
     .filter(({ pattern, isCompiled }) => !isCompiled || mayHitMatchLimit(pattern, target))

@@ -1,12 +1,13 @@
-// Included files are not read. The trace names those on the request's path, since they may decide.
+// Finds the `include` directives that apply to a simulated request. The simulator does not read included files, so the
+// trace lists them, because they may change the outcome.
 
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 
-/** Files of nginx's own distribution, which neither route nor deny. */
+/** Matches the standard files that ship with nginx, which neither route nor deny requests. */
 const harmless = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
 
-/** One step for each `include` in the blocks that the request entered. */
+/** Returns a trace step for each `include` in the blocks that the request entered. */
 export function unreadIncludeSteps(levels: readonly (readonly SourceNode[])[]): readonly TraceStep[] {
   return levels
     .flatMap((level) => childrenNamed(level, 'include'))

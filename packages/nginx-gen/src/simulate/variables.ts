@@ -1,4 +1,5 @@
-// Variables of a simulated request: nginx's own, `set`, captures, `map` and `geo`; and the expansion of a text.
+// Evaluates nginx variables for the simulator: built-in variables, those from `set` and regex captures, and those
+// defined by `map` and `geo`.
 // Source: nginx ngx_http_variables.c, ngx_http_map_module, ngx_http_geo_module.
 
 import { contains, parseIp } from '@kubewire/kube-model'
@@ -7,26 +8,29 @@ import { addressRange } from './address.ts'
 import { type FullRequest, hostName } from './request.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 
-/** The changing state of one request. */
+/** The mutable state of one simulated request. */
 export interface RequestState {
   readonly request: FullRequest
   readonly http: readonly SourceNode[]
   serverName: string
   uri: string
-  /** Whether a rewrite made the URI, be it what it was: the backend then gets it as normalised. */
+  /**
+   * Whether a rewrite has set the URI, even to the same value. The backend then gets the normalized URI instead of the
+   * original target.
+   */
   wasRewritten: boolean
   args: string
-  /** Captures of the last pattern that matched. */
+  /** The capture groups of the last regex that matched. */
   captures: ReadonlyMap<string, string>
-  /** Values of `set` and of named captures. */
+  /** The variables assigned by `set` and by named capture groups. */
   readonly values: Map<string, string>
-  /** Names that were asked for and that the simulation does not know; they count as empty. */
+  /** The variables that were read but that the simulator does not know. They are treated as empty. */
   readonly unknown: Set<string>
-  /** The `allow` and `deny` rules of the route's data. They apply after those of the configuration. */
+  /** The `allow` and `deny` rules from the routing table. They are checked after those in nginx.conf. */
   routeRules?: readonly SourceNode[]
 }
 
-/** A text with its variables filled in. */
+/** Replaces each `$name` and `${name}` in a text by the variable's value. */
 export function expand(text: string, state: RequestState): string {
   if (!text.includes('$')) return text
   return text.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (_, braced?: string, bare?: string) =>
@@ -34,7 +38,7 @@ export function expand(text: string, state: RequestState): string {
   )
 }
 
-/** The value of one variable; unknown ones are empty and noted in the state. */
+/** Returns the value of a variable. An unknown variable is empty, and is added to `state.unknown`. */
 export function variable(name: string, state: RequestState): string {
   if (/^\d+$/.test(name)) return state.captures.get(name) ?? ''
   const known = state.values.get(name) ?? mapped(name, state) ?? builtIn(name, state)
@@ -116,7 +120,8 @@ function mapped(name: string, state: RequestState): string | undefined {
   return undefined
 }
 
-// Exact keys (letter case ignored), then host masks with `hostnames`, then expressions in order, then the default.
+// Evaluates a `map`. It tries exact keys (case-insensitively), then wildcards if the map has `hostnames`, then regexes
+// in order, and finally the default.
 function mapValue(map: SourceNode, state: RequestState): string {
   const key = expand(map.args[0] ?? '', state)
   const low = key.toLowerCase()
@@ -147,7 +152,7 @@ function mapValue(map: SourceNode, state: RequestState): string {
 
 const mapSwitches: ReadonlySet<string> = new Set(['hostnames', 'include', 'volatile'])
 
-// A backslash before a key keeps it from being a switch or an expression.
+// Removes the backslash that stops a key from being read as a keyword or a regex.
 function plainKey(name: string): string {
   return name.startsWith('\\') ? name.slice(1) : name
 }

@@ -1,4 +1,5 @@
-// Request tables for tests: what a configuration does with a request, one row each. A failing row prints the trace.
+// Table-driven tests of an nginx configuration, exported from `@kubewire/nginx-gen/testing`. Each row simulates one
+// request, and a failing row prints the request's trace.
 
 import { printExplanation } from '@kubewire/kube-model'
 import type { ConfigTree } from '../language/syntax/node.ts'
@@ -7,11 +8,12 @@ import { type SimulateOptions, simulateRequest } from '../simulate/run.ts'
 import { answersOf, readRequest } from './read-request.ts'
 import type { RequestRow } from './request-row.ts'
 
-/** A tree, or a function that makes one when the table runs. */
+/** A configuration tree, or a function that returns one when each test runs. */
 export type TreeUnderTest = ConfigTree | (() => ConfigTree)
 
 /**
- * Defines one test per row. Vitest and jest are found by themselves; for node:test, pass `{ describe, test }` as `runner`.
+ * Defines a test suite named `what`, with one test per row. Vitest and Jest are detected automatically. For node:test,
+ * pass `{ describe, test }` as `runner`.
  *
  * @example
  * describeRequests('the shop', parseConfig(text).value, [
@@ -42,7 +44,8 @@ interface TestRunner {
   readonly test: (name: string, body: () => void) => void
 }
 
-// Importing vitest would break every other runner. Its workers publish its API under this name, for in-source tests.
+// Finds the test runner through globals, because importing Vitest would break other runners. Vitest's workers expose
+// its API as `__vitest_index__`, for in-source tests.
 function currentRunner(): TestRunner {
   const scope = globalThis as Partial<TestRunner> & { readonly __vitest_index__?: TestRunner }
   const { describe, test } = scope.__vitest_index__ ?? scope

@@ -1,14 +1,21 @@
-// A simulation on a machine that fails, in steps of a quarter of a second. Not part of the package's entry points.
+// A simulated controller whose machine has outages, such as a full disk, for the tests of control/sync/. Time advances
+// in steps of 250 ms. Not exported from the package.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Rejection } from '../control/quarantine/isolate.ts'
 import type { Candidate } from '../control/sync/sync-port.ts'
 import { rejectionOf, Simulation } from './sync-simulation.ts'
 
-/** `names`: nothing under .test resolves. `memory`: every `nginx -t` exits with 1. `socket`: no push arrives. */
+/**
+ * The kinds of outage. With `names`, no `*.example.test` name resolves. With `memory`, every `nginx -t` exits with 1.
+ * With `fork`, `nginx -t` cannot start. With `disk`, no new file can be written. With `socket`, no push reaches nginx.
+ */
 export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
 
-/** Each `nginx -t` takes one step, so an outage can begin or end anywhere in a search. */
+/**
+ * A `Simulation` with the outages in `failing`. Each `nginx -t` takes one step, so an outage can begin or end at any
+ * point of the search for an invalid object.
+ */
 export class FailingMachine extends Simulation {
   readonly failing: Set<(typeof outages)[number]> = new Set()
   tests = 0

@@ -1,4 +1,5 @@
-// Tests of requests, under any test runner.
+// The entry point `@kubewire/nginx-gen/testing`: helpers that test how requests are served. They work with any test
+// runner.
 
 export { describeRequests, type TreeUnderTest } from './describe-requests.ts'
 export { type IngressUnderTest, ingressOf } from './ingress-of.ts'

@@ -1,4 +1,5 @@
-// The front of some objects for tests: the configuration of their Ingresses, and what it does with a request.
+// `ingressOf`, which simulates an ingress controller for objects in memory, so that a test can check how requests are
+// served.
 
 import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -13,25 +14,37 @@ import type { Trace } from '../simulate/trace.ts'
 import { otherClaim } from './other-claims.ts'
 import { readRequest } from './read-request.ts'
 
-/** Serves requests as an ingress controller with these objects would; no network. */
+/** A simulated ingress controller. It answers requests as a real one with the same objects would, without a network. */
 export interface IngressUnderTest {
   readonly model: Model
-  /** What is wrong with the objects, and what was inferred. */
+  /** The problems in the objects, and notes about what was inferred. */
   readonly problems?: readonly Problem[]
-  /** For each Service port, its names: `namespace/name:number` and `namespace/name:port-name`. */
+  /** The names of each Service port: `namespace/name:number` and `namespace/name:port-name`. */
   readonly servicePorts?: readonly (readonly string[])[]
-  /** Why the trace of a request may not be what happens to it. `isServed`: a rule of this controller takes it. */
+  /**
+   * Returns the reason why the trace may differ from what a cluster does, or `undefined` if it is reliable. `isServed`
+   * says whether a rule of this controller matches the request.
+   */
   doubt?(request: SimulatedRequest, trace: Trace, isServed: boolean): string | undefined
-  /** The same objects with other ages, where these are not known and may decide a request. */
+  /**
+   * Returns simulations of the same objects in other orders of creation, if their ages are unknown and could affect the
+   * request.
+   */
   inOtherOrders?(request: SimulatedRequest): readonly IngressUnderTest[]
-  /** Traces `[METHOD ][http[s]://]host/path`. Of the weighted backends of a route, the first is taken. */
+  /**
+   * Simulates a request, given as an object or as `[METHOD ][http[s]://]host/path`. If a route has several weighted
+   * backends, the first is used.
+   */
   request(request: string | SimulatedRequest): Trace
 }
 
 /**
- * Simulates an ingress controller with these objects. Endpoints and an IngressClass that they lack are inferred, as by the command line.
+ * Simulates an ingress controller with these objects. Missing endpoints and a missing IngressClass are inferred, as the
+ * `kubewire` command does.
  *
- * @param isAlone - the test is about this controller alone; otherwise `.not.toServe` throws for a host of another class
+ * @param options - the controller's flags, with the defaults of ingress-nginx
+ * @param isAlone - whether to ignore other controllers; if false, `.not.toServe` throws for a host that another class
+ * may serve
  * @example
  * const trace = ingressOf(objects).request('GET https://shop.example.org/tea')
  */

@@ -1,4 +1,5 @@
-// One request against an expectation. The expectation is read in full first, so a typo always throws.
+// Implements the `toServe` matcher, which compares one simulated request with an expected result. The expectation is
+// validated first, so a typo in it always throws, even under `.not`.
 
 import { printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
@@ -11,7 +12,7 @@ import type { IngressUnderTest } from './ingress-of.ts'
 import { answersOf, readRequest } from './read-request.ts'
 import type { ExpectedAnswer } from './request-row.ts'
 
-/** The matcher `toServe`, for `expect.extend` of jest or vitest. */
+/** The `toServe` matcher, to pass to `expect.extend` in Jest or Vitest. */
 export const requestMatchers: { readonly toServe: typeof toServe } = { toServe }
 
 function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answer: ExpectedAnswer): MatchResult {
@@ -29,7 +30,8 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
       : branches.map(({ trace }) => front.doubt?.(request, trace, isServed)).find(Boolean)
   const found = branches.flatMap((branch) => spellings(front, branch))
   const pass = found.some((names) => names.includes(wanted))
-  // What this controller does with a request that it has a rule for holds whoever else serves the host.
+  // If this controller has a rule for the request, a passing result stands even if another controller also serves the
+  // host.
   const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
   if (doubt !== undefined && !(pass && hasRule && !routed?.isUncertain))
     throw new Error(`the answer is not known: ${doubt}`)
@@ -45,7 +47,7 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
         !code.startsWith('CLI_ASSUMED') &&
         (!name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)),
     )
-    // A rejected Ingress has no location, so the trace cannot name it.
+    // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always listed.
     const rejections = (front.problems ?? []).filter(({ effect }) => effect === 'rejects')
     return [
       `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
@@ -63,7 +65,10 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
   return { pass, message }
 }
 
-/** The expectation in the spelling of `spellings`. */
+/**
+ * Validates an expectation and converts it to the format of `spellings`. Throws if it is malformed or names an unknown
+ * Service.
+ */
 function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: ExpectedAnswer): string {
   if (
     typeof answer === 'string' &&
@@ -94,7 +99,7 @@ function namesOf({ name, service, port, servicePort }: Backend): readonly string
   return [key, `${key}:${servicePort?.port ?? port}`, name]
 }
 
-/** For each backend that may get the request, all the ways to name it. */
+/** Returns, for each backend that may get the request, all the expectations that match it. */
 function spellings(front: IngressUnderTest, { trace, decision }: Branch): readonly (readonly string[])[] {
   const { outcome } = trace
   const { backends: serving } = decision

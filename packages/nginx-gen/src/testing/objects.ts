@@ -1,14 +1,14 @@
-// Further builders for tests of this package: Secrets and ConfigMaps from plain text.
+// Builds ConfigMaps and Secrets from plain text, for the tests of this package.
 
 import type { ConfigMap, Secret } from '@kubewire/kube-model'
 
-/** A ConfigMap from `namespace/name`. */
+/** Builds a ConfigMap. `key` is `namespace/name`. */
 export function configMap(key: string, data: { readonly [key: string]: string }): ConfigMap {
   const [namespace = '', name = ''] = key.split('/')
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name }, data }
 }
 
-/** A Secret from `namespace/name`; values are plain text here. */
+/** Builds a Secret, and base64-encodes its values. `key` is `namespace/name`. */
 export function secret(key: string, data: { readonly [key: string]: string }): Secret {
   const [namespace = '', name = ''] = key.split('/')
   const encoded = Object.fromEntries(Object.entries(data).map(([field, text]) => [field, toBase64(text)]))

@@ -1,14 +1,16 @@
-// The Ingresses and routes of other controllers. The simulation does not know what becomes of their hosts.
+// Detects Ingresses and routes of other controllers that may serve a host. `ingressOf` simulates only one controller,
+// so it reports the result for such a host as uncertain.
 import { type ClusterSnapshot, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Model } from '../read/model/model.ts'
 
 /**
- * Names an object of another class that may serve a host.
+ * Describes an Ingress or route of another class that may serve `host`, or returns `undefined` if there is none.
  *
  * @param own - the Ingresses that this controller has accepted or rejected
- * @param isServed - this controller has a rule for the request, so a rule without a host is no rival
+ * @param isServed - whether this controller has a rule for the request; if so, other controllers' rules without a host
+ * are ignored
  */
 export function otherClaim(
   snapshot: ClusterSnapshot & GatewaySnapshot,

@@ -1,8 +1,10 @@
-// A certificate with its key, and a key of nobody, for tests. Made with openssl: EC P-256, O=Example, CN=tea.example,
-// names tea.example and *.tea.example, address 192.0.2.7, valid for a hundred years; and one of the same key with nothing
-// but CN=milk.example. They guard nothing.
+// Certificates and keys for the tests of this package. They were made with openssl, and protect nothing.
 
-/** PEM texts. */
+/**
+ * PEM texts. `certificate` belongs to `key`: EC P-256, O=Example, CN=tea.example, with the alternative names
+ * tea.example, *.tea.example and 192.0.2.7, valid for a hundred years. `commonNameOnly` has the same key,
+ * CN=milk.example and no alternative names. `otherKey` matches neither certificate.
+ */
 export const pem: {
   readonly certificate: string
   readonly key: string

@@ -1,9 +1,9 @@
-// Requests and their outcomes as short texts.
+// Converts between simulated requests and outcomes and the short texts that request tables and `toServe` use for them.
 
 import type { SimulatedRequest } from '../simulate/request.ts'
 import type { RequestOutcome } from '../simulate/trace.ts'
 
-/** `[METHOD ][http[s]://]host/path` as a request. */
+/** Parses `[METHOD ][http[s]://]host/path` into a request. An object is returned unchanged. */
 export function readRequest(text: string | SimulatedRequest): SimulatedRequest {
   if (typeof text !== 'string') return text
   const parts = /^(?:([A-Z]+) )?(?:(https?):\/\/)?([^/]*)(\/.*)?$/s.exec(text)
@@ -16,7 +16,7 @@ export function readRequest(text: string | SimulatedRequest): SimulatedRequest {
   }
 }
 
-/** All spellings that fit an outcome, the most telling one first. */
+/** Returns all expectation texts that match an outcome, the most specific first. */
 export function answersOf(outcome: RequestOutcome): readonly string[] {
   switch (outcome.kind) {
     case 'refused':

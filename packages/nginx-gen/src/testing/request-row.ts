@@ -1,10 +1,10 @@
-// A row of a request table.
+// The types of the rows that `describeRequests` takes.
 
 import type { SimulatedRequest } from '../simulate/request.ts'
 
 /**
- * What a row expects: `backend NAME` (upstream), `backend NAME /path` (with the path that the backend sees), a status
- * such as `404`, or `301 https://…` with the exact target.
+ * The expected result of a request: `backend NAME` for an upstream, `backend NAME /path` to also check the path that
+ * the backend gets, a status such as `404`, or a redirect with its exact target, such as `301 https://…`.
  */
 export type ExpectedAnswer = string
 

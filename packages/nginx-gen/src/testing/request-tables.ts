@@ -1,9 +1,10 @@
-// Facts about nginx as tables: which server, which location, what rewriting and access do. The simulator and a real
-// nginx answer the same rows (here and in the repository's test/), so neither can drift from the other.
+// Test tables that describe nginx's behaviour: server selection, location selection, rewrites and access checks. The
+// same rows run against the simulator (in this package) and against a real nginx (in the repository's test/), which
+// keeps the two consistent.
 
 import type { RequestRow } from './request-row.ts'
 
-/** One table: the inside of an `http` block and what it does with requests. */
+/** A test table: its title, the contents of an `http` block, and requests with their expected results. */
 export interface RequestTable {
   readonly what: string
   readonly servers: string
@@ -14,7 +15,8 @@ const answering = (name: string, names: string, more = ''): string =>
   `server { listen 80 ${more}; server_name ${names}; location / { return 200 ${name}; } location /pass { proxy_pass http://${name}; } }`
 
 /**
- * Request tables for upstream names and a file `users` (user `x`, password `y`) that the caller provides.
+ * The tables of nginx's behaviour. To run them on a real nginx, the caller must define the upstreams and a password
+ * file `users` (user `x`, password `y`).
  *
  * @deprecated Since 0.2.0. Use `describeRequests` with tables of your own.
  */

@@ -1,5 +1,5 @@
-// A small cluster for tests of this package: one Ingress `shop/front` for tea.example with the annotations of a test,
-// and what they become. Not part of the package's entry points.
+// A small test fixture: one Ingress `shop/front` for the host tea.example, with the annotations that a test supplies.
+// It also has helpers that extract lines from the rendered configuration. Not exported from the package.
 
 import { type KubeObject, type Problem, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
@@ -9,10 +9,10 @@ import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 
-/** What a test varies. */
+/** The parts of the fixture that a test can change. */
 export interface ShopOptions {
   readonly annotations?: { readonly [name: string]: string }
-  /** Data of the main ConfigMap. */
+  /** The data of the main ConfigMap. */
   readonly configMap?: { readonly [key: string]: string }
   readonly path?: string
   readonly pathType?: string
@@ -21,7 +21,7 @@ export interface ShopOptions {
   readonly options?: Partial<ControllerOptions>
 }
 
-/** A translated and rendered shop. */
+/** The fixture's translation, problems and rendered configuration. */
 export interface Shop {
   readonly translation: Translation
   readonly problems: readonly Problem[]
@@ -29,7 +29,7 @@ export interface Shop {
   readonly text: string
 }
 
-/** Translates and renders the shop; annotation names are given without prefix. */
+/** Translates and renders the fixture. Annotation names are given without their prefix. */
 export function shop(test: ShopOptions = {}): Shop {
   const { host = 'tea.example', path = '/', pathType = 'Prefix' } = test
   const annotations = Object.fromEntries(
@@ -52,18 +52,21 @@ export function shop(test: ShopOptions = {}): Shop {
   return { translation, problems: translation.problems, tree, text: printConfig(tree) }
 }
 
-/** Lines of the location `head` of the server `host`, without indentation; nested blocks included. */
+/**
+ * Returns the lines of the location that starts with `head` in the server for `host`, including nested blocks.
+ * Indentation and semicolons are removed.
+ */
 export function locationLines(built: Shop, head = 'location /', host = 'tea.example'): readonly string[] {
   return linesOf(blocksIn(serverOf(built, host), 'location').find((block) => headOf(block) === head))
 }
 
-/** Lines of the server `host` outside its locations. */
+/** Returns the lines of the server for `host`, except its locations. */
 export function serverLines(built: Shop, host = 'tea.example'): readonly string[] {
   const children = serverOf(built, host).filter((node) => !(node.kind === 'block' && node.name === 'location'))
   return linesOf({ kind: 'block', name: 'server', args: [], children })
 }
 
-/** First lines of the locations of the server `host`, in order. */
+/** Returns the opening line of each location in the server for `host`, in order. */
 export function locationHeads(built: Shop, host = 'tea.example'): readonly string[] {
   return blocksIn(serverOf(built, host), 'location').map(headOf)
 }

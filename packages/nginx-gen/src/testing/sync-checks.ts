@@ -1,4 +1,5 @@
-// What the tests of sync/ ask of a simulation. Not part of the package's entry points.
+// Helpers with which the tests of control/ inspect a simulated cluster, its pipeline and its nginx. Not exported from
+// the package.
 
 import { printProblem } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
@@ -15,20 +16,22 @@ import type { Simulation } from './sync-simulation.ts'
 
 type Running = Pick<Simulation, 'nginx'>
 
-/** The nginx that the pipeline wants now. */
+/** Returns the nginx.conf and shared memory that the pipeline currently wants nginx to have. */
 export function wantedBy(cluster: Cluster): Running {
   const { frame, outputs } = cluster.updated()
   return { nginx: { text: frame.textWith(outputs.classes.values()), data: wholeData(outputs) } }
 }
 
-/** Acts as if nginx had accepted what the pipeline wants now, and returns what is new. */
+/**
+ * Acts as if nginx had accepted the pipeline's current output, and returns what has changed since the last acceptance.
+ */
 export function accept(cluster: Cluster): ReturnType<ReturnType<typeof checkpoint>> {
   const pipeline = cluster.updated()
   for (const table of [...Object.values(pipeline.outputs.data), pipeline.outputs.files]) table.commit()
   return checkpoint(pipeline)()
 }
 
-/** The sorted codes of the problems, each with the name of its object. */
+/** Returns the pipeline's problems as sorted `CODE object-name` strings. */
 export function problemsOf(cluster: Cluster): readonly string[] {
   return cluster
     .updated()
@@ -37,14 +40,17 @@ export function problemsOf(cluster: Cluster): readonly string[] {
     .sort()
 }
 
-/** The hosts of Ingresses in the routing table of the running nginx. */
+/** Returns the sorted Ingress hosts in the routing table of the running nginx. */
 export function hostsIn({ nginx }: Running): readonly string[] {
   return Object.keys(nginx?.data.routes ?? {})
     .filter((key) => /^[a-z*]/.test(key))
     .sort()
 }
 
-/** Who answers a request to a routed host: `namespace/name` of the Ingress, `503` for a denial, or `404`. */
+/**
+ * Returns what serves a request to a host in the routing table: the Ingress as `namespace/name`, `503` for a denied
+ * path, `404` for the default backend, or `redirect` or `none`.
+ */
 export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
   const match = matchRoute(lookupIn(nginx?.data.routes ?? {}), { host, uri, args: '', variable: () => '' })
   if (match.kind !== 'class') return match.kind
@@ -54,14 +60,18 @@ export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
   return backend === 'upstream-default-backend' ? '404' : `${namespace}/${name}`
 }
 
-/** What the pipeline has, and what a translation of the whole cluster gives. */
+/**
+ * Returns the incremental pipeline's output and the result of translating the whole cluster at once. The two should be
+ * equal.
+ */
 export function withFullTranslation(world: Cluster): readonly [object, object] {
   const pipeline = world.updated()
   const { value: model, problems } = translateCluster(world.snapshot(), pipeline.options.options)
   const { frame, outputs } = pipeline
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })
-  // The pipeline reports a missing Service for each Ingress that names it, not only for the first.
+  // Ignores `NGX_BACKEND`: the pipeline reports a missing Service for every Ingress that uses it, and the full
+  // translation only for the first.
   const printed = (all: typeof problems): readonly string[] =>
     [...new Set(all.filter(({ code }) => code !== 'NGX_BACKEND').map(printProblem))].sort()
   return [
@@ -85,7 +95,7 @@ export function withFullTranslation(world: Cluster): readonly [object, object] {
   ]
 }
 
-/** The pipeline keeps files, and the objects that they come from, outside its model. */
+/** Clears the files and the objects that they were loaded from, which the pipeline keeps outside its model. */
 function comparable({ gateway, ...model }: Model): object {
   return { ...model, gateway: gateway && { ...gateway, loaded: [] }, files: [] }
 }

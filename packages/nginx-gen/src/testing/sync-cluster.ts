@@ -1,4 +1,5 @@
-// A cluster and its pipeline, without an nginx, for the tests of sync/. Not part of the package's entry points.
+// An in-memory cluster connected to the controller's pipeline, without an nginx, for the tests of control/. Not
+// exported from the package.
 
 import {
   type EndpointSlice,
@@ -13,7 +14,7 @@ import type { Change } from '../control/graph/inputs.ts'
 import { Pipeline, type PipelineOptions } from '../control/pipeline/pipeline.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 
-/** The flags of every simulation. */
+/** The default controller options of every simulated cluster. */
 export const simulatedOptions: Partial<ControllerOptions> = {
   watchWithoutClass: true,
   configMap: 'shop/settings',
@@ -39,11 +40,11 @@ function serviceOf({ metadata }: KubeObject): string {
   return `${metadata?.namespace}/${metadata?.labels?.['kubernetes.io/service-name']}`
 }
 
-/** The cluster. Its changes are noted in the pipeline. */
+/** A mutable set of objects. `put` and `remove` notify the pipeline, as informers would. */
 export class Cluster {
-  /** Secrets that the informers have not read yet. */
+  /** The Secrets that the informers have not read yet. */
   readonly unread: Set<string> = new Set()
-  /** The addresses of DNS names. */
+  /** The addresses that DNS names resolve to. */
   readonly addresses: Map<string, readonly string[]> = new Map()
   pipeline: Pipeline
   readonly #options: PipelineOptions
@@ -85,13 +86,13 @@ export class Cluster {
     return this
   }
 
-  /** The pipeline, after it has recomputed what the changes affect. */
+  /** Lets the pipeline recompute what the changes affect, and returns it. */
   updated(): Pipeline {
     this.pipeline.update()
     return this.pipeline
   }
 
-  /** Writes the record of host owners, as the leader does. */
+  /** Writes the ConfigMap that records which namespace owns each host, as the leader does. */
   recordOwners(): this {
     return this.put(
       ...this.updated()
@@ -100,7 +101,7 @@ export class Cluster {
     )
   }
 
-  /** The pipeline of a controller that starts now. */
+  /** Creates the pipeline of a newly started controller. */
   newPipeline(): Pipeline {
     const now = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
     const live = (name: string): ObjectCollection<KubeObject> => ({

@@ -1,4 +1,4 @@
-// Short builders of objects for the tests of sync/ and claims/. Not part of the package's entry points.
+// Concise builders of Kubernetes objects for the tests of this package. Not exported from the package.
 
 import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
@@ -7,14 +7,14 @@ import { configMap } from './objects.ts'
 type Texts = { readonly [name: string]: string }
 type Rules = NonNullable<NonNullable<Ingress['spec']>['rules']>
 
-/** What differs from an Ingress that sends `/` of `NAME.example.org` to the Service `tea`. */
+/** The options of `site`. By default, the Ingress sends `/` of `NAME.example.org` to the Service `tea`. */
 export interface SiteOptions {
-  /** An empty host is none. */
+  /** An empty string gives a rule without a host. */
   readonly host?: string | readonly string[]
   readonly path?: string
   readonly to?: string
   readonly tls?: string
-  /** Of its creation. */
+  /** The minute of its creationTimestamp, from 0 to 9. */
   readonly minute?: number
   readonly uid?: string
 }
@@ -26,7 +26,10 @@ function metadataOf(key: string, minute = 0): { namespace: string; name: string;
   return { namespace, name, creationTimestamp: `2026-01-01T00:0${minute}:00Z` }
 }
 
-/** An Ingress. `key` is a name in `shop`, or `namespace/name`; annotations without a slash get the usual prefix. */
+/**
+ * Builds an Ingress. `key` is `namespace/name`, or a name in the namespace `shop`. Annotation names without a slash get
+ * the ingress-nginx prefix.
+ */
 export function site(key: string, annotations: Texts = {}, options: SiteOptions = {}): Ingress {
   const metadata = metadataOf(key, options.minute)
   const { host = `${metadata.name}.example.org`, path = '/', to = 'tea', tls, uid = key } = options
@@ -44,24 +47,29 @@ export function site(key: string, annotations: Texts = {}, options: SiteOptions 
   return { ...ingress(key, spec), metadata: { ...metadata, uid, annotations: Object.fromEntries(prefixed) } }
 }
 
-/** An Ingress with the backend of its first path as `spec.defaultBackend`, and with these rules in place of its own. */
+/**
+ * Returns the Ingress with the backend of its first path as `spec.defaultBackend`, and with `rules` in place of its
+ * own.
+ */
 export function withDefault(one: Ingress, rules: Rules = one.spec?.rules ?? []): Ingress {
   const defaultBackend = one.spec?.rules?.[0]?.http?.paths?.[0]?.backend
   return { ...one, spec: { rules, ...(defaultBackend && { defaultBackend }) } }
 }
 
-/** An Ingress of the class `nginx`. */
+/** Returns the Ingress with `ingressClassName: nginx`. */
 export function ofClass(one: Ingress): Ingress {
   return { ...one, spec: { ...one.spec, ingressClassName: 'nginx' } }
 }
 
-/** The IngressClass `nginx`. */
+/** Builds the IngressClass `nginx`. */
 export function ingressClass(controller = 'k8s.io/ingress-nginx'): KubeObject {
   const type = { apiVersion: 'networking.k8s.io/v1', kind: 'IngressClass' }
   return { ...type, metadata: { name: 'nginx' }, spec: { controller } } as KubeObject
 }
 
-/** An HTTPRoute of `shop/edge` that sends `NAME.routes.example` to the Service `tea`. */
+/**
+ * Builds an HTTPRoute that attaches to the Gateway `shop/edge` and sends `NAME.routes.example` to the Service `tea`.
+ */
 export function httpRoute(key: string, spec: object = {}, minute = 0): KubeObject {
   const metadata = metadataOf(key, minute)
   const parentRefs = [{ namespace: 'shop', name: 'edge' }]
@@ -70,7 +78,7 @@ export function httpRoute(key: string, spec: object = {}, minute = 0): KubeObjec
   return { apiVersion, kind: 'HTTPRoute', metadata, spec: whole } as KubeObject
 }
 
-/** A Gateway whose listeners admit all namespaces. */
+/** Builds a Gateway whose listeners allow routes from all namespaces. Each defaults to HTTP on port 80. */
 export function gateway(key: string, listeners: readonly object[] = [{}], minute = 0): KubeObject {
   const common = { protocol: 'HTTP', port: 80, allowedRoutes: { namespaces: { from: 'All' } } }
   const spec = {
@@ -80,12 +88,12 @@ export function gateway(key: string, listeners: readonly object[] = [{}], minute
   return { apiVersion, kind: 'Gateway', metadata: metadataOf(key, minute), spec } as KubeObject
 }
 
-/** Another object of Gateway API. */
+/** Builds a Gateway API object of any kind. */
 export function gatewayObject(kind: string, key: string, spec: object): KubeObject {
   return { apiVersion, kind, metadata: metadataOf(key), spec } as KubeObject
 }
 
-/** A BackendTLSPolicy for the Service `tea`, with the CA of the ConfigMap `ca`. */
+/** Builds a BackendTLSPolicy for the Service `tea`, with the CA from the ConfigMap `ca`. */
 export function tlsPolicy(hostname = 'tea.example'): KubeObject {
   return gatewayObject('BackendTLSPolicy', 'tea', {
     targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
@@ -93,24 +101,26 @@ export function tlsPolicy(hostname = 'tea.example'): KubeObject {
   })
 }
 
-/** A Service on port 80 and its EndpointSlice. */
+/** Builds a Service with port 80, and its EndpointSlice. */
 export function backend(key: string, ...addresses: readonly string[]): readonly [KubeObject, KubeObject] {
   const ports = [{ port: 80, targetPort: 8080, protocol: 'TCP' as const }]
   return [service(key, { clusterIP: '10.96.0.1', ports }), endpointSlice(key, addresses)]
 }
 
-/** The main ConfigMap. */
+/** Builds the main ConfigMap. */
 export function settings(data: Texts): ConfigMap {
   return configMap('shop/settings', data)
 }
 
-/** The settings that allow snippets. */
+/** The ConfigMap settings that allow snippet annotations. */
 export const withSnippets: Texts = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
-/** The Service `tea` with one endpoint. A cluster with only this renders much faster than one with a Gateway. */
+/**
+ * The Service `tea` with one endpoint. A cluster with only these objects renders much faster than one with a Gateway.
+ */
 export const tea: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
 
-/** A GatewayClass, the Gateway `shop/edge` and `tea`. */
+/** The base objects for Gateway API tests: a GatewayClass, the Gateway `shop/edge` and the Service `tea`. */
 export const around: readonly KubeObject[] = [
   {
     apiVersion,
@@ -122,7 +132,7 @@ export const around: readonly KubeObject[] = [
   ...tea,
 ]
 
-/** The objects after `tea`, or after `around` if one of them belongs to Gateway API. */
+/** Prepends the base objects: `around` if any of the objects belongs to Gateway API, and otherwise `tea`. */
 export function withBasics(objects: readonly KubeObject[]): readonly KubeObject[] {
   return [...(objects.some((one) => one.apiVersion === apiVersion) ? around : tea), ...objects]
 }

@@ -1,5 +1,6 @@
-// A cluster, a clock and an nginx for the tests of sync/. Each call to nginx waits until the test lets it run. Not part of
-// the package's entry points.
+// Runs the controller's `Synchronizer` against a simulated cluster, clock and nginx, for the tests of control/sync/.
+// Each call to nginx blocks until the test lets it run, so a test controls the order of events. Not exported from the
+// package.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Change } from '../control/graph/inputs.ts'
@@ -12,12 +13,18 @@ import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { Cluster } from './sync-cluster.ts'
 
-/** What may go wrong. A worker that crashes fails the next call, before or after its effect. */
+/**
+ * The processes whose crash a test can inject. A worker crash fails the next call to nginx, either before or after that
+ * call takes effect.
+ */
 export const faults = ['worker-before', 'worker-after', 'master', 'controller'] as const
 
 type Data = { -readonly [K in keyof DynamicData]: Record<string, string> }
 
-/** Timeouts of 13 and 666 seconds, an undefined `$tier`, a zone defined twice, and a file with the word REJECTED. */
+/**
+ * A fake `nginx -t`. It rejects timeouts of 13 or 666 seconds, an undefined `$tier`, a duplicate `location /twice`, and
+ * a file that contains `REJECTED`.
+ */
 export function rejectionOf({ text, files }: Candidate): Rejection | undefined {
   const found =
     /(?:proxy_next_upstream_timeout|client_body_timeout) (?:13|666)s?\b/.exec(text)?.[0] ??
@@ -35,26 +42,26 @@ function apply(entries: Record<string, string>, change: DataChange['routes']): v
     else entries[key] = text
 }
 
-/** Lets every promise that waits for no call settle. */
+/** Lets all promises settle, except those that are blocked on a call to nginx. */
 async function flush(): Promise<void> {
   for (let turn = 0; turn < 60; turn++) await undefined
 }
 
-/** The simulation. */
+/** A `Cluster` with a `Synchronizer` and a fake nginx, which checks invariants after every call. */
 export class Simulation extends Cluster {
   nginx: { text: string; data: Data } | undefined
-  /** What a real nginx would have answered wrongly, and what was reported falsely. */
+  /** The invariants that were broken: states in which a real nginx would answer wrongly, and false reports. */
   readonly violations: string[] = []
   readonly calls: string[] = []
   readonly reports: SyncReport[] = []
-  /** The files on disk. */
+  /** The names of the files on disk. */
   readonly files: Set<string> = new Set()
-  /** The DNS names that the controller follows. */
+  /** The DNS names that the controller keeps resolving. */
   followed: readonly string[] = []
   hasOldWorkers = false
   nowMs = 0
   synchronizer!: Synchronizer
-  /** A test may replace its functions. */
+  /** The synchronizer's interface to nginx and the clock. A test may replace its functions. */
   readonly port: SyncPort = this.#createPort()
   #waiting: { readonly name: string; readonly resolve: () => void }[] = []
   #handed: Record<string, string> | undefined
@@ -75,7 +82,10 @@ export class Simulation extends Cluster {
     return this
   }
 
-  /** Lets some calls run, or time pass; false once nothing is left to do. */
+  /**
+   * Lets up to `calls` blocked calls run, or advances the clock while the synchronizer waits. Returns false once it is
+   * idle.
+   */
   async run(calls: number): Promise<boolean> {
     for (let left = calls; left > 0; left--) {
       await flush()
@@ -91,14 +101,14 @@ export class Simulation extends Cluster {
     return true
   }
 
-  /** Runs until a call of this name waits. */
+  /** Runs until a call with this name is blocked. */
   async runUntil(name: string): Promise<this> {
     for (await flush(); !this.#waiting.some((call) => call.name === name); )
       if (!(await this.run(1))) throw new Error(`no call ${name}: ${this.calls.slice(-10)}`)
     return this
   }
 
-  /** Lets the requests to the workers run, while a test or reload stays unanswered. */
+  /** Lets the calls to nginx's workers run, while any `nginx -t` or reload stays blocked. */
   async runPushes(): Promise<this> {
     for (;;) {
       await flush()
@@ -158,7 +168,7 @@ export class Simulation extends Cluster {
 
   #checkRoutes(after: string): void {
     const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
-    // Without a router no server reads the table.
+    // Without a router, no server reads the routing table.
     for (const [key, text] of Object.entries(loaded.length === 0 ? {} : (this.nginx?.data.routes ?? {}))) {
       if (classesIn(text).some((one) => !loaded.includes(one))) this.violations.push(`${after}: ${key} lacks its class`)
       for (const [, file = ''] of text.matchAll(/\/files\/([\w.-]+)/g))
@@ -166,7 +176,7 @@ export class Simulation extends Cluster {
     }
   }
 
-  /** As nginx does it: the master reads the routes, and its workers take over a moment later. */
+  /** Reloads in two steps, as nginx does: the master reads the routes, and the new workers take over a moment later. */
   async #reload({ text, data, files }: ReloadRequest): Promise<void> {
     const handed = { ...data.routes }
     this.#handed = handed

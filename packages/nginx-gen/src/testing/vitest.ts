@@ -1,17 +1,17 @@
-// Vitest matchers for requests. Importing this file adds them: `import '@kubewire/nginx-gen/testing/vitest'`.
+// Registers the `toServe` matcher with Vitest as a side effect: `import '@kubewire/nginx-gen/testing/vitest'`.
 
 import { expect } from 'vitest'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { requestMatchers } from './match-request.ts'
 import type { ExpectedAnswer } from './request-row.ts'
 
-/** What the matchers look like on `expect(…)`. */
+/** The matchers that this module adds to `expect(…)`. */
 export interface RequestMatchers {
   /**
-   * Asserts what `ingressOf(objects)` does with a request. Of weighted backends and canaries, any may match.
-   * A malformed argument or an unknown Service throws, under `.not` too.
+   * Asserts how the result of `ingressOf(objects)` serves a request. With weighted backends or a canary, any one of
+   * them may match. A malformed argument or an unknown Service throws, even under `.not`.
    *
-   * @param answer - `svc/shop/tea[:PORT]` or `backend shop/tea`, optionally followed by the path that the backend sees;
+   * @param answer - `svc/shop/tea[:PORT]` or `backend shop/tea`, optionally followed by the path that the backend gets;
    * a status such as `404`; a redirect such as `301 https://…`; or `refused`
    * @example
    * expect(front).toServe('https://shop.example.org/tea/cups', 'svc/shop/tea:80 /cups')
