@@ -1,8 +1,9 @@
-// Structural equality and stable order, written once and generic, so that no type needs an `equals` of its own.
+// Generic structural equality and locale-independent ordering, used by all packages to detect changes and to make
+// output deterministic.
 
 /**
- * Whether two plain values (JSON shapes, Maps, Sets, Dates, byte arrays) are structurally equal.
- * A key with the value `undefined` equals an absent key.
+ * Reports whether two values are structurally equal. It supports JSON values, Maps, Sets, Dates and byte arrays. A key
+ * with the value `undefined` equals an absent key.
  */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true
@@ -26,7 +27,7 @@ function equalRecords(a: Plain, b: Plain): boolean {
   return true
 }
 
-// `constructor` and its like are on every object and in none of our data.
+// Ignores inherited properties such as `constructor`, which every object has.
 function own(record: Plain, key: string): unknown {
   return Object.hasOwn(record, key) ? record[key] : undefined
 }
@@ -36,7 +37,7 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }
 
-/** Entries of a record in key order, so that equal input prints equal bytes. */
+/** Returns the entries of a record sorted by key, so that output does not depend on insertion order. */
 export function sortedEntries<V>(record: { readonly [key: string]: V } | undefined): [string, V][] {
   return Object.entries(record ?? {}).sort(([a], [b]) => compareText(a, b))
 }

@@ -1,8 +1,8 @@
-// User text in a line of terminal or log output.
+// Makes untrusted text safe to print as one line in a terminal or log. Used when printing problems and explanations.
 
 /**
- * Writes control, bidirectional and line-breaking characters as escapes, and breaks up what GitHub Actions would take
- * for a workflow command.
+ * Escapes control, bidirectional and line-breaking characters, and anything that GitHub Actions would interpret as a
+ * workflow command.
  */
 export function escapeLine(text: string): string {
   return text

@@ -1,32 +1,35 @@
-// The tree that every simulator returns: where we are, what matched, why, what changed. One renderer for all.
+// The tree of steps that the DNS, packet and HTTP request simulators return, and the function that prints it.
 
 import { escapeLine } from './escape-line.ts'
 import { type ObjectRef, printRef } from './objects/meta.ts'
 
-/** One step of an explanation; children are the steps inside it. */
+/** One step in a simulator's trace, with the steps nested inside it. */
 export interface Explanation {
-  /** Where: a plugin, a chain, a server or location block. */
+  /** Where the step happened, such as a DNS plugin, an iptables chain or an nginx location. */
   readonly where: string
   /** What happened there, in one sentence. */
   readonly what: string
-  /** Why, when it is not obvious from `what`. */
+  /** The reason, if it is not obvious from `what`. */
   readonly why?: string
-  /** What changed: `dst 10.96.4.4:80 → 10.20.3.4:8080`. */
+  /** What the step changed, such as `dst 10.96.4.4:80 → 10.20.3.4:8080`. */
   readonly changed?: string
-  /** Probability of getting here, 0 to 1, where the path was picked at random. */
+  /** The probability of this step, from 0 to 1, if it involves a random choice. */
   readonly probability?: number
-  /** Objects this step comes from. */
+  /** The Kubernetes objects that caused this step. */
   readonly origin?: readonly ObjectRef[]
   readonly steps?: readonly Explanation[]
-  /** For programs: `plugin` is a DNS plugin, `detail` a header or variable that decides nothing. */
+  /**
+   * A machine-readable category: `plugin` for a DNS plugin, or `detail` for a header or variable that does not affect
+   * the outcome.
+   */
   readonly kind?: 'plugin' | 'detail'
-  /** The name of the plugin. */
+  /** For a DNS plugin, its name. */
   readonly name?: string
-  /** What the plugin returned: `next`, `drop`, `stream`, or a response code such as `NXDOMAIN`. */
+  /** For a DNS plugin, its result: `next`, `drop`, `stream`, or a response code such as `NXDOMAIN`. */
   readonly result?: string
 }
 
-/** Prints an explanation as an indented list, one line a step; ends with a newline. */
+/** Prints an explanation as an indented list, with one line for each step and a final newline. */
 export function printExplanation(explanation: Explanation, indent = 0): string {
   const { where, what, why, changed, probability, origin, steps = [] } = explanation
   const chance = probability === undefined || probability === 1 ? '' : ` [${printPercent(probability)}]`

@@ -1,28 +1,28 @@
-// The loop that reads directories whenever they change. A periodic read makes up for what a watch misses. The caller
-// supplies the file system and the timer.
+// Rereads directories whenever they change, for programs that follow manifest files. It also polls, in case a file
+// watch misses a change. The caller supplies the file system and timer functions, because this package does no I/O.
 
-/** What `fs.watch` returns. */
+/** The part of `fs.FSWatcher` that this file uses. */
 interface Watcher {
   close(): void
   on(event: 'error', listener: () => void): unknown
 }
 
-/** What to read, and when. */
+/** The options of `followDirectories`. */
 export interface Following<T> {
-  /** Never runs twice at a time. It also returns the directories to watch until the next read. */
+  /** Reads the files, and returns the directories to watch until the next read. Calls never overlap. */
   read(): Promise<{ readonly value: T; readonly directories: readonly string[] }>
-  /** Gets the result of each read, but none after `close`. */
+  /** Receives the result of each read. It is not called after `close`. */
   onRead(value: T): void
   watch(directory: string, onChange: () => void): Watcher
-  /** Returns the function that cancels it. */
+  /** Starts a timer, and returns a function that cancels it. */
   schedule(run: () => void, delayMs: number): () => void
-  /** The time between two reads if no change is noticed. */
+  /** The interval between reads while no change is detected. */
   readonly pollMs: number
   /** The delay after a change, so that a half-written file is not read. */
   readonly settleMs: number
 }
 
-/** Starts reading. `started` settles after the first read. */
+/** Starts the read loop. `started` settles after the first read. */
 export function followDirectories<T>(following: Following<T>): { readonly started: Promise<void>; close(): void } {
   const { pollMs, settleMs } = following
   const watchers = new Map<string, Watcher>()
@@ -36,7 +36,8 @@ export function followDirectories<T>(following: Following<T>): { readonly starte
     if (!isClosed) cancel = following.schedule(() => void read(), delayMs)
   }
 
-  // Later changes do not put the read off, or a directory that is written all the time would never be read.
+  // Further changes do not postpone a scheduled read. Otherwise a directory that changes constantly would never be
+  // read.
   function noteChange(): void {
     if (!hasChanged && !isReading) readAfter(settleMs)
     hasChanged = true
@@ -64,11 +65,11 @@ export function followDirectories<T>(following: Following<T>): { readonly starte
       if (watchers.has(directory)) continue
       try {
         const watcher = following.watch(directory, noteChange)
-        // Removing a directory makes its watch fail. The next read watches it again.
+        // A watcher fails when its directory is removed. The next read starts a new one.
         watcher.on('error', () => unwatch(directory))
         watchers.set(directory, watcher)
       } catch {
-        // It is not there yet, or no watches are left: the periodic read is enough.
+        // The directory does not exist yet, or the system is out of watches. Polling covers both cases.
       }
     }
   }

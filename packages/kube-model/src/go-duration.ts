@@ -1,4 +1,5 @@
-// Durations as Go writes them (Go time.ParseDuration, Duration.String).
+// Parses and prints durations in Go's format (time.ParseDuration and Duration.String), which Kubernetes flags and
+// fields use.
 
 const unitMs: { readonly [unit: string]: number } = {
   ns: 1e-6,
@@ -12,14 +13,15 @@ const unitMs: { readonly [unit: string]: number } = {
 }
 
 /**
- * Parses a Go duration such as `1h30m`, `250ms` or `0` into milliseconds, as `time.ParseDuration` does; `undefined` if
- * it is invalid.
+ * Parses a Go duration such as `1h30m`, `250ms` or `0` into milliseconds, as `time.ParseDuration` does. Returns
+ * `undefined` if it is invalid.
  */
 export function parseGoDuration(text: string): number | undefined {
   const match = /^([+-]?)(.*)$/s.exec(text)
   const body = match?.[2] ?? ''
   if (body === '0') return 0
-  // The micro signs are escaped: one character outside Latin-1 makes V8 keep a whole bundle in two bytes a character.
+  // The micro signs are escaped, because a single character outside Latin-1 makes V8 store a whole bundle with two
+  // bytes per character.
   if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(body)) return undefined
   let ms = 0
   for (const [, digits, unit] of body.matchAll(/([0-9]*\.?[0-9]*)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
@@ -28,7 +30,7 @@ export function parseGoDuration(text: string): number | undefined {
   return match?.[1] === '-' && ms !== 0 ? -ms : ms
 }
 
-/** A duration in milliseconds as Go's `Duration.String` prints it: `1h30m0s`, `1.5s`, `250ms`, `0s`. */
+/** Prints milliseconds as Go's `Duration.String` does, such as `1h30m0s`, `1.5s`, `250ms` or `0s`. */
 export function printGoDuration(ms: number): string {
   if (ms === 0) return '0s'
   if (ms < 0) return `-${printGoDuration(-ms)}`

@@ -1,6 +1,6 @@
-// `Map.groupBy`, which Node 20 lacks.
+// A replacement for `Map.groupBy`, which Node 20 lacks.
 
-/** Items by their key, both in order of appearance. */
+/** Groups items by key. Both the keys and the items keep their order of appearance. */
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): ReadonlyMap<K, readonly T[]> {
   const groups = new Map<K, T[]>()
   for (const item of items) {

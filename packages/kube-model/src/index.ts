@@ -1,4 +1,5 @@
-// Kubernetes objects as plain data. `snapshotOf` turns a list of them into what the generators read.
+// Kubernetes objects as plain data, with the helpers that all other packages share. `snapshotOf` indexes a list of
+// objects for the generators.
 
 // Snapshots
 

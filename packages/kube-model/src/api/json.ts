@@ -1,56 +1,57 @@
-// JSON values as the server keeps and changes them, with readers that never throw on a wrong shape.
+// Types and helpers for untyped JSON, used by the validators and mini-apiserver. The accessors never throw: a missing
+// value or one of the wrong type gives an empty result.
 
-/** Any JSON value; `undefined` counts as absent. */
+/** Any JSON value. */
 export type Json = string | number | boolean | null | Json[] | JsonObject
 
-/** A JSON object. */
+/** A JSON object. A key whose value is `undefined` counts as absent. */
 export interface JsonObject {
   [key: string]: Json | undefined
 }
 
-/** Whether the value is an object (not a list, not null). */
+/** Reports whether a value is an object, as opposed to an array, null or a scalar. */
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The object at a key, or an empty one that is not attached. */
+/** Returns the object at a key, or else a new empty object that is not attached to `parent`. */
 export function objectAt(parent: JsonObject | undefined, key: string): JsonObject {
   const value = parent?.[key]
   return isObject(value) ? value : {}
 }
 
-/** The objects of a list at a key; other elements are left out. */
+/** Returns the objects in the array at a key, skipping other elements. */
 export function objectsAt(parent: JsonObject | undefined, key: string): JsonObject[] {
   const value = parent?.[key]
   return Array.isArray(value) ? value.filter(isObject) : []
 }
 
-/** The text at a key, or `''`. */
+/** Returns the string at a key, or else an empty string. */
 export function textAt(parent: JsonObject | undefined, key: string): string {
   const value = parent?.[key]
   return typeof value === 'string' ? value : ''
 }
 
-/** The texts of a list at a key. */
+/** Returns the strings in the array at a key, skipping other elements. */
 export function textsAt(parent: JsonObject | undefined, key: string): string[] {
   const value = parent?.[key]
   return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : []
 }
 
-/** The number at a key, or `undefined`. */
+/** Returns the number at a key, or else `undefined`. */
 export function numberAt(parent: JsonObject | undefined, key: string): number | undefined {
   const value = parent?.[key]
   return typeof value === 'number' ? value : undefined
 }
 
-/** Sets a key that came from outside; `__proto__` becomes an ordinary key instead of the prototype. */
+/** Sets a key from untrusted input. `__proto__` becomes an ordinary key instead of changing the prototype. */
 export function setKey(object: JsonObject, key: string, value: Json): void {
   if (key === '__proto__') {
     Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true })
   } else object[key] = value
 }
 
-/** A deep copy of a JSON value. */
+/** Returns a deep copy of a JSON value, without `undefined` fields. */
 export function copyJson<T extends Json | undefined>(value: T): T {
   if (Array.isArray(value)) return value.map(copyJson) as T
   if (!isObject(value)) return value
@@ -59,7 +60,7 @@ export function copyJson<T extends Json | undefined>(value: T): T {
   return copy as T
 }
 
-/** Freezes a JSON value all the way down, so that what is stored can be handed out without copying. */
+/** Freezes a JSON value recursively, so that a stored object can be shared without copying. */
 export function freezeJson<T extends Json>(value: T): T {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     for (const item of Object.values(value)) if (item !== undefined) freezeJson(item)

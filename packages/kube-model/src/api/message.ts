@@ -1,4 +1,5 @@
-// The types of the field tables, parsed when first asked for.
+// Looks up the schema of an API type (a "message", as in protobuf) in the field tables of all API groups. Used by
+// `checkShape` and mini-apiserver. Each type is parsed on first use.
 
 import { type MessageOf, messagesIn } from './parse-table.ts'
 import { admissionregistrationTypes } from './tables/admissionregistration.ts'
@@ -42,10 +43,10 @@ const tables: { readonly [group: string]: { readonly [type: string]: string } } 
   storage: storageTypes,
 }
 
-/** The type of that name (`core.Service`); throws when the tables do not have it. */
+/** Returns the schema of a type such as `core.Service`. Throws if no table has it. */
 export const messageOf: MessageOf = messagesIn(tables)
 
-/** Every type of the tables by name; for tests and the OpenAPI document. */
+/** Returns the names of all types in the tables, for tests and the OpenAPI document. */
 export function allMessageNames(): string[] {
   return Object.entries(tables).flatMap(([group, types]) => Object.keys(types).map((type) => `${group}.${type}`))
 }

@@ -1,35 +1,46 @@
-// Reads the notation of the field tables: one text per type, fields parted by `; `.
+// Parses the field tables in tables/, which are compact schemas of the Kubernetes API types. Each type is one string,
+// with fields separated by `; `. For example, `ports:1 []ServicePort~port` is protobuf field 1, a list of ServicePort
+// that is merged by `port`.
 //
-//   name[:number] type[flags]      number is the protobuf field; `<Type:n` spreads the fields of another type here
-//   type   string int long bool double bytes Time MicroTime Duration Quantity IntOrString Raw Fields, `Type`, `pkg.Type`,
-//          in front of it `*` (may be absent), `[]` (list), `{}` (map from text)
-//   flags  `!` always written   `~key` key of strategic merge (`~` alone: a set)   `#` strategy retainKeys
-//          `@a|b` list keys of apply (`@` alone: a set)   `%` atomic
+// - A field is `name[:number] type[flags]`, where the number is the protobuf field number. `<Type:n` inlines the fields
+//   of another type.
+// - A type is `Type`, `pkg.Type` or one of `scalarKinds`. Its prefixes are `*` (pointer, so it may be absent), `[]`
+//   (list) and `{}` (map with string keys).
+// - The flag `!` means that the field is always serialized (no `omitempty`).
+// - For strategic merge patch, `~key` is the merge key (`~` alone merges a list as a set), and `#` is the strategy
+//   retainKeys.
+// - For server-side apply, `@a|b` are the list map keys (`@` alone makes the list a set), and `%` makes the field
+//   atomic.
 
-/** The kind of a field's value. */
+/** The type of a field's value. */
 export type FieldType =
   | { readonly kind: ScalarKind }
   | { readonly kind: 'list' | 'map'; readonly of: FieldType }
   | { readonly kind: 'message'; readonly name: string }
 
-/** Values without parts (a `Raw` value is any JSON). */
+/** The types without nested fields. A `Raw` value is arbitrary JSON. */
 export type ScalarKind = (typeof scalarKinds)[number]
 
-/** One field of a type. */
+/** The schema of one field of an API type. */
 export interface Field {
   readonly name: string
-  /** Protobuf field number; 0 when the type has none. */
+  /** The protobuf field number, or 0 if the table gives none. */
   readonly number: number
   readonly type: FieldType
   readonly isPointer: boolean
   readonly isAlwaysWritten: boolean
-  /** Strategic merge: the key of list elements, `''` for a set of values, `undefined` to replace the list. */
+  /**
+   * For strategic merge patch: the key by which list elements are merged, `''` to merge as a set, or `undefined` to
+   * replace the list.
+   */
   readonly mergeKey: string | undefined
   readonly retainsKeys: boolean
-  /** Apply: keys of list elements, empty for a set, `undefined` for one indivisible list. */
+  /**
+   * For server-side apply: the keys that identify a list element, empty for a set, or `undefined` for an atomic list.
+   */
   readonly listKeys: readonly string[] | undefined
   readonly isAtomic: boolean
-  /** Protobuf keeps these fields in a message of their own under this number; JSON does not. */
+  /** For an inlined field, the number of the nested protobuf message that contains it. JSON has no such nesting. */
   readonly inlineNumber?: number
 }
 
@@ -49,9 +60,9 @@ const scalarKinds = [
   'Fields',
 ] as const
 
-/** A type: its fields in the order in which they are printed. */
+/** The schema of an API type, with its fields in serialization order. */
 export interface Message {
-  /** `core.Service`: group of the table and name of the type. */
+  /** The table's group and the type's name, such as `core.Service`. */
   readonly name: string
   readonly fields: readonly Field[]
   readonly byName: ReadonlyMap<string, Field>
@@ -60,7 +71,7 @@ export interface Message {
 /** Finds a type by its name, such as `core.Service`. */
 export type MessageOf = (name: string) => Message
 
-/** The types of some tables, each parsed when first asked for. */
+/** Returns a lookup function for the types of the given tables. Each type is parsed on first use. */
 export function messagesIn(tables: { readonly [group: string]: { readonly [type: string]: string } }): MessageOf {
   const parsed = new Map<string, Message>()
   return function messageOf(name: string): Message {
@@ -80,14 +91,14 @@ export function messagesIn(tables: { readonly [group: string]: { readonly [type:
   }
 }
 
-/** A field, or the name of a type whose fields stand here. */
+/** A field, or the name of a type whose fields are inlined at this position. */
 export type TableEntry = Field | { readonly spread: string; readonly number: number }
 
 /**
- * Reads one row.
+ * Parses the fields of one type.
  *
- * @param row - the text of one type
- * @param group - prefix for type names without one
+ * @param row - the type's string in its table
+ * @param group - the group of type names that have no `pkg.` prefix
  */
 export function parseRow(row: string, group: string): TableEntry[] {
   if (row === '') return []

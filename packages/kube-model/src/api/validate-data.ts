@@ -1,14 +1,15 @@
-// Checks of a ConfigMap and a Secret (kube-apiserver 1.37 `pkg/apis/core/validation`).
+// Validates ConfigMaps and Secrets as kube-apiserver 1.37 does (`pkg/apis/core/validation`), for mini-apiserver and the
+// manifest checks.
 
 import { deepEqual } from '../deep-equal.ts'
 import type { ApiObject } from './api-object.ts'
 import { type Cause, forbiddenField, invalidValue, required, tooLong } from './field-error.ts'
 import { type JsonObject, objectAt, textAt } from './json.ts'
 
-/** Most bytes of data in a ConfigMap or Secret. */
+/** The size limit for the data of a ConfigMap or Secret. */
 const maxDataBytes: number = 1024 * 1024
 
-/** Causes for data keys that are no file names (`[-._a-zA-Z0-9]+`). */
+/** Returns an error for each data key that is not a valid file name (`[-._a-zA-Z0-9]+`). */
 function dataKeyCauses(data: object, field: string): Cause[] {
   return Object.keys(data).flatMap((key) =>
     /^[-._a-zA-Z0-9]{1,253}$/.test(key) && key !== '.' && !key.startsWith('..')
@@ -23,7 +24,7 @@ function dataKeyCauses(data: object, field: string): Cause[] {
   )
 }
 
-/** Causes for changes of an object that says it is immutable. */
+/** Returns an error for each forbidden change to an object that has `immutable: true`. */
 function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly string[]): Cause[] {
   if (old['immutable'] !== true) return []
   const why = 'field is immutable when `immutable` is set'
@@ -32,7 +33,7 @@ function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly str
   return causes
 }
 
-/** Causes for a complete ConfigMap. */
+/** Validates a ConfigMap. `old` is the stored version, for an update. */
 export function validateConfigMap(object: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
   const data = objectAt(object, 'data')
   const binary = objectAt(object, 'binaryData')
@@ -56,7 +57,7 @@ const requiredKeys: { readonly [type: string]: readonly string[] } = {
   'kubernetes.io/ssh-auth': ['ssh-privatekey'],
 }
 
-/** Causes for a Secret whose `stringData` has become `data`. */
+/** Validates a Secret whose `stringData` has been merged into `data`. `old` is the stored version, for an update. */
 export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
   const data = objectAt(secret, 'data')
   const type = textAt(secret, 'type')
@@ -77,7 +78,7 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   return [...causes, ...immutableCauses(secret, old, ['data'])]
 }
 
-// Docker's configuration must be JSON; what it holds is not shown.
+// Checks that a Docker configuration is valid JSON. The error redacts the value.
 function dockerCauses(data: JsonObject): Cause[] {
   return ['.dockerconfigjson', '.dockercfg'].flatMap((key) => {
     const value = data[key]

@@ -1,4 +1,5 @@
-// Checks of an Ingress and an IngressClass (kube-apiserver 1.37 `pkg/apis/networking/validation`).
+// Validates Ingresses and IngressClasses as kube-apiserver 1.37 does (`pkg/apis/networking/validation`), for
+// mini-apiserver and the manifest checks.
 
 import { deepEqual } from '../deep-equal.ts'
 import { parseIp } from '../ip.ts'
@@ -8,11 +9,11 @@ import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from 
 import { dnsLabelProblem, subdomainProblem } from './validate-meta.ts'
 import { portNameProblems } from './validate-service.ts'
 
-/** The annotation that named the class before `spec.ingressClassName`. */
+/** The deprecated annotation that `spec.ingressClassName` replaces. */
 export const classAnnotation = 'kubernetes.io/ingress.class'
 const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix']
 
-/** Causes for a complete Ingress. */
+/** Validates an Ingress. `old` is the stored version, for an update. */
 export function validateIngress(ingress: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
   const spec = objectAt(ingress, 'spec')
   const causes: Cause[] = []
@@ -142,7 +143,7 @@ function backendCauses(backend: JsonObject, path: string): Cause[] {
   return causes
 }
 
-/** Causes for a complete IngressClass. */
+/** Validates an IngressClass. For an update, it checks only that `spec.controller` equals that of `old`. */
 export function validateIngressClass(object: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
   const spec = objectAt(object, 'spec')
   const controller = textAt(spec, 'controller')

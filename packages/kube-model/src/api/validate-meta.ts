@@ -1,4 +1,5 @@
-// Checks of `metadata` that all kinds share (apimachinery `validation/objectmeta.go`).
+// Validates the `metadata` that all kinds share, as apimachinery's `validation/objectmeta.go` does, for mini-apiserver
+// and the manifest checks.
 
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import type { ApiObject } from './api-object.ts'
@@ -6,7 +7,7 @@ import type { Cause } from './field-error.ts'
 import { forbiddenField, invalidValue, required } from './field-error.ts'
 import { textAt } from './json.ts'
 
-/** What the checks need to know of a kind. */
+/** The properties of a kind that affect validation: its rule for names, and whether it is a custom resource. */
 interface NamedKind {
   readonly rules: { readonly validateName?: (name: string) => string | undefined }
   readonly isCustom: boolean
@@ -21,31 +22,34 @@ const keyRule =
 const valueRule =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
 
-/** Why a text is no DNS subdomain (names of most kinds); `undefined` when it is one. */
+/** Returns the error message if text is not a valid DNS subdomain, which most object names must be. */
 export function subdomainProblem(text: string): string | undefined {
   if (text.length > 253) return 'must be no more than 253 bytes'
   return /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(text) ? undefined : subdomainRule
 }
 
-/** Why a text is no qualified name (`[prefix/]name`: label keys, application protocols); `undefined` when it is one. */
+/**
+ * Returns the error message if text is not a valid qualified name (`[prefix/]name`), as for label keys and
+ * `appProtocol`.
+ */
 export function qualifiedNameProblem(text: string): string | undefined {
   return isLabelKey(text) ? undefined : keyRule
 }
 
-/** Why a text is no DNS label (Namespaces, Services, ports); `undefined` when it is one. */
+/** Returns the error message if text is not a valid DNS label, as for the names of Namespaces, Services and ports. */
 export function dnsLabelProblem(text: string): string | undefined {
   if (text.length > 63) return 'must be no more than 63 bytes'
   return /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(text) ? undefined : labelRule
 }
 
-/** Why a text cannot be one segment of a path (names of Roles and the like). */
+/** Returns the error message if text is not a valid URL path segment, as for the names of RBAC objects. */
 export function pathSegmentProblem(text: string): string | undefined {
   if (text === '.' || text === '..') return `may not be '${text}'`
   const bad = /[/%]/.exec(text)
   return bad ? `may not contain '${bad[0]}'` : undefined
 }
 
-/** Causes for a new object's metadata. */
+/** Validates the metadata of a new object. */
 export function validateMeta(object: ApiObject, kind: NamedKind): Cause[] {
   const { name = '', generateName = '', labels = {}, annotations = {}, finalizers = [] } = object.metadata
   const causes: Cause[] = []
@@ -81,7 +85,7 @@ export function validateMeta(object: ApiObject, kind: NamedKind): Cause[] {
 
 const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
 
-/** Causes for a set of labels at a path. */
+/** Validates label keys and values. `path` is the field to report. */
 export function labelCauses(labels: { readonly [key: string]: string }, path: string): Cause[] {
   return Object.entries(labels).flatMap(([key, value]) => [
     ...(isLabelKey(key) ? [] : [invalidValue(path, key, keyRule)]),
@@ -99,7 +103,10 @@ function ownerCauses({ metadata }: ApiObject): Cause[] {
   })
 }
 
-/** Causes for a change of metadata. */
+/**
+ * Validates the metadata of an updated object. In addition to `validateMeta`, it forbids adding finalizers during
+ * deletion.
+ */
 export function validateMetaUpdate(object: ApiObject, old: ApiObject, kind: NamedKind): Cause[] {
   const causes: Cause[] = []
   const before = old.metadata.finalizers ?? []

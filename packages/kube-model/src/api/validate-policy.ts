@@ -1,11 +1,12 @@
-// Checks of the port numbers of a NetworkPolicy (kube-apiserver 1.37 `pkg/apis/networking/validation`).
+// Validates the port numbers of a NetworkPolicy as kube-apiserver 1.37 does (`pkg/apis/networking/validation`), for
+// mini-apiserver and the manifest checks.
 
 import type { ApiObject } from './api-object.ts'
 import { type Cause, invalidValue } from './field-error.ts'
 import { type JsonObject, objectAt, objectsAt } from './json.ts'
 import { isPort, portRule } from './validate-service.ts'
 
-/** Causes for the ports of all its rules. */
+/** Validates `port` and `endPort` in all ingress and egress rules. */
 export function validatePolicyPorts(policy: ApiObject): Cause[] {
   return ['ingress', 'egress'].flatMap((direction) =>
     objectsAt(objectAt(policy, 'spec'), direction).flatMap((rule, i) =>

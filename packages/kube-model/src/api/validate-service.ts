@@ -1,5 +1,6 @@
-// Defaults and checks of a Service in the order and words of the original.
-// Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService, ValidateServiceClusterIPsRelatedFields).
+// Defaults and validates Services with the API server's messages, in its order, for mini-apiserver and the manifest
+// checks. Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService,
+// ValidateServiceClusterIPsRelatedFields).
 
 import { parseCidr, parseIp, parseIpSloppy } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
@@ -12,10 +13,10 @@ import { specialAddressProblem } from './validate-slice.ts'
 const protocols = ['SCTP', 'TCP', 'UDP']
 const types = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const ipRule = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
-/** What is wrong with a number that is no port. */
+/** The error message for an invalid port number. */
 export const portRule = 'must be between 1 and 65535, inclusive'
 
-/** What the server fills in. */
+/** Applies the API server's defaults to a Service, in place. */
 export function setServiceDefaults(service: ApiObject): void {
   const spec = objectAt(service, 'spec')
   service['spec'] = spec
@@ -39,7 +40,7 @@ export function setServiceDefaults(service: ApiObject): void {
   if (spec['type'] === 'LoadBalancer') spec['allocateLoadBalancerNodePorts'] ??= true
 }
 
-/** Causes for a complete Service. */
+/** Validates a Service after defaulting. `old` is the stored version, for an update. */
 export function validateService(service: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
   const spec = objectAt(service, 'spec')
   const type = textAt(spec, 'type')
@@ -88,7 +89,7 @@ function portsCauses(ports: readonly JsonObject[]): Cause[] {
   const pairs = new Set<string>()
   for (const [i, { port = 0, protocol = '' }] of ports.entries()) {
     const pair = `${port}/${protocol}`
-    // COMPAT: the duplicate is shown as the Go structure that was compared.
+    // COMPAT: the message shows the Go struct that the API server uses to compare ports.
     const shown = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 }
     if (pairs.has(pair)) causes.push(duplicate(`spec.ports[${i}]`, shown))
     pairs.add(pair)
@@ -121,12 +122,12 @@ function portCauses(port: JsonObject, path: string, needsName: boolean, names: S
   return causes
 }
 
-/** Whether a number is a port. */
+/** Reports whether a number is a valid port, from 1 to 65535. */
 export function isPort(value: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= 65535
 }
 
-/** Why a text is no port name (apimachinery `IsValidPortName`). */
+/** Returns the error messages for an invalid port name (apimachinery's `IsValidPortName`). */
 export function portNameProblems(name: string): string[] {
   const problems: string[] = []
   if (name.length > 15) problems.push('must be no more than 15 characters')
@@ -270,7 +271,7 @@ function changedAddressCauses(spec: JsonObject, old: JsonObject): Cause[] {
   )
 }
 
-/** Causes for the status of a Service. */
+/** Validates a Service's `status.loadBalancer`. */
 export function validateServiceStatus(service: ApiObject): Cause[] {
   const ingress = objectsAt(objectAt(objectAt(service, 'status'), 'loadBalancer'), 'ingress')
   const path = 'status.loadBalancer.ingress'
@@ -300,7 +301,7 @@ function ingressCauses(entry: JsonObject, path: string): Cause[] {
   return causes
 }
 
-/** Words for `Warning` headers. */
+/** Returns the messages that the API server sends in `Warning` headers for a Service. */
 export function serviceWarnings(service: ApiObject): string[] {
   const spec = objectAt(service, 'spec')
   const isHeadless = spec['clusterIP'] === 'None'

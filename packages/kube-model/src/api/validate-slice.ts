@@ -1,4 +1,5 @@
-// Defaults and checks of an EndpointSlice (kube-apiserver 1.37 `pkg/apis/discovery`).
+// Defaults and validates EndpointSlices as kube-apiserver 1.37 does (`pkg/apis/discovery`), for mini-apiserver and the
+// manifest checks.
 
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
@@ -8,9 +9,9 @@ import { dnsLabelProblem, qualifiedNameProblem, subdomainProblem } from './valid
 
 const addressTypes = ['FQDN', 'IPv4', 'IPv6']
 
-/** What the server fills in. */
+/** Applies the API server's defaults to an EndpointSlice, in place. */
 export function setSliceDefaults(slice: ApiObject): void {
-  // Topology of old is not kept any more.
+  // The v1 API ignores writes to `deprecatedTopology`.
   for (const endpoint of objectsAt(slice, 'endpoints')) delete endpoint['deprecatedTopology']
   for (const port of objectsAt(slice, 'ports')) {
     port['name'] ??= ''
@@ -19,7 +20,7 @@ export function setSliceDefaults(slice: ApiObject): void {
   inOrder(slice)
 }
 
-// Ports are completed in place; print them in the order of the original.
+// Defaulting appends keys to each port. Reorder them so that the JSON matches the API server's.
 function inOrder(slice: ApiObject): void {
   const ports = slice['ports']
   if (!Array.isArray(ports)) return
@@ -31,7 +32,7 @@ function inOrder(slice: ApiObject): void {
   }))
 }
 
-/** Causes for a complete slice. */
+/** Validates an EndpointSlice after defaulting. `old` is the stored version, for an update. */
 export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
   const type = textAt(slice, 'addressType')
   const causes: Cause[] = []
@@ -71,7 +72,7 @@ function portCauses(ports: readonly JsonObject[]): Cause[] {
     if (!['SCTP', 'TCP', 'UDP'].includes(protocol)) {
       causes.push(notSupported(`${path}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
     }
-    // COMPAT: the number of a port is not checked.
+    // COMPAT: the API server does not validate the port number.
     const appProtocol = textAt(port, 'appProtocol')
     const problem = port['appProtocol'] == null ? undefined : qualifiedNameProblem(appProtocol)
     if (problem !== undefined) causes.push(invalidValue(`${path}.appProtocol`, appProtocol, problem))
@@ -103,7 +104,10 @@ function addressCauses(address: string, field: string, element: string, type: st
   return problem === undefined ? [] : [invalidValue(element, address, problem)]
 }
 
-/** Why an address may not be an endpoint (`ValidateNonSpecialIP`); `undefined` for ordinary ones. */
+/**
+ * Returns the error message if an address is unspecified, loopback or link-local, and so cannot be an endpoint
+ * (`ValidateNonSpecialIP`).
+ */
 export function specialAddressProblem(address: string): string | undefined {
   if (address === '0.0.0.0' || address === '::') return `may not be unspecified (${address})`
   if (/^127\./.test(address) || address === '::1') {
@@ -124,6 +128,7 @@ function hostnameCauses(endpoint: JsonObject, path: string): Cause[] {
   return problem === undefined ? [] : [invalidValue(`${path}.hostname`, hostname, problem)]
 }
 
+/** Validates an endpoint's `nodeName` and topology hints. */
 function placeCauses(endpoint: JsonObject, path: string): Cause[] {
   const nodeName = textAt(endpoint, 'nodeName')
   const problem = endpoint['nodeName'] == null ? undefined : subdomainProblem(nodeName)

@@ -1,6 +1,10 @@
-// The runners also get scenarios that no schema has checked.
+// Guards the scenario runners against an `expect` that would silently check nothing. They need this because they can be
+// given scenarios that no schema has validated.
 
-/** Why an `expect` would be ignored: it is not a mapping, or has only unknown keys. It may be absent or empty. */
+/**
+ * Returns an error message if `expect` is not a mapping or has only unknown keys. An absent or empty `expect` is
+ * allowed.
+ */
 export function expectProblem(expect: unknown, known: object): string | undefined {
   if (expect === undefined) return undefined
   if (typeof expect === 'object' && expect !== null && !Array.isArray(expect)) {

@@ -1,21 +1,22 @@
-// What scenarios in files have in common, whatever they are about: a file, its probes, and what each probe gave.
+// The types shared by the DNS, proxy and ingress scenario runners. A scenario ("case") is a file with objects and
+// expected results, and each check in it is called a probe.
 
-/** One scenario file, parsed. */
+/** A parsed scenario file. */
 export interface CaseFile {
-  /** Where it was found. */
+  /** The file's path. */
   readonly path: string
   /** The name of the file's directory, used as the name of its suite. */
   readonly suite: string
-  /** File name without its ending. */
+  /** The file name without its extension. */
   readonly name: string
   readonly data: Readonly<Record<string, unknown>>
 }
 
-/** What one probe gave. A file may hold many probes. */
+/** The result of one check in a scenario file. */
 export interface ProbeResult {
-  /** Unique inside the file: `queries[3] tea.shop.svc.cluster.local. A`. */
+  /** The name of the check, unique within its file, such as `queries[3] tea.shop.svc.cluster.local. A`. */
   readonly probe: string
   readonly outcome: 'passed' | 'failed' | 'skipped'
-  /** Why it failed (wanted and found), or why it was skipped. */
+  /** The reason for a failure (the expected and actual values) or for a skip. */
   readonly detail?: string
 }

@@ -1,12 +1,13 @@
-// Keys that a scenario format does not have. A misspelt key would be a probe that nobody asks: readers refuse the file.
+// Finds keys that a scenario file format does not define. A misspelt key would silently skip a check, so callers reject
+// such files.
 
 /**
- * The keys of one level: a name leads to the keys below it, or to `any` where nothing is looked at. Lists are walked
- * through: the keys of a list are those of its elements.
+ * The allowed keys of a mapping. Each key maps to the keys allowed below it, or to `any` if its value is not checked.
+ * For a list, the keys apply to each element.
  */
 export type CaseKeys = 'any' | { readonly [key: string]: CaseKeys }
 
-/** Steps from the top of a file to a value: names of keys and indexes of lists. */
+/** The path to a value in a file, as mapping keys and list indexes. */
 export type CasePath = readonly (string | number)[]
 
 /** Builds a key table from space-separated names, each of which may hold any value. */
@@ -14,7 +15,7 @@ export function anyOf(names: string): { readonly [key: string]: CaseKeys } {
   return Object.fromEntries(names.split(' ').map((name) => [name, 'any' as const]))
 }
 
-/** Places of all keys that are not in the table, in the order of the file. */
+/** Returns the paths of all keys that `known` does not allow, in file order. */
 export function unknownKeys(value: unknown, known: CaseKeys): readonly CasePath[] {
   if (known === 'any' || typeof value !== 'object' || value === null) return []
   if (Array.isArray(value)) return value.flatMap((item, at) => below(at, unknownKeys(item, known)))

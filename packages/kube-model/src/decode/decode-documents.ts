@@ -1,10 +1,13 @@
-// The one reader of Kubernetes YAML and JSON.
+// Decodes the YAML or JSON documents of a manifest as kubectl does. All manifest parsing goes through this file.
 
 import { type DecodedDocument, manifestLimits } from './document.ts'
 import { decodeJsonStream } from './json-stream.ts'
 import { decodeYamlStream } from './yaml-stream.ts'
 
-/** The documents of a text that are not empty. As in kubectl, a text that starts with `{` is tried as JSON first. */
+/**
+ * Returns the non-empty documents of a text, each with its value or a syntax error. As in kubectl, text that starts
+ * with `{` is tried as JSON first.
+ */
 export function decodeDocuments(text: string): readonly DecodedDocument[] {
   if (text.length > manifestLimits.maxBytes)
     return [{ error: `larger than ${manifestLimits.maxBytes / 2 ** 20} MiB`, offset: 0 }]
@@ -16,6 +19,6 @@ export function decodeDocuments(text: string): readonly DecodedDocument[] {
 function decodeEither(text: string): readonly DecodedDocument[] {
   if (!/^\s*\{/.test(text)) return decodeYamlStream(text)
   const json = decodeJsonStream(text)
-  // After two JSON objects in a row it cannot be YAML.
+  // Fall back to YAML after a JSON error, unless two JSON objects have already been read, which YAML does not allow.
   return json.length > 2 || json.every((document) => 'value' in document) ? json : decodeYamlStream(text)
 }

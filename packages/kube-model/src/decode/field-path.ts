@@ -1,8 +1,12 @@
-// `spec.rules[0].host`, `metadata.annotations["example.org/a"]` → the way to a field, as problems and findings spell it.
+// Parses and prints field paths as they appear in problems and lint findings, such as `spec.rules[0].host` or
+// `metadata.annotations["example.org/a"]`.
 
 import type { FieldPath } from './document.ts'
 
-/** The steps of a path; of a text that is none, what looks like steps. */
+/**
+ * Splits a field path into keys and indexes. It never fails: for malformed text, it returns the parts that it
+ * recognizes.
+ */
 export function parseFieldPath(text: string): FieldPath {
   const steps = text.matchAll(/\["((?:[^"\\\p{Cc}]|\\["\\/bfnrt]|\\u[\da-f]{4})*)"\]|\[(\d+)\]|[^.[\]]+/gu)
   return [...steps].map(([step, quoted, index]) => {
@@ -11,7 +15,7 @@ export function parseFieldPath(text: string): FieldPath {
   })
 }
 
-/** The text of a path without keys of maps. */
+/** Prints a path of field names and indexes. It does not quote map keys. */
 export function printFieldPath(steps: FieldPath): string {
   return steps.map((step, at) => (typeof step === 'number' ? `[${step}]` : at === 0 ? step : `.${step}`)).join('')
 }

@@ -1,11 +1,12 @@
-// The YAML dialect of Kubernetes: YAML 1.1 without sexagesimal numbers, with timestamps left as strings.
-// Source: go.yaml.in/yaml/v2 resolve.go, as sigs.k8s.io/yaml calls it.
+// Makes js-yaml resolve scalars as Kubernetes does: YAML 1.1 without sexagesimal numbers, and with timestamps left as
+// strings. Used by yaml-stream.ts. Source: go.yaml.in/yaml/v2 resolve.go, as sigs.k8s.io/yaml calls it.
 
 import { FAILSAFE_SCHEMA, type Schema, Type } from 'js-yaml'
 
 /**
- * Every plain `<<` is read as this prefix and a serial number. go-yaml applies merges in order of appearance, also
- * over earlier keys, so each must survive parsing as a key of its own. No YAML text holds a raw NUL.
+ * Each unquoted `<<` is parsed as this prefix plus a serial number, so that it remains a separate key. That lets
+ * yaml-stream.ts apply merges as go-yaml does: in order of appearance, overriding earlier keys. The prefix cannot
+ * collide, because YAML text contains no raw NUL.
  */
 export const mergeKeyPrefix = '\0<<'
 
@@ -14,7 +15,9 @@ const falseWord = /^(?:n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/
 
 let mergeCount = 0
 
-/** The schema for js-yaml, whose scanner is as lenient about indentation and comments as go-yaml's. */
+/**
+ * The js-yaml schema. js-yaml is used because its scanner is as lenient about indentation and comments as go-yaml's.
+ */
 export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
   implicit: [
     scalar('null', (text) => (/^(?:~|null|Null|NULL|)$/.test(text) ? null : undefined)),
@@ -52,6 +55,6 @@ function parseFloating(text: string): number | undefined {
   if (/^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/.test(text)) return Number.NaN
   const plain = text.replaceAll('_', '')
   if (!/^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i.test(plain)) return undefined
-  // A number out of range stays a string; commit hashes such as 1234e567 depend on it.
+  // A number that overflows stays a string, which keeps commit hashes such as 1234e567 intact.
   return Number.isFinite(Number(plain)) ? Number(plain) : undefined
 }

@@ -1,6 +1,9 @@
-// What copying from a web page leaves in a file. A parser's own message does not name it.
+// Detects artifacts of copying YAML from a web page, which the parser's own error message does not explain.
 
-/** An addition to the message of a syntax error; empty if the text has nothing of the kind. */
+/**
+ * Returns a hint to append to a syntax error if the text has a Markdown fence or a no-break space, and otherwise an
+ * empty string.
+ */
 export function pasteHint(text: string): string {
   if (/^```/m.test(text)) return '; the file has a Markdown code fence'
   return /^[ -]*(?:[\w./-]+:)?\u00a0/m.test(text)

@@ -1,4 +1,5 @@
-// YAML 1.2, which scenario files are written in, and the printer.
+// Parses standard YAML 1.2, in which scenario files are written, and prints YAML. Manifests use Kubernetes' dialect
+// instead; see yaml-stream.ts.
 
 import { type Document, isCollection, isMap, isNode, isScalar, LineCounter, parseDocument, stringify } from 'yaml'
 import { type FieldPath, tooDeep } from './document.ts'
@@ -7,18 +8,18 @@ import { pasteHint } from './paste-hint.ts'
 /** One YAML or JSON document, with the positions of its values. */
 export interface YamlDocument {
   readonly value: unknown
-  /** The line (from 1) of the key or list element at a path, or of its nearest existing parent. */
+  /** Returns the 1-based line of the key or list element at a path, or of its nearest existing ancestor. */
   lineOf(path: FieldPath): number
 }
 
 /**
- * The value of one YAML or JSON document without any demand on its shape, or why and in which line it does not parse.
- * Several documents in one text are an error.
+ * Parses a single YAML or JSON document of any shape, or returns the syntax error and its line. Text with several
+ * documents is an error. For Kubernetes manifests, use `parseManifests`.
  */
 export function parseYaml(text: string): YamlDocument | { readonly error: string; readonly line: number } {
   const lines = new LineCounter()
   try {
-    // A carriage return alone is a line break too (YAML 1.2, 5.4).
+    // A lone carriage return is also a line break (YAML 1.2, 5.4).
     const document = parseDocument(text.replaceAll(/\r(?!\n)/g, '\n'), {
       merge: true,
       prettyErrors: false,
@@ -50,7 +51,7 @@ function offsetOf(document: Document.Parsed, path: FieldPath): number {
   return offset
 }
 
-/** A value as YAML, keys in alphabetical order, as Kubernetes tools print it. */
+/** Prints a value as YAML with sorted keys, as Kubernetes tools do. */
 export function printYaml(value: unknown): string {
   return stringify(value, { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' })
 }

@@ -1,4 +1,5 @@
-// Which listeners of a parent a route attaches to.
+// Decides which listeners a route's parentRef attaches to, by section name, port, route kind, namespace and hostname.
+// Called by `resolveRoute`.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
@@ -7,7 +8,10 @@ import { hostnamesIntersect } from './hostnames.ts'
 import type { ParentListener } from './parent-listeners.ts'
 import { allowsNamespace, parentKey, type Scope } from './references.ts'
 
-/** The listeners that take the route, or why none does. */
+/**
+ * Returns the parent's listeners that accept the route. If none does, returns the reason for the route's `Accepted`
+ * condition.
+ */
 export function attachRoute<L extends ParentListener>(
   scope: Scope,
   route: ObjectRef,

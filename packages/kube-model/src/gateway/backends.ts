@@ -1,4 +1,5 @@
-// backendRefs, and the BackendTLSPolicies of their Services.
+// Resolves a route's backendRefs to Service ports, and the BackendTLSPolicies that apply to them. Part of the Gateway
+// API resolver (resolve.ts).
 
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -8,19 +9,25 @@ import type { BackendTls, Resolved, ServiceBackend } from './resolution.ts'
 import { isStreamKind } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
 
-/** A policy and its effect. */
+/** A BackendTLSPolicy with its conditions and target Services. */
 export interface TlsPolicy extends Resolved<BackendTlsPolicy> {
-  /** `namespace/service` of each target. */
+  /** The `namespace/name` of each target Service. */
   readonly services: readonly string[]
 }
 
-/** All policies, and the effect of the winning one by `namespace/service/port name`. */
+/**
+ * All BackendTLSPolicies, and the TLS settings or error of the oldest policy for each `namespace/service/portName`. The
+ * port name is empty for a policy on the whole Service.
+ */
 export interface TlsPolicies {
   readonly all: readonly TlsPolicy[]
   readonly byTarget: ReadonlyMap<string, BackendTls | Fault>
 }
 
-/** Resolves the policies. An invalid one still holds its targets, so that they are never reached in plain text. */
+/**
+ * Resolves all BackendTLSPolicies. An invalid policy still applies to its targets, as an error, so that they are never
+ * contacted in plain text.
+ */
 export function resolveTlsPolicies(scope: Scope): TlsPolicies {
   const byTarget = new Map<string, BackendTls | Fault>()
   const all = wellFormed('BackendTLSPolicy', scope.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
@@ -74,7 +81,10 @@ function targetFault({ snapshot }: Scope, policy: ObjectRef, target: GatewayRefe
 
 const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true }
 
-/** The Service port that a route refers to. `skipsVerification` asks for TLS where no policy does, and weakens no policy. */
+/**
+ * Resolves a backendRef to a Service port and its TLS settings. `skipsVerification` selects unverified TLS if no
+ * BackendTLSPolicy applies; it never weakens a policy.
+ */
 export function resolveBackend(
   scope: Scope,
   { byTarget }: TlsPolicies,

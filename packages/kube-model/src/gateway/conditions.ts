@@ -1,58 +1,65 @@
-// Status conditions, before they get a generation and a time.
+// The Gateway API status conditions that the resolver produces, and the error type (`Fault`) from which they are built.
+// status.ts later adds `observedGeneration` and `lastTransitionTime`.
 import type { ObjectRef } from '../objects/meta.ts'
 
-/** Why something is not accepted, resolved or programmed. */
+/**
+ * An error that keeps an object from being accepted, resolved or programmed. It supplies the reason and message of a
+ * condition.
+ */
 export interface Fault {
-  /** A reason that the Gateway API defines. */
+  /** The condition's reason, as the Gateway API defines it. */
   readonly reason: string
   readonly message: string
-  /** The field at fault. */
+  /** The path of the field that caused the error. */
   readonly path?: string
-  /** Set where the cause is an object that does not exist. */
+  /** True if the cause is a referenced object that does not exist. */
   readonly isMissing?: boolean
-  /** Set where the object exceeds the controller's size limit. */
+  /** True if the object exceeds the controller's size limit. */
   readonly isTooLarge?: boolean
-  /** What a ReferenceGrant would have to permit. */
+  /** The referenced object, if the cause is a missing ReferenceGrant. */
   readonly ungranted?: ObjectRef
-  /** Set where other labels on the route's Namespace may let it attach. */
+  /** True if different labels on the route's Namespace could allow it to attach. */
   readonly dependsOnLabels?: boolean
 }
 
-/** A status condition. */
+/** A status condition, without `observedGeneration` and `lastTransitionTime`. */
 export interface Condition extends Fault {
   readonly type: string
   readonly status: 'True' | 'False'
 }
 
-/** A condition that is true unless there is a fault. */
+/** Builds a condition such as `Accepted`, which is true unless an error is given. */
 export function condition(type: string, fault?: Fault): Condition {
   return fault === undefined ? { type, status: 'True', reason: type, message: '' } : { ...fault, type, status: 'False' }
 }
 
-/** A condition that is present only while there is something to report. */
+/** Builds a condition such as `Conflicted`, which is true if an error is given and is otherwise omitted. */
 export function notice(type: string, fault: Fault | undefined): readonly Condition[] {
   return fault === undefined ? [] : [{ ...fault, type, status: 'True' }]
 }
 
-/** Whether the condition of this type is true. */
+/** Reports whether the list has a condition of this type with status `True`. */
 export function isTrue(conditions: readonly Condition[], type: string): boolean {
   return conditions.some((one) => one.type === type && one.status === 'True')
 }
 
-/** Tells a fault from a result. */
+/** Distinguishes a `Fault` from a successful result. */
 export function isFault(value: unknown): value is Fault {
   return typeof value === 'object' && value !== null && 'reason' in value
 }
 
-/** The fault of a field whose value cannot be used. */
+/** Builds an `UnsupportedValue` error for a field. */
 export function unsupported(path: string, message: string): Fault {
   return { reason: 'UnsupportedValue', path, message }
 }
 
-/** A condition of this project: a listener or policy has TLS options, which each implementation defines for itself. */
+/**
+ * A Kubewire-specific condition type: the listener or policy has implementation-specific TLS options, which are
+ * ignored.
+ */
 export const ignoredOptionsCondition = 'kubewire/IgnoredOptions'
 
-/** That condition, if there are options. */
+/** Returns the `kubewire/IgnoredOptions` condition if `options` is not empty. */
 export function ignoredOptions(path: string, options: object | undefined): readonly Condition[] {
   const keys = Object.keys(options ?? {})
   return keys.length === 0
@@ -60,8 +67,14 @@ export function ignoredOptions(path: string, options: object | undefined): reado
     : notice(ignoredOptionsCondition, unsupported(path, `TLS options are not supported: ${keys.join(', ')}`))
 }
 
-/** A route condition of this project: a Gateway of another namespace gets the requests for one of the route's hosts. */
+/**
+ * A Kubewire-specific route condition type: a Gateway in another namespace receives the requests for one of the route's
+ * hosts.
+ */
 export const lostHostCondition = 'kubewire/ShadowedByGateway'
 
-/** A route condition of this project: an HTTPRoute with a match of equal precedence gets the calls of a GRPCRoute. */
+/**
+ * A Kubewire-specific route condition type: an HTTPRoute with a match of equal precedence receives this GRPCRoute's
+ * calls.
+ */
 export const lostTieCondition = 'kubewire/ShadowedByHTTPRoute'

@@ -1,4 +1,5 @@
-// The ExternalAuth filter. Source: Gateway API 1.7, HTTPExternalAuthFilter.
+// Validates and resolves the ExternalAuth filter of a route rule, for the Gateway API resolver. Source: Gateway API
+// 1.7, HTTPExternalAuthFilter.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { ExternalAuthFilter } from '../objects/gateway-route.ts'
@@ -6,10 +7,10 @@ import { quoteFound } from '../problem.ts'
 import { type Fault, isFault } from './conditions.ts'
 import type { ResolvedAuth, ServiceBackend } from './resolution.ts'
 
-/** The pattern of the CRD, for a path that starts with a slash. */
+/** The CRD's pattern for `http.path`, restricted to absolute paths. */
 const authPath = /^\/(?:[-\w/.~!$&'()*+,;=:@]|%[0-9a-f]{2})*$/i
 
-/** Why a filter cannot be applied, whatever its backend is. */
+/** Returns an error message if the filter is invalid or unsupported. It does not look up the backend. */
 export function whyInvalidAuth({ protocol, backendRef, http, forwardBody }: ExternalAuthFilter): string | undefined {
   if (protocol !== 'HTTP') return `ExternalAuth with protocol ${quoteFound(protocol ?? '')} is not supported: use HTTP`
   if (forwardBody?.maxSize) return 'forwardBody of ExternalAuth is not supported'
@@ -20,7 +21,7 @@ export function whyInvalidAuth({ protocol, backendRef, http, forwardBody }: Exte
   return name === undefined ? undefined : `${quoteFound(name)} is not a header name of letters, digits, - and _`
 }
 
-/** The effect of a valid filter, or why its backend cannot be asked. */
+/** Resolves the backend of a valid filter and applies defaults. Returns an error if the backend cannot be used. */
 export function resolveAuth(
   { backendRef, http = {} }: ExternalAuthFilter,
   backendOf: (reference: GatewayReference) => ServiceBackend | Fault,

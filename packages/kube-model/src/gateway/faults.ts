@@ -1,15 +1,18 @@
-// What is wrong in a resolution, as one list for logs and linters.
+// Collects the errors in a Gateway API resolution into one list, for logs and `kubewire lint`.
 
 import { type ObjectRef, printRef } from '../objects/meta.ts'
 import type { Condition } from './conditions.ts'
 import type { GatewayResolution } from './resolution.ts'
 
-/** A condition that reports trouble, and its object. */
+/** A condition that reports a problem, with the object that it belongs to. */
 export interface ObjectFault extends Condition {
   readonly object: ObjectRef
 }
 
-/** Each cause once. Conditions that only summarize those of listeners are omitted. */
+/**
+ * Returns the conditions that report a problem, without duplicates. Conditions that only summarize those of listeners
+ * are omitted.
+ */
 export function resolutionFaults({ classes, gateways, routes, policies }: GatewayResolution): readonly ObjectFault[] {
   const faults = new Map<string, ObjectFault>()
   const add = (object: ObjectRef, conditions: readonly Condition[]): void => {

@@ -1,4 +1,5 @@
-// Filters: validation, and their combined effect.
+// Validates the filters of an HTTPRoute or GRPCRoute rule, and combines them into one `ResolvedFilters`. Called by
+// rules.ts.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { HeaderModifier, RouteFilter, UrlRewrite } from '../objects/gateway-route.ts'
@@ -19,12 +20,15 @@ const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
   ['ExternalAuth', 'externalAuth'],
 ])
 
-/** Whether a filter may restrict access, so that its rule must never be skipped. */
+/**
+ * Reports whether a filter might restrict access, which includes unknown types. An invalid rule with such a filter must
+ * deny requests instead of being dropped.
+ */
 export function mayProtect({ type }: RouteFilter): boolean {
   return type === 'ExtensionRef' || type === 'ExternalAuth' || !fieldOfType.has(type)
 }
 
-/** Why a list of filters cannot be applied. */
+/** Returns the first error in a list of filters, if any. `field` is the list's path. */
 export function filtersFault(
   filters: readonly RouteFilter[],
   matches: readonly ResolvedMatch[],
@@ -85,7 +89,10 @@ function hasControl(text: string): boolean {
   return /[\0-\x08\n-\x1f\x7f\p{Surrogate}]/u.test(text)
 }
 
-/** The effect of valid filters but ExternalAuth, in order. A mirror whose backend does not resolve is dropped. */
+/**
+ * Combines valid filters in order, except ExternalAuth, which the caller resolves. A mirror whose backend does not
+ * resolve is dropped.
+ */
 export function combineFilters(
   filters: readonly RouteFilter[],
   mirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,

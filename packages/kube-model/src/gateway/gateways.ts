@@ -1,4 +1,5 @@
-// GatewayClasses, Gateways and their ListenerSets.
+// Resolves GatewayClasses, Gateways and their ListenerSets, and computes their conditions. This is the first step of
+// the Gateway API resolver (resolve.ts), before routes are attached.
 
 import { groupBy } from '../group-by.ts'
 import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
@@ -10,7 +11,7 @@ import { allowsNamespace, parentKey, renewalFault, resolveCertificate, type Scop
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
-/** The classes of the controller and their Gateways, without routes. */
+/** Returns the controller's GatewayClasses and their Gateways. The listeners have no routes yet. */
 export function resolveParents(scope: Scope): Pick<GatewayResolution, 'classes' | 'gateways'> {
   const classes = resolveClasses(scope)
   return { classes, gateways: resolveGatewayObjects(scope, classes) }
@@ -26,7 +27,10 @@ function resolveClasses({ snapshot, options }: Scope): readonly Resolved<Gateway
     }))
 }
 
-/** The Gateways of the classes. `checkParameters` decides about those of a rejected class. */
+/**
+ * Resolves the Gateways of these classes, oldest first. A Gateway of a rejected class is rejected too, unless
+ * `checkParameters` accepts it.
+ */
 function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayClass>[]): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
   const names = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
@@ -60,7 +64,7 @@ function resolveGateway(
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
-  // The listeners of a rejected Gateway take no port from others, but they hold their hostnames.
+  // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames.
   const onlyHolding = (): SocketClaims => ({ sockets: new Map(), holders: claims.holders })
   const own = resolveListeners(
     scope,
@@ -127,6 +131,10 @@ function resolveGateway(
   }
 }
 
+/**
+ * Builds the `Accepted` condition from the listeners. If some are invalid, it is true only if `counts` is true for at
+ * least one listener.
+ */
 function acceptance(
   listeners: readonly ResolvedListener[],
   counts: (listener: ResolvedListener) => boolean,

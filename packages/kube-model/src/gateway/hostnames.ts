@@ -1,24 +1,28 @@
-// Hostnames of listeners and routes. A wildcard covers one label or more; `*` stands for an absent hostname.
+// Matches and intersects the hostnames of Gateway API listeners and routes. A wildcard such as `*.example.org` covers
+// one or more labels, and a lone `*` represents an absent hostname.
 
-/** The hostname of a listener or route that has none. */
+/** The hostname of a listener or route that specifies none. It matches every host. */
 export const anyHostname = '*'
 
-/** Whether every host of `name` is also one of `pattern`. */
+/** Reports whether `pattern` matches every host that `name` matches. */
 export function coversHostname(pattern: string, name: string): boolean {
   return pattern.startsWith('*') ? name.endsWith(pattern.slice(1)) : pattern === name
 }
 
-/** Whether some host matches both. */
+/** Reports whether at least one host matches both hostnames. */
 export function hostnamesIntersect(a: string, b: string): boolean {
   return coversHostname(a, b) || coversHostname(b, a)
 }
 
-/** The hostnames that cover a host, most specific first: `a.b.c`, `*.b.c`, `*.c`, `*`. */
+/** Returns the hostnames that match a host, most specific first: `a.b.c` gives `a.b.c`, `*.b.c`, `*.c` and `*`. */
 export function coveringHostnames(host: string): readonly string[] {
   return [host, ...[...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`), anyHostname]
 }
 
-/** The intersections of a route's hostnames with that of a listener. */
+/**
+ * Returns the hostnames that a route serves on a listener: for each route hostname that intersects the listener's, the
+ * more specific of the two.
+ */
 export function servedHostnames(ofRoute: readonly string[], ofListener: string): readonly string[] {
   return ofRoute
     .filter((name) => hostnamesIntersect(name, ofListener))

@@ -1,4 +1,5 @@
-// Gateway API: its kinds, a resolver that knows no data plane, and status updates
+// The `/gateway` entry point: Gateway API types, a resolver that is independent of any data plane (`resolveGateways`),
+// and status updates.
 
 export {
   type AllowedNamespaces,

@@ -1,5 +1,5 @@
-// The steps of `resolveGateways`, for a controller that repeats only those that a change affects. Nothing here is covered
-// by the compatibility promise.
+// The individual steps of `resolveGateways`, for a controller that reruns only those that a change affects. These
+// exports are internal and may change in any release.
 
 export { lostTieCondition } from './conditions.ts'
 export { mayProtect } from './filters.ts'

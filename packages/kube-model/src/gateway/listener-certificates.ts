@@ -1,4 +1,5 @@
-// The certificates of a listener. It serves as long as one of them is usable, and its status names the first that is not.
+// Resolves the TLS certificates of a Gateway listener, for listeners.ts. The listener serves traffic as long as one
+// certificate is usable, and its status reports the first that is not.
 
 import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
@@ -6,19 +7,19 @@ import type { Secret } from '../objects/secret.ts'
 import { type Fault, isFault } from './conditions.ts'
 import { renewalFault, resolveCertificate, type Scope } from './references.ts'
 
-/** What `tls.certificateRefs` lead to. */
+/** The result of resolving a listener's `tls.certificateRefs`. */
 export interface ListenerCertificates {
   readonly usable: readonly Secret[]
   readonly canServe: boolean
-  /** The first reference that cannot be used, or whose renewal is broken. */
+  /** The error of the first reference that is unusable, or whose Secret's latest version is invalid. */
   readonly fault: Fault | undefined
-  /** The first Secret that is missing, and that `assumesCertificates` takes to exist. */
+  /** The error of the first missing Secret that the option `assumesCertificates` treats as existing. */
   readonly assumed: Fault | undefined
 }
 
 const reason = 'InvalidCertificateRef'
 
-/** Resolves them. Only an HTTPS listener has any. */
+/** Resolves a listener's certificates. Only those of HTTPS listeners are read. */
 export function readCertificates(scope: Scope, owner: ObjectRef, { protocol, tls }: Listener): ListenerCertificates {
   const references = tls?.certificateRefs ?? []
   if (protocol !== 'HTTPS') return { usable: [], canServe: true, fault: undefined, assumed: undefined }
@@ -39,7 +40,10 @@ export function readCertificates(scope: Scope, owner: ObjectRef, { protocol, tls
   }
 }
 
-/** The client certificate validation that a Gateway asks of a listener. */
+/**
+ * Returns the client certificate validation for an HTTPS listener: the Gateway's setting for that port, or else its
+ * default.
+ */
 export function frontendValidation({ spec }: Gateway, listener: Listener): FrontendTls['validation'] {
   const frontend = listener.protocol === 'HTTPS' ? spec?.tls?.frontend : undefined
   return (frontend?.perPort?.find(({ port }) => port === listener.port)?.tls ?? frontend?.default)?.validation

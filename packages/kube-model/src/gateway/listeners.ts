@@ -1,4 +1,6 @@
-// Listeners: protocols, route kinds and conflicts.
+// Resolves the listeners of a Gateway or ListenerSet: their protocols, allowed route kinds, certificates and conflicts.
+// Called by gateways.ts, in order of precedence. A "socket" is a string that identifies the address and port on which a
+// listener receives traffic; several Gateways may share one.
 
 import { type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -11,11 +13,11 @@ import { noValidCa, resolveCaBundles, type Scope } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
 import { isStreamListener } from './route-kinds.ts'
 
-/** What listeners of higher precedence have. */
+/** The sockets and hostnames that listeners of higher precedence have already taken. */
 export interface SocketClaims {
-  /** Those that are accepted, by socket. */
+  /** The protocol and hostnames of the accepted listeners, by socket. */
   readonly sockets: Map<string, SocketClaim>
-  /** Who holds a hostname, accepted or not, by `SOCKET HOSTNAME`. */
+  /** The Gateway or ListenerSet that has reserved a hostname, even with a rejected listener, by `SOCKET HOSTNAME`. */
   readonly holders: Map<string, ObjectRef>
 }
 
@@ -26,7 +28,10 @@ interface SocketClaim {
 
 const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || protocol === 'HTTPS'
 
-/** Resolves the listeners of a Gateway or of one of its ListenerSets, and adds them to `claims`. */
+/**
+ * Resolves the listeners of a Gateway or of one of its ListenerSets, and records their sockets and hostnames in
+ * `claims`.
+ */
 export function resolveListeners(
   scope: Scope,
   gateway: Gateway,
@@ -85,7 +90,7 @@ export function resolveListeners(
   return resolved
 }
 
-/** The socket of a listener whose Gateway has its own address. */
+/** Returns the default socket of a listener, which assumes that each Gateway has its own address. */
 export function ownSocket(gateway: Gateway, { port, protocol }: Pick<Listener, 'port' | 'protocol'>): string {
   return `${keyOf(gateway)}:${port}${protocol === 'UDP' ? '/UDP' : ''}`
 }
@@ -106,7 +111,11 @@ function protocolFault({ options }: Scope, listener: Listener): Fault | undefine
     : { reason: 'UnsupportedValue', message: 'listener filters are not supported' }
 }
 
-/** Conflicting listeners of one object all lose, except that HTTP keeps its port; against another object, the earlier claim wins. */
+/**
+ * Returns a listener's protocol or hostname conflict. Conflicting listeners of one object are all rejected, except that
+ * an HTTP or HTTPS listener keeps its port against a stream listener. Between objects, the one with higher precedence
+ * wins.
+ */
 function conflictOf(
   { options }: Scope,
   listener: Listener,
@@ -134,15 +143,21 @@ function conflictOf(
   }
 }
 
+/**
+ * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
+ */
 function takenHost({ taken }: Scope, ref: ObjectRef, object: Listener): Fault | undefined {
-  // Sorted, so that every replica writes the same status.
+  // Sort the messages, so that every replica writes the same status.
   const [message] = taken(listenerId({ ref, object }))
     .map((one) => one.message)
     .sort()
   return message === undefined ? undefined : { reason: 'HostnameConflict', message }
 }
 
-/** A mistake in an earlier listener does not hand its hostname to another namespace. */
+/**
+ * Returns a conflict if an earlier listener in another namespace has reserved the hostname. That applies even if the
+ * earlier listener is invalid, so that a mistake does not let another namespace take over the host.
+ */
 function heldHost(
   { holders }: SocketClaims,
   socket: string | undefined,

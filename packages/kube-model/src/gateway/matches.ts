@@ -1,4 +1,5 @@
-// The matches of a rule: defaults, validation and precedence.
+// Defaults, validates and orders the matches of HTTPRoute and GRPCRoute rules. rules.ts resolves them, and a data plane
+// sorts them with `compareMatches`.
 
 import type { RuleMatch, ValueMatch } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
@@ -28,7 +29,7 @@ export function resolveMatch(
     else if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
   }
   const why = patterns.map((pattern) => checkRegex?.(pattern)).find(Boolean)
-  // A spread would give each match a hidden class of its own, which makes sorting thousands slow.
+  // A spread would give each match its own V8 hidden class, which makes sorting thousands of them slow.
   return why === undefined ? Object.assign(path, { method, headers, queryParams }) : unsupported(field, why)
 }
 
@@ -47,6 +48,7 @@ function httpPath({ type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {}):
   }
 }
 
+/** Converts a gRPC service and method match to a match on the path `/service/method`, or returns an error message. */
 function grpcPath({ type = 'Exact', service, method }: Extract<RuleMatch['method'], object>): PathMatch | string {
   if (type === 'RegularExpression') {
     const segment = (pattern = ''): string => `/(?:${pattern.replace(/^\^|\$$/g, '') || '[^/]+'})`
@@ -65,8 +67,9 @@ function firstOfEachName(matches: readonly ValueMatch[]): readonly ValueMatch[] 
 const pathRank = { Exact: 0, RegularExpression: 1, PathPrefix: 2 } as const
 
 /**
- * Orders the matches of one hostname by precedence. Ties keep their order: that of the routes, then of the rules.
- * The API leaves the rank of regexes open. They come before prefixes, or a rule for `/` would hide them all.
+ * Compares the matches of one hostname by Gateway API precedence, for a stable sort. Ties keep the order of the routes,
+ * and then of the rules. The API leaves the rank of regexes to the implementation. Here they precede prefixes, because
+ * otherwise a rule for `/` would hide them all.
  */
 export function compareMatches(a: ResolvedMatch, b: ResolvedMatch): number {
   return (

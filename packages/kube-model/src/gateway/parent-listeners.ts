@@ -1,4 +1,5 @@
-// Listeners as routes see them: only what decides attachment, so that a renewed certificate affects no route.
+// Reduces resolved listeners to the fields that route attachment depends on, so that a change such as a renewed
+// certificate does not cause routes to be resolved again. Used by resolve.ts and by incremental controllers.
 
 import { groupBy } from '../group-by.ts'
 import { creationTimeMs, type ObjectRef, printRef } from '../objects/meta.ts'
@@ -10,26 +11,29 @@ import type { ResolvedGateway, ResolvedListener, ResolvedRoute } from './resolut
 export interface ParentListener extends Pick<ResolvedListener, 'ref' | 'object' | 'hostname' | 'supportedKinds'> {
   readonly id: string
   readonly gateway: ObjectRef
-  /** Whether its Gateway asks for client certificates on it, even if the CA does not resolve. */
+  /** Whether its Gateway requires client certificates on this listener, even if the CA does not resolve. */
   readonly validatesClients: boolean
-  /** The more specific listeners on its socket that belong to Gateways of other namespaces. */
+  /** The listeners with a more specific hostname on the same address and port, from Gateways in other namespaces. */
   readonly rivals: readonly Rival[]
 }
 
-/** A listener that gets some requests of another. */
+/** A listener that receives some requests for another listener's hosts, because its hostname is more specific. */
 export interface Rival extends Pick<ParentListener, 'id' | 'gateway' | 'hostname'> {
-  /** Whether its Gateway is the newer of the two. */
+  /** Whether its Gateway is newer than that of the other listener. */
   readonly isNewer: boolean
-  /** Of its Gateway or ListenerSet. */
+  /** The creation time of its Gateway or ListenerSet. */
   readonly createdMs: number
 }
 
-/** Names a listener of a Gateway or ListenerSet. */
+/** Returns a unique key for a listener of a Gateway or ListenerSet. */
 export function listenerId({ ref, object }: Pick<ResolvedListener, 'ref' | 'object'>): string {
   return `${printRef(ref)} ${object.name} ${object.port} ${object.hostname ?? ''}`
 }
 
-/** Every listener of a Gateway that may hold a hostname. */
+/**
+ * Returns all listeners of a Gateway that may reserve a hostname, including those of ListenerSets that wait for the
+ * Gateway to be accepted.
+ */
 export function withWaitingListeners({
   listeners,
   waitingListeners = [],
@@ -37,7 +41,7 @@ export function withWaitingListeners({
   return [...listeners, ...waitingListeners]
 }
 
-/** The listeners of each Gateway and ListenerSet, by `parentKey`. */
+/** Returns the listeners of each Gateway and ListenerSet, by `parentKey`. */
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
@@ -60,7 +64,7 @@ export function listenersByParent(
     })
   })
   const holding = placed.filter(({ listener }) => listener.heldSocket !== undefined)
-  // Of two with the same hostname, the one that serves counts.
+  // If two listeners have the same socket and hostname, prefer the valid one.
   const servingLast = holding.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
   const byName = new Map(servingLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
   for (const { rank, listener, parent, createdMs } of holding)
@@ -81,7 +85,7 @@ export function listenersByParent(
   )
 }
 
-/** The Gateways with the routes of their listeners. */
+/** Returns copies of the Gateways in which each listener has its attached routes. */
 export function withRoutes(
   gateways: readonly ResolvedGateway[],
   routesOf: (listenerId: string) => readonly ResolvedRoute[],

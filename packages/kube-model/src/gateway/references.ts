@@ -1,4 +1,5 @@
-// References between objects: ReferenceGrants, allowed namespaces, certificates and CA bundles.
+// Resolves references between objects for the Gateway API resolver: ReferenceGrants, allowed namespaces, certificate
+// Secrets and CA bundles.
 
 import { matchesSelector, selectorOf } from '../labels.ts'
 import type { ConfigMap } from '../objects/config-map.ts'
@@ -9,23 +10,26 @@ import type { GatewaySnapshot } from '../snapshot.ts'
 import { type Fault, isFault } from './conditions.ts'
 import type { ResolveOptions } from './resolution.ts'
 
-/** A listener that conflicts with a route of an older Gateway. */
+/**
+ * A listener that is rejected because its hostname belongs to another party, such as a route of an older Gateway. `id`
+ * is its `listenerId`.
+ */
 export interface TakenListener {
   readonly id: string
   readonly message: string
 }
 
-/** What references are resolved against. */
+/** The objects and options with which references are resolved. */
 export interface Scope {
-  /** Why a listener would take hosts from an older Gateway, by `listenerId`. */
+  /** Returns the hostname conflicts for which a listener is rejected, given its `listenerId`. */
   readonly taken: (id: string) => readonly TakenListener[]
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
-  /** By namespace. */
+  /** The ReferenceGrants, by namespace. */
   readonly grants: ReadonlyMap<string | undefined, readonly ReferenceGrant[]>
 }
 
-/** The object that a reference of `from` names. */
+/** Returns the object that a reference points to. The namespace defaults to that of `from`. */
 export function referent(from: ObjectRef, reference: GatewayReference, defaultKind: string): ObjectRef {
   return {
     kind: reference.kind ?? defaultKind,
@@ -34,12 +38,15 @@ export function referent(from: ObjectRef, reference: GatewayReference, defaultKi
   }
 }
 
-/** Whether a reference names this kind of the core group, or leaves the kind to its default. */
+/** Reports whether a reference is to this kind in the core API group. An absent kind counts as a match. */
 export function isCoreKind(reference: GatewayReference, kind: string): boolean {
   return !reference.group && (reference.kind ?? kind) === kind
 }
 
-/** Why `from` may not refer to a core object. Check this first: status must not reveal what another namespace has. */
+/**
+ * Returns an error if `from` refers to a core object in another namespace without a ReferenceGrant. Check this before
+ * looking the object up, so that status does not reveal what another namespace contains.
+ */
 export function grantFault({ grants }: Scope, from: ObjectRef, to: ObjectRef): Fault | undefined {
   const permits = ({ spec }: ReferenceGrant): boolean | undefined =>
     spec?.from.some(
@@ -53,7 +60,7 @@ export function grantFault({ grants }: Scope, from: ObjectRef, to: ObjectRef): F
   }
 }
 
-/** Whether objects of a namespace may attach to `owner`. */
+/** Reports whether objects in `namespace` may attach to `owner`. */
 export function allowsNamespace(
   { snapshot }: Scope,
   { from, selector }: AllowedNamespaces,
@@ -63,17 +70,17 @@ export function allowsNamespace(
   if (from !== 'Selector') return from === 'All' || (from === 'Same' && owner.namespace === namespace)
   const requirements = selector && selectorOf(selector)
   const found = snapshot.namespaces.get(namespace)
-  // The API server adds this label, so manifests do not have it.
+  // The API server adds this label, so Namespaces from manifests lack it.
   const labels = { ...found?.metadata?.labels, 'kubernetes.io/metadata.name': namespace }
   return requirements !== undefined && found !== undefined && matchesSelector(requirements, labels)
 }
 
-/** The fault of a reference to an object that does not exist. */
+/** Builds the error for a reference to an object that does not exist. */
 export function missing(reason: string, object: ObjectRef): Fault {
   return { reason, message: `${printRef(object)} does not exist`, isMissing: true }
 }
 
-/** The TLS Secret that a reference names. */
+/** Returns the TLS Secret that a reference points to, or an error with the given reason. */
 export function resolveCertificate(
   scope: Scope,
   from: ObjectRef,
@@ -90,7 +97,7 @@ export function resolveCertificate(
   return why === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${why}` }
 }
 
-/** The fault of a Secret that is served in an earlier version. */
+/** Returns an error if a Secret's latest version is invalid while an earlier version is still being served. */
 export function renewalFault({ options }: Scope, secret: Secret, reason: string): Fault | undefined {
   const why = options.checkRenewal?.(secret)
   if (why === undefined) return undefined
@@ -98,7 +105,10 @@ export function renewalFault({ options }: Scope, secret: Secret, reason: string)
   return { reason, message: `${name} cannot be used: ${why}; a replica that has its last good version serves that` }
 }
 
-/** The usable ones among some CA ConfigMaps, and the first fault. */
+/**
+ * Resolves references to CA ConfigMaps, and returns the usable ones and the first error. `wrongKind` is the reason to
+ * report for a reference to another kind.
+ */
 export function resolveCaBundles(
   scope: Scope,
   from: ObjectRef,
@@ -119,12 +129,15 @@ export function resolveCaBundles(
   return { caBundles: results.filter((one): one is ConfigMap => !isFault(one)), fault: results.find(isFault) }
 }
 
-/** The fault of a list of CA references of which none is usable. */
+/** Builds the error for a list of CA references of which none is usable. */
 export function noValidCa(cause: Fault | undefined): Fault {
   return { message: 'no CA certificate is given', ...cause, reason: 'NoValidCACertificate' }
 }
 
-/** `Kind namespace/name` of the parent that a reference names; empty for a parent of another API group. */
+/**
+ * Returns `Kind namespace/name` for the parent that a parentRef points to, or an empty string if it is in another API
+ * group.
+ */
 export function parentKey(from: ObjectRef, reference: GatewayReference): string {
   return (reference.group ?? gatewayGroup) === gatewayGroup ? printRef(referent(from, reference, 'Gateway')) : ''
 }

@@ -1,4 +1,5 @@
-// What the resolver takes and returns.
+// The options and result types of the Gateway API resolver, `resolveGateways`. A data plane such as nginx-gen generates
+// its configuration from the result.
 
 import type { ConfigMap } from '../objects/config-map.ts'
 import type {
@@ -15,142 +16,174 @@ import type { Secret } from '../objects/secret.ts'
 import type { Service, ServicePort } from '../objects/service.ts'
 import type { Condition, Fault } from './conditions.ts'
 
-/** Which objects to resolve, and what the data plane can do. Each check returns why not, or `undefined`. */
+/**
+ * Selects the objects to resolve, and describes what the data plane supports. Each `check…` function returns an error,
+ * or `undefined` if the value is usable.
+ */
 export interface ResolveOptions {
-  /** `spec.controllerName` of the GatewayClasses to handle. */
+  /** The `spec.controllerName` of the GatewayClasses to handle. */
   readonly controllerName: string
-  /** Further classes to handle whatever their GatewayClass says, or `*` for all. For offline analysis. */
+  /** Further class names to handle regardless of their controller, or `*` for all. This is for offline analysis. */
   readonly assumedClasses?: readonly string[] | undefined
-  /** A listener whose Secret is missing reports it, but still takes requests. For manifests, which rarely hold keys. */
+  /**
+   * Lets a listener serve requests although its Secret is missing, which is still reported. This is for manifests,
+   * which rarely include keys.
+   */
   readonly assumesCertificates?: boolean | undefined
-  /** Gateways and routes of other namespaces are ignored. Default: all namespaces. */
+  /** Reports whether to handle the Gateways and routes of a namespace. The default is all namespaces. */
   readonly watches?: (namespace: string) => boolean
-  /** Listeners with the same socket must be distinct, also across Gateways. Default: a socket per Gateway and port. */
+  /**
+   * Returns a key for the address and port on which a listener is served, or an error. Listeners with the same socket
+   * can conflict, even across Gateways. The default is one socket for each Gateway and port.
+   */
   readonly socketOf?: (gateway: Gateway, listener: Listener) => string | Fault
-  /** The socket that the clients of a listener reach although `socketOf` rejects it. Default: a socket per Gateway and port. */
+  /**
+   * For a listener that `socketOf` rejects, returns the socket that its clients reach anyway. The default is one socket
+   * for each Gateway and port.
+   */
   readonly reachedSocketOf?: (gateway: Gateway, listener: Listener) => string | undefined
   readonly checkCertificate?: (secret: Secret) => string | undefined
-  /** What is wrong with the latest version of a Secret whose earlier version is still served. */
+  /** Checks the latest version of a Secret whose earlier version is still being served. */
   readonly checkRenewal?: (secret: Secret) => string | undefined
   readonly checkCaBundle?: (configMap: ConfigMap) => string | undefined
   readonly checkRegex?: (pattern: string) => string | undefined
-  /** Checks the ExtensionRef filters of one backend of a rule. Default: none resolves. */
+  /** Checks the ExtensionRef filters that apply to one backend of a rule. By default, all are rejected. */
   readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
-  /** Whether valid ExtensionRef filters ask for TLS without verification, to a backend that has no BackendTLSPolicy. */
+  /**
+   * Reports whether valid ExtensionRef filters request unverified TLS. This applies only to a backend without a
+   * BackendTLSPolicy.
+   */
   readonly skipsVerification?: (namespace: string, references: readonly GatewayReference[]) => boolean
-  /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. Default: false. */
+  /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. The default is false. */
   readonly asksExternalAuth?: boolean
-  /** Checks the size of a route. `copies` counts the pairs of a listener and a hostname that it attaches to. */
+  /** Checks the size of a route. `copies` is the number of listener and hostname pairs that it attaches to. */
   readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
-  /** Whether TLS passthrough, TCP and UDP listeners are supported. Default: false. */
+  /** Whether TLS passthrough, TCP and UDP listeners are supported. The default is false. */
   readonly servesStreams?: boolean
-  /** With `servesStreams`: whether a TLS listener may terminate TLS, for TLSRoutes and TCPRoutes. Default: false. */
+  /**
+   * With `servesStreams`, whether a TLS listener may terminate TLS for TLSRoutes and TCPRoutes. The default is false.
+   */
   readonly terminatesTls?: boolean
-  /** With `servesStreams`: whether TLS and HTTPS listeners may share a port, told apart by server name. Default: false. */
+  /**
+   * With `servesStreams`, whether TLS and HTTPS listeners may share a port, distinguished by SNI. The default is false.
+   */
   readonly mixesTlsAndHttps?: boolean
-  /** Checks the parameters of a class, or with a Gateway all that apply to it. Default: none are supported. */
+  /**
+   * Checks the `parametersRef` of a class or, if a Gateway is given, all parameters that apply to it. By default, any
+   * `parametersRef` is rejected.
+   */
   readonly checkParameters?: (gatewayClass: GatewayClass | undefined, gateway?: Gateway) => Fault | undefined
-  /** Status codes that can be retried. Default: all. */
+  /** The status codes that the data plane can retry. The default is all. */
   readonly retryCodes?: readonly number[]
 }
 
-/** The objects of one controller, with their conditions. Lists are in order of precedence. */
+/** The resolved Gateway API objects of one controller, with their conditions. Lists are in order of precedence. */
 export interface GatewayResolution {
   readonly classes: readonly Resolved<GatewayClass>[]
   readonly gateways: readonly ResolvedGateway[]
-  /** All routes. Those of other controllers have no parents and no rules. */
+  /** All routes. A route that has no parent of this controller has empty `parents` and `rules`. */
   readonly routes: readonly ResolvedRoute[]
   readonly policies: readonly ResolvedPolicy[]
 }
 
-/** An object and its conditions. `Programmed` is added by `gatewayStatusUpdates`, since it depends on the data plane. */
+/** An object with its conditions. `gatewayStatusUpdates` adds `Programmed`, because that depends on the data plane. */
 export interface Resolved<T> {
   readonly ref: ObjectRef
   readonly object: T
   readonly conditions: readonly Condition[]
 }
 
-/** A Gateway. */
+/** A Gateway with its resolved listeners and ListenerSets. */
 export interface ResolvedGateway extends Resolved<Gateway> {
-  /** Its own listeners, then those of its ListenerSets. */
+  /** The Gateway's own listeners, followed by those of its ListenerSets. */
   readonly listeners: readonly ResolvedListener[]
   readonly listenerSets: readonly Resolved<ListenerSet>[]
-  /** While it is not accepted, the listeners of the ListenerSets that it admits. They only keep their hostnames. */
+  /**
+   * While the Gateway is not accepted, the listeners of the ListenerSets that it allows. They serve no traffic, but
+   * reserve their hostnames.
+   */
   readonly waitingListeners?: readonly ResolvedListener[]
-  /** Presented to backends that have a BackendTLSPolicy. */
+  /** The certificate to present to backends that have a BackendTLSPolicy. */
   readonly clientCertificate: Secret | undefined
 }
 
-/** A listener; `ref` is the Gateway or ListenerSet that defines it. */
+/** A listener with its certificates and attached routes. `ref` is the Gateway or ListenerSet that defines it. */
 export interface ResolvedListener extends Resolved<Listener> {
   readonly hostname: string
   readonly socket: string
   readonly supportedKinds: readonly string[]
   readonly certificates: readonly Secret[]
   readonly clientValidation: { readonly caBundles: readonly ConfigMap[]; readonly isOptional: boolean } | undefined
-  /** Why it carries no traffic. */
+  /** The error that keeps the listener from serving traffic, if any. */
   readonly fault: Fault | undefined
   /**
-   * The socket on which no broader listener gets the requests of its hostname, also while it has a fault. Absent if the hostname
-   * is another's: that of an earlier listener, an older route, or the namespace that owns the host.
+   * The socket on which this listener reserves its hostname, even while it is invalid, so that a less specific listener
+   * does not receive those requests. Absent if the hostname belongs to an earlier listener, an older route, or another
+   * namespace that owns the host.
    */
   readonly heldSocket?: string | undefined
   readonly routes: readonly ResolvedRoute[]
 }
 
-/** A route. The rules of a TLSRoute, TCPRoute or UDPRoute have no matches. */
+/**
+ * A route of any kind, with its resolved rules and its conditions for each parent. The rules of a TLSRoute, TCPRoute or
+ * UDPRoute have no matches.
+ */
 export interface ResolvedRoute {
   readonly ref: ObjectRef
   readonly object: GatewayRoute
   readonly hostnames: readonly string[]
-  /** Invalid rules are dropped, except those that must deny. */
+  /**
+   * Invalid rules are omitted, unless they have a filter that may restrict access. Those remain and fail their
+   * requests.
+   */
   readonly rules: readonly ResolvedRule[]
   readonly parents: readonly { readonly parentRef: GatewayReference; readonly conditions: readonly Condition[] }[]
-  /** Set if it is attached to a listener that validates client certificates. */
+  /** True if the route is attached to a listener that validates client certificates. */
   readonly hasClientValidation?: boolean
 }
 
-/** A rule. */
+/** A route rule with defaults applied and backends resolved. */
 export interface ResolvedRule {
-  /** Position in `spec.rules`. */
+  /** The rule's index in `spec.rules`. */
   readonly index: number
   readonly matches: readonly ResolvedMatch[]
-  /** At least one; all weights are positive. */
+  /** The weighted destinations. There is at least one, and all weights are positive. */
   readonly targets: readonly RuleTarget[]
-  /** 0 disables a timeout. */
+  /** A value of 0 disables this timeout, and likewise `backendTimeoutMs`. */
   readonly requestTimeoutMs?: number | undefined
   readonly backendTimeoutMs?: number | undefined
   readonly retry?: { readonly attempts: number; readonly codes: readonly number[] } | undefined
 }
 
-/** A match with its defaults. A gRPC service and method are expressed as a path. */
+/** A rule's match with defaults applied. A gRPC service and method are expressed as a path. */
 export interface ResolvedMatch {
   readonly pathType: 'Exact' | 'RegularExpression' | 'PathPrefix'
-  /** Percent-decoded unless it is a regex. A prefix has no trailing slash, so the root is empty. */
+  /** The path, percent-decoded unless it is a regex. A prefix has no trailing slash, so `/` becomes an empty string. */
   readonly path: string
-  /** `/Method`, for a gRPC method of any service. */
+  /** `/Method`, for a match on a gRPC method of any service. */
   readonly pathSuffix?: string | undefined
   readonly method?: string | undefined
-  /** Names are lower case. */
+  /** Header names are in lower case. */
   readonly headers: readonly ValueMatch[]
   readonly queryParams: readonly ValueMatch[]
 }
 
-/** A share of a rule's requests, with the filters of the rule and of the backendRef. */
+/** A weighted share of a rule's requests, with the combined filters of the rule and the backendRef. */
 export interface RuleTarget {
   readonly weight: number
   readonly filters: ResolvedFilters
-  /** Without a backend or a redirect, requests fail. */
+  /** If there is neither a backend nor a redirect filter, the requests fail. */
   readonly backend?: ServiceBackend
-  /** Why they fail. */
+  /** The reason why the requests fail. */
   readonly failure?: string
-  /** Set where that is for want of a ReferenceGrant. */
+  /** True if they fail because a ReferenceGrant is missing. */
   readonly lacksGrant?: boolean
-  /** Whether the cause is a kind or filter that another implementation may know. */
+  /** True if they fail because of a kind or filter that another implementation might support. */
   readonly isUnsupported?: boolean
 }
 
-/** Filters by their effect. */
+/** The combined effect of a list of filters. */
 export interface ResolvedFilters {
   readonly requestHeaders: readonly HeaderChange[]
   readonly responseHeaders: readonly HeaderChange[]
@@ -162,27 +195,27 @@ export interface ResolvedFilters {
   readonly externalAuth?: ResolvedAuth
 }
 
-/** An ExternalAuth filter with its defaults. */
+/** An ExternalAuth filter with its backend resolved and defaults applied. */
 export interface ResolvedAuth {
   readonly backend: ServiceBackend
-  /** Stands before the client's path, and has no trailing slash. */
+  /** The prefix for the client's path in the auth request, without a trailing slash. */
   readonly pathPrefix: string
-  /** Sent besides `Host` and `Authorization`. */
+  /** The headers to send to the auth service in addition to `Host` and `Authorization`. */
   readonly requestHeaders: readonly string[]
-  /** Copied from the response to the backend request; empty for all. */
+  /** The headers to copy from the auth response to the backend request. Empty means all. */
   readonly responseHeaders: readonly string[]
-  /** The effect of the filters that are written before it, if there are any. */
+  /** The effect of the filters that precede this one in the list, if there are any. */
   readonly before?: Pick<ResolvedFilters, 'requestHeaders' | 'redirect' | 'rewrite'>
 }
 
-/** One change to a header. */
+/** One operation of a RequestHeaderModifier or ResponseHeaderModifier filter. */
 export interface HeaderChange {
   readonly action: 'set' | 'add' | 'remove'
   readonly name: string
   readonly value?: string
 }
 
-/** A Service port, and how to speak to it. */
+/** A resolved backendRef: the Service port, and the protocol and TLS settings for connecting to it. */
 export interface ServiceBackend {
   readonly service: Service
   readonly port: ServicePort
@@ -190,16 +223,16 @@ export interface ServiceBackend {
   readonly tls: BackendTls | undefined
 }
 
-/** What a BackendTLSPolicy asks for. Without bundles, the system's CAs apply. */
+/** The TLS settings of a BackendTLSPolicy. If `caBundles` is empty, the system's CAs are used. */
 export interface BackendTls {
   readonly hostname: string
   readonly caBundles: readonly ConfigMap[]
-  /** Set where a route asks for TLS without a policy. Any certificate is then accepted, and the hostname is empty. */
+  /** True if a route requests TLS without a policy. Any certificate is then accepted, and `hostname` is empty. */
   readonly isUnverified?: boolean
 }
 
-/** A BackendTLSPolicy. */
+/** A BackendTLSPolicy with its conditions and the Gateways that it affects. */
 export interface ResolvedPolicy extends Resolved<BackendTlsPolicy> {
-  /** The Gateways with a route to one of its targets. */
+  /** The Gateways that have a route to one of the policy's target Services. */
   readonly ancestors: readonly ObjectRef[]
 }

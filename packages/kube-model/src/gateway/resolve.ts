@@ -1,4 +1,5 @@
-// Gateway API objects in, listeners with their routes and all conditions out. It knows nothing of a data plane.
+// The entry point of the Gateway API resolver. It resolves Gateways and listeners, attaches routes to them, and
+// computes all status conditions. It is independent of the data plane, whose capabilities are passed as options.
 
 import { deepEqual } from '../deep-equal.ts'
 import { groupBy } from '../group-by.ts'
@@ -14,12 +15,13 @@ import { routeKinds } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
 import { takenListeners, withLostHosts } from './shared-hosts.ts'
 
-/** Resolves one snapshot after another. */
+/** A function like `resolveGateways` that reuses unchanged results between calls. */
 export type GatewayResolver = (snapshot: GatewaySnapshot, options: ResolveOptions) => GatewayResolution
 
 /**
- * Resolves the Gateway API objects of one controller. An invalid object gets its conditions and affects no other.
- * Objects that `gatewaySchemaFaults` calls malformed are ignored.
+ * Resolves the Gateway API objects of one controller: which routes attach to which listeners, with which backends and
+ * conditions. An invalid object gets error conditions and does not affect the others. Objects that
+ * `gatewaySchemaFaults` reports as `Malformed` are ignored.
  *
  * @example
  * const { routes } = resolveGateways(snapshotOf(objects), { controllerName: 'example.org/gateway' })
@@ -28,12 +30,15 @@ export function resolveGateways(snapshot: GatewaySnapshot, options: ResolveOptio
   return createGatewayResolver()(snapshot, options)
 }
 
-/** Creates a resolver that returns the same `rules` for a route while its spec and what it refers to are unchanged. */
+/**
+ * Creates a resolver that returns the identical `rules` array for a route as long as its resolved rules are unchanged,
+ * so that callers can cache by identity. For a single snapshot, use `resolveGateways`.
+ */
 export function createGatewayResolver(): GatewayResolver {
   return createResolverWithout([])
 }
 
-/** The same, for a controller that rejects some listeners because of their hostnames. */
+/** Like `createGatewayResolver`, but also rejects the given listeners with a hostname conflict. */
 export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
   let before = new Map<string, ResolvedRoute['rules']>()
   return (snapshot, options) => {
@@ -83,14 +88,17 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
   }
 }
 
-/** What every route of a snapshot is resolved against. */
+/** Indexes the ReferenceGrants and BackendTLSPolicies of a snapshot, which `resolveRoute` needs for every route. */
 export function routeScope(snapshot: GatewaySnapshot, options: ResolveOptions): RouteScope {
   const grants = groupBy(wellFormed('ReferenceGrant', snapshot.referenceGrants), ({ metadata }) => metadata?.namespace)
   const scope = { snapshot, options, grants, taken: () => [] }
   return { ...scope, policies: resolveTlsPolicies(scope) }
 }
 
-/** The policies with their ancestors. `usersOf` gives the Gateways that have a route to a Service, `namespace/name`. */
+/**
+ * Adds its ancestor Gateways to each policy. `usersOf` returns the Gateways that have a route to a Service, given as
+ * `namespace/name`.
+ */
 export function withAncestors(
   { all }: TlsPolicies,
   gateways: readonly ObjectRef[],

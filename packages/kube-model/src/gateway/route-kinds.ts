@@ -1,14 +1,15 @@
-// The kinds of routes, and the listeners that each attaches to.
+// The Gateway API route kinds, and the distinction between request routes (HTTP, gRPC) and stream routes (TLS, TCP,
+// UDP). Used throughout the resolver.
 
-/** In order of precedence. */
+/** All route kinds, in order of precedence. */
 export const routeKinds = ['HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'UDPRoute'] as const
 
-/** Whether a kind of route forwards connections or datagrams, not requests. */
+/** Reports whether a route kind forwards connections or datagrams instead of HTTP requests. */
 export function isStreamKind(kind: string): boolean {
   return kind === 'TLSRoute' || kind === 'TCPRoute' || kind === 'UDPRoute'
 }
 
-/** Whether a listener takes such routes. */
+/** Reports whether a listener's protocol is TLS, TCP or UDP. */
 export function isStreamListener({ protocol }: { readonly protocol: string }): boolean {
   return isStreamKind(`${protocol}Route`)
 }

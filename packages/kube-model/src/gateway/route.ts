@@ -1,4 +1,5 @@
-// One route: its rules, its conditions, and the listeners that it attaches to.
+// Resolves one Gateway API route: the listeners that it attaches to, its rules, and its conditions for each parent.
+// Called by resolve.ts and by incremental controllers.
 
 import type { GatewayRoute } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
@@ -12,23 +13,23 @@ import type { ResolvedRoute } from './resolution.ts'
 import { isStreamKind } from './route-kinds.ts'
 import { type RuleLookups, resolveRules, resolveStreamRules } from './rules.ts'
 
-/** What a route is resolved against. */
+/** The objects and options with which a route is resolved, including the BackendTLSPolicies. */
 export interface RouteScope extends Scope {
   readonly policies: TlsPolicies
 }
 
-/** A route, and the listeners that serve it. */
+/** A resolved route, and the listeners that serve it. */
 export interface AttachedRoute {
   readonly route: ResolvedRoute
   readonly listeners: readonly ParentListener[]
 }
 
-/** The hostnames of a route; `*` if it has none. */
+/** Returns a route's hostnames, or `*` if it has none. */
 export function routeHostnames({ spec }: GatewayRoute): readonly string[] {
   return Array.isArray(spec?.hostnames) && spec.hostnames.length > 0 ? spec.hostnames : [anyHostname]
 }
 
-/** The Services that a well-formed route names, as backends, mirrors or authentication services. */
+/** Returns the Services that a well-formed route refers to as backends, mirrors or auth services. */
 export function routeServices(route: GatewayRoute): readonly (ObjectRef & { readonly port: number | undefined })[] {
   return (route.spec?.rules ?? []).flatMap(({ filters = [], backendRefs = [] }) => {
     const ofFilters = [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])].flatMap(
@@ -43,7 +44,10 @@ export function routeServices(route: GatewayRoute): readonly (ObjectRef & { read
   })
 }
 
-/** Resolves a well-formed route. `listenersOf` takes a `parentKey`, and has nothing for a parent of another controller. */
+/**
+ * Resolves a well-formed route. `listenersOf` returns the listeners for a `parentKey`, or `undefined` if the parent
+ * does not belong to this controller.
+ */
 export function resolveRoute(
   scope: RouteScope,
   kind: string,

@@ -1,4 +1,5 @@
-// The rules of one route, whatever its parents are.
+// Resolves the rules of one Gateway API route (matches, filters, backends and timeouts), independently of its parents.
+// Called by route.ts.
 
 import { parseGoDuration } from '../go-duration.ts'
 import type { GatewayReference } from '../objects/gateway.ts'
@@ -17,26 +18,26 @@ import type {
   ServiceBackend,
 } from './resolution.ts'
 
-/** Everything outside the route that its rules depend on. */
+/** Resolves the references from a rule to other objects. */
 export interface RuleLookups {
-  /** `extensions` are the ExtensionRef filters that apply to the backend. */
+  /** Resolves a backendRef. `extensions` are the ExtensionRef filters that apply to it. */
   backend(reference: GatewayReference, extensions?: readonly GatewayReference[]): ServiceBackend | Fault
   extensions(references: readonly GatewayReference[]): Fault | undefined
 }
 
-/** The rules of a route and what is wrong with them. */
+/** A route's resolved rules, and the errors for its conditions. `unresolved` is for `ResolvedRefs`. */
 export interface RouteRules {
   readonly rules: readonly ResolvedRule[]
-  /** Set if no rule is valid. */
+  /** The error for `Accepted`, if no rule is valid or one sets `retry.backoff`. */
   readonly rejection: Fault | undefined
-  /** Set if only some are. */
+  /** The error for `PartiallyInvalid`, if only some rules are invalid. */
   readonly dropped: Fault | undefined
   readonly unresolved: Fault | undefined
 }
 
 const noFilters = combineFilters([], () => undefined)
 
-/** Resolves the rules of a route. */
+/** Resolves the rules of an HTTPRoute or GRPCRoute. */
 export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups, options: ResolveOptions): RouteRules {
   const invalid: Fault[] = []
   const unresolved: Fault[] = []
@@ -49,7 +50,8 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
     const fault = results.find(isFault) ?? ruleFault(rule, matches, field, options)
     if (fault !== undefined) {
       invalid.push(fault)
-      // Dropping the rule would hand its requests to a broader one, without the protection.
+      // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
+      // that restriction.
       const mustDeny = [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
       return mustDeny
         ? [
@@ -79,7 +81,7 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
   return {
     rules: isRejected ? rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined)) : rules,
     rejection: isRejected ? (backoff ?? invalid[0]) : undefined,
-    // The API prescribes the first words.
+    // The API requires the message to start with "Dropped Rule".
     dropped: isRejected
       ? undefined
       : invalid[0] && {
@@ -90,7 +92,10 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
   }
 }
 
-/** Resolves the rule of a TLSRoute, TCPRoute or UDPRoute. Older versions of the API allow several; their backends are pooled. */
+/**
+ * Resolves the rule of a TLSRoute, TCPRoute or UDPRoute. Older API versions allow several rules, whose backends are
+ * pooled.
+ */
 export function resolveStreamRules(written: readonly RouteRule[], lookups: RuleLookups): RouteRules {
   const unresolved: Fault[] = []
   const rules = written.map(({ backendRefs = [] }, index) => {
@@ -134,6 +139,10 @@ function ruleFault(
   )
 }
 
+/**
+ * Resolves a rule's backendRefs and filters into weighted targets. Appends the errors of unresolved references to
+ * `unresolved`.
+ */
 function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresolved: Fault[]): readonly RuleTarget[] {
   const report = (fault: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'> => {
     unresolved.push({ ...fault, path: `${field}.${part}` })

@@ -1,12 +1,16 @@
-// The structure of the CRDs: types, required fields and list limits. Manifests have not passed an API server, and an
-// API server may have other CRDs, so the resolver checks this first.
+// Checks Gateway API objects against the structure of their CRDs: types, required fields and list limits. The resolver
+// does this first, because manifests have not been validated by an API server, and a cluster may have other versions of
+// the CRDs.
 
 import { compareText } from '../deep-equal.ts'
 import { creationTimeMs, type KubeObject, keyOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import type { GatewayKind } from '../snapshot.ts'
 
-/** A regex is a string of that form; a list has its item and its limit; `!` marks a required field. */
+/**
+ * A schema. A RegExp describes a string, and a pair describes a list as `[item, maxItems]`. In an object, the suffix
+ * `!` marks a required field, and the key `*` matches any field.
+ */
 type Shape =
   | 'string'
   | 'integer'
@@ -66,7 +70,8 @@ const filter: Shape = {
     maxAge: 'integer',
   },
   extensionRef: typedReference,
-  // Nothing is required here: a malformed route is dropped, but a rule with an incomplete filter denies.
+  // No field is required here. A malformed route would be ignored, whereas a rule with an incomplete auth filter must
+  // deny requests.
   externalAuth: {
     protocol: 'string',
     backendRef: { group: 'string', kind: 'string', namespace: 'string', name: 'string', port: 'integer' },
@@ -141,7 +146,7 @@ const specs: { readonly [K in GatewayKind]: Shape } = {
   },
 }
 
-/** Where an object departs from its CRD. Only a `Malformed` object cannot be resolved. */
+/** A violation of an object's CRD schema. Only the reason `Malformed` prevents the object from being resolved. */
 export interface SchemaFault {
   readonly reason: 'Malformed' | 'InvalidName' | 'TooMany' | 'UnknownField'
   readonly path: string
@@ -150,7 +155,7 @@ export interface SchemaFault {
 
 const checked = new WeakMap<KubeObject, readonly SchemaFault[]>()
 
-/** Checks an object's structure. The CEL rules of the CRDs are not evaluated. */
+/** Checks an object's name and spec against its CRD's structure. The CEL validation rules are not evaluated. */
 export function gatewaySchemaFaults(
   kind: GatewayKind,
   object: KubeObject & { readonly spec?: unknown },
@@ -160,7 +165,7 @@ export function gatewaySchemaFaults(
   return faults
 }
 
-/** The objects of a kind that can be resolved, in order of precedence: oldest first, then by namespace and name. */
+/** Returns the objects that are not `Malformed`, in order of precedence: oldest first, then by namespace and name. */
 export function wellFormed<T extends KubeObject>(kind: GatewayKind, objects: Iterable<T> = []): readonly T[] {
   return [...objects]
     .filter((object) => gatewaySchemaFaults(kind, object).every(({ reason }) => reason !== 'Malformed'))

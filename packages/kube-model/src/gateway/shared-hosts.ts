@@ -1,5 +1,6 @@
-// Gateways of different namespaces on one socket. A request goes to the listener with the most specific hostname, so one
-// Gateway could take the hosts of another. An older route keeps the hosts that it names; any other loser is told.
+// Handles Gateways from different namespaces that share an address and port. A request goes to the listener with the
+// most specific hostname, so one Gateway could take over another's hosts. An older route keeps the hosts that it names,
+// and the newer listener is rejected. Otherwise the route gets a condition that reports the loss. Called by resolve.ts.
 
 import { creationTimeMs, printRef } from '../objects/meta.ts'
 import { lostHostCondition, notice } from './conditions.ts'
@@ -9,12 +10,12 @@ import { parentKey, type TakenListener } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
 import type { AttachedRoute } from './route.ts'
 
-/** The newer listeners that conflict, because they would take a host of this route. */
+/** Returns the newer listeners that must be rejected because they would take a host from this route. */
 export function takenListeners({ route, listeners }: AttachedRoute): readonly TakenListener[] {
   const createdMs = (): number => creationTimeMs(route.object) ?? Number.MAX_VALUE
   return listeners.flatMap((listener) =>
     overlaps(route, listener)
-      // A route without any hostname would keep every other namespace off the address.
+      // A route without a hostname is not protected, or it would block every other namespace on the address.
       .filter(({ hostname, rival }) => hostname !== anyHostname && rival.isNewer && createdMs() <= rival.createdMs)
       .map(({ hostname, rival }) => ({
         id: rival.id,
@@ -23,7 +24,10 @@ export function takenListeners({ route, listeners }: AttachedRoute): readonly Ta
   )
 }
 
-/** Adds a condition for each parent on which a Gateway of another namespace gets requests of the route. */
+/**
+ * Adds the `kubewire/ShadowedByGateway` condition for each parent on which a Gateway in another namespace receives
+ * requests for the route's hosts.
+ */
 export function withLostHosts(route: ResolvedRoute, listeners: readonly ParentListener[]): ResolvedRoute {
   if (listeners.every(({ rivals }) => rivals.length === 0)) return route
   const parents = route.parents.map((parent) => {

@@ -1,4 +1,5 @@
-// From a resolution to the `status` of each object. Entries and conditions of other controllers are kept as they are.
+// Computes the `status` of each Gateway API object from the resolver's result, for the controller to write. Conditions
+// and entries that belong to other controllers are preserved.
 
 import { deepEqual } from '../deep-equal.ts'
 import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
@@ -15,29 +16,31 @@ import {
 } from './conditions.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 
-/** What the data plane has made of a Gateway. */
+/** The data plane's state for a Gateway: its addresses, and whether it is programmed. */
 export interface GatewayProgress {
   readonly addresses: readonly { readonly type: string; readonly value: string }[]
-  /** Why the Gateway is not programmed. */
+  /** The reason why the Gateway is not programmed, if it is not. */
   readonly fault?: Fault | undefined
-  /** Further conditions. */
+  /** Additional conditions for the Gateway. */
   readonly notices?: readonly Condition[]
 }
 
-/** What a status needs besides the resolution. */
+/** The options of `gatewayStatusUpdates`. */
 export interface StatusOptions {
   readonly controllerName: string
-  /** RFC 3339, for conditions whose status changes. */
+  /** The current time in RFC 3339 format, for the `lastTransitionTime` of conditions that change. */
   readonly now: string
   readonly supportedFeatures: readonly string[]
-  /** `undefined` where it is not known yet: the Gateway then keeps its status. */
+  /**
+   * Returns the data plane's state for a Gateway. If it returns `undefined`, the Gateway's status is left unchanged.
+   */
   readonly progressOf: (gateway: ResolvedGateway) => GatewayProgress | undefined
 }
 
 /** An object whose status must be replaced. */
 export interface StatusUpdate {
   readonly kind: GatewayKind
-  /** The current object with its new status. Its `resourceVersion` guards the write. */
+  /** The current object with its new status. Its `resourceVersion` makes a conflicting write fail. */
   readonly object: KubeObject & { readonly status: object }
 }
 
@@ -67,7 +70,7 @@ type Merge = (
   wanted: readonly Condition[],
 ) => NonNullable<StoredConditions['conditions']>
 
-/** A route condition of this project: an Ingress on the same address serves one of the route's hosts. */
+/** A Kubewire-specific route condition type: an Ingress on the same address serves one of the route's hosts. */
 export const shadowedCondition = 'kubewire/ShadowedByIngress'
 
 const ownTypes: ReadonlySet<string> = new Set([
@@ -88,8 +91,8 @@ const ownTypes: ReadonlySet<string> = new Set([
 ])
 
 /**
- * The writes that bring statuses up to date, computed as they are consumed; none if nothing changed. An object whose spec
- * in `current` is newer than the resolution is skipped.
+ * Lazily yields each object whose status in `current` needs an update. An object whose UID or generation has changed
+ * since the resolution is skipped.
  */
 export function* gatewayStatusUpdates(
   resolution: GatewayResolution,
@@ -114,7 +117,8 @@ export function* gatewayStatusUpdates(
   const supportedFeatures = [...options.supportedFeatures].sort().map((name) => ({ name }))
   for (const one of resolution.classes)
     yield* update(one, (stored, merge) => ({ conditions: merge(stored, one.conditions), supportedFeatures }))
-  // Conditions of a Gateway do not name their controller, so the message does. It identifies the Gateways of a deleted class.
+  // Gateway conditions have no `controllerName`, so the message includes it. That identifies this controller's Gateways
+  // after their class has been deleted.
   const programmed = { ...condition('Programmed'), message: `programmed by ${options.controllerName}` }
   for (const object of current.gateways ?? []) {
     const className = object.spec?.gatewayClassName ?? ''
@@ -177,7 +181,7 @@ export function* gatewayStatusUpdates(
       ancestors: mergeEntries(stored.ancestors, wanted, options, merge)?.slice(0, 16),
     }))
   }
-  // Newest first: that is the one that a user is waiting for.
+  // Update the newest routes first, because a user is most likely waiting for those.
   for (const route of resolution.routes.toReversed())
     yield* update(route, (stored, merge) => ({ parents: mergeEntries(stored.parents, route.parents, options, merge) }))
 }
@@ -241,7 +245,10 @@ function mergeEntries(
   return replaceOwn<StoredEntry>(stored ?? [], own, isOwn, isSame)
 }
 
-/** Keeps the stored order, or two controllers would reorder a list forever. */
+/**
+ * Replaces this controller's items in a list, and appends new ones. The stored order is kept, because two controllers
+ * would otherwise reorder the list forever.
+ */
 function replaceOwn<T>(
   stored: readonly T[],
   own: readonly T[],

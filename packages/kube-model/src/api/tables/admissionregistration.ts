@@ -1,5 +1,6 @@
-// Field table, one type a line, in the notation of ../parse-table.ts: names, protobuf numbers, types and list keys.
-// Source: k8s.io/api 0.37 admissionregistration/v1 types.go.
+// The schema of the admissionregistration/v1 API types, with which mini-apiserver and the manifest checks decode
+// objects. Each entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the
+// notation. Source: k8s.io/api 0.37 admissionregistration/v1 types.go.
 
 export const admissionregistrationTypes: { readonly [type: string]: string } = {
   MatchCondition: 'name:1 string!; expression:2 string!',

@@ -1,5 +1,6 @@
-// Field table, one type a line, in the notation of ../parse-table.ts: names, protobuf numbers, types and list keys.
-// Source: k8s.io/api 0.37 authentication/v1 types.go.
+// The schema of the authentication/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each
+// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
+// k8s.io/api 0.37 authentication/v1 types.go.
 
 export const authenticationTypes: { readonly [type: string]: string } = {
   BoundObjectReference: 'kind:1 string; apiVersion:2 string; name:3 string; uid:4 string',

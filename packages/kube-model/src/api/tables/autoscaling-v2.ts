@@ -1,5 +1,6 @@
-// Field table, one type a line, in the notation of ../parse-table.ts: names, protobuf numbers, types and list keys.
-// Source: k8s.io/api 0.37 autoscaling/v2 types.go.
+// The schema of the autoscaling/v2 API types, with which mini-apiserver and the manifest checks decode objects. Each
+// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
+// k8s.io/api 0.37 autoscaling/v2 types.go.
 
 export const autoscalingV2Types: { readonly [type: string]: string } = {
   ContainerResourceMetricSource: 'name:1 string!; target:2 MetricTarget!; container:3 string!',

@@ -1,5 +1,5 @@
-// The types of core/v1 that the generators read. They stand apart, so that a generator's bundle lacks the others.
-// Source: k8s.io/api 0.37 core/v1 types.go.
+// The schema of the core/v1 types that the generators read, in the notation of ../parse-table.ts. They are separate
+// from core.ts so that a generator's bundle omits the other core types. Source: k8s.io/api 0.37 core/v1 types.go.
 
 export const coreNetworkTypes: { readonly [type: string]: string } = {
   ClientIPConfig: 'timeoutSeconds:1 *int',

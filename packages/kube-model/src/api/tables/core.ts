@@ -1,5 +1,6 @@
-// Field table, one type a line, in the notation of ../parse-table.ts: names, protobuf numbers, types and list keys.
-// Source: k8s.io/api 0.37 core/v1 types.go.
+// The schema of the core/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each entry
+// lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
+// k8s.io/api 0.37 core/v1 types.go.
 
 export const coreTypes: { readonly [type: string]: string } = {
   AWSElasticBlockStoreVolumeSource: 'volumeID:1 string!; fsType:2 string; partition:3 int; readOnly:4 bool',

@@ -1,5 +1,6 @@
-// Field table, one type a line, in the notation of ../parse-table.ts: names, protobuf numbers, types and list keys.
-// Source: k8s.io/apimachinery 0.37 pkg/apis/meta/v1 types.go.
+// The schema of the meta/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each entry
+// lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
+// k8s.io/apimachinery 0.37 pkg/apis/meta/v1 types.go.
 
 export const metaTypes: { readonly [type: string]: string } = {
   Condition:
@@ -14,7 +15,7 @@ export const metaTypes: { readonly [type: string]: string } = {
     'apiVersion:5 string!; kind:1 string!; name:3 string!; uid:4 string!; controller:6 *bool; blockOwnerDeletion:7 *bool',
 }
 
-/** The types of requests and responses, which the generators do not need. */
+/** The types of API requests and responses. They are separate so that the generators' bundles omit them. */
 export const requestTypes: { readonly [type: string]: string } = {
   DeleteOptions:
     'gracePeriodSeconds:1 *long; preconditions:2 *Preconditions; orphanDependents:3 *bool; propagationPolicy:4 *string; dryRun:5 []string; ignoreStoreReadErrorWithClusterBreakingPotential:6 *bool',

@@ -1,5 +1,6 @@
-// Field table, one type a line, in the notation of ../parse-table.ts: names, protobuf numbers, types and list keys.
-// Source: k8s.io/api 0.37 networking/v1 types.go.
+// The schema of the networking/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each
+// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
+// k8s.io/api 0.37 networking/v1 types.go.
 
 export const networkingTypes: { readonly [type: string]: string } = {
   HTTPIngressPath: 'path:1 string; pathType:3 *string!; backend:2 IngressBackend!',
@@ -29,7 +30,7 @@ export const networkingTypes: { readonly [type: string]: string } = {
   ServiceCIDRStatus: 'conditions:1 []meta.Condition~type@type',
 }
 
-/** The types of NetworkPolicy, which the generators do not need. */
+/** The NetworkPolicy types. They are separate so that the generators' bundles omit them. */
 export const networkPolicyTypes: { readonly [type: string]: string } = {
   IPBlock: 'cidr:1 string!; except:2 []string',
   NetworkPolicy: 'metadata:1 meta.ObjectMeta!; spec:2 NetworkPolicySpec!',
