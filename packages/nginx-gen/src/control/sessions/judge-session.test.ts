@@ -587,7 +587,7 @@ describe('an open TCP or UDP session', () => {
     ['Ingress', 'terminates TLS now', [site('web')], 'gone'],
     [
       'Ingress',
-      'has been replaced by one with another Service, ends',
+      'has been replaced by one with another Service',
       [site('other', { 'ssl-passthrough': 'true' }, onWeb('/', { to: 'next' }))],
       'gone',
     ],

@@ -14,22 +14,30 @@ const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const users = (name) => secret('shop/users', { auth: `${name}:hash` })
 const reportsOf = (world, kind) => world.reports.filter((one) => one.kind === kind)
 
-/** The calls to nginx that a change takes. */
+/** Returns the calls to nginx that a change causes. */
 async function costOf(world, change) {
   world.calls.length = 0
   await change(world).settled()
   return world.calls
 }
 
-describe('the cost of a change', () => {
+describe('the calls to nginx for a change', () => {
   it.each([
-    ['an Ingress', site('new'), ['push routes:1']],
-    ['a route', httpRoute('new'), ['push routes:2']],
-    ['endpoints', backend('shop/tea', '10.20.3.5')[1], ['push backends:1']],
-    ['an unchanged Ingress', site('a'), []],
-    ['a regex', site('a', { 'use-regex': 'true' }, { path: '/t.a' }), ['compile', 'push routes:1']],
-    ['new settings', timeout('a', 61), ['test', 'reload', 'switch', 'push all']],
-  ])('of %s', async (_, object, calls) => {
+    ['one route push for a new Ingress', site('new'), ['push routes:1']],
+    ['one route push for a new HTTPRoute', httpRoute('new'), ['push routes:2']],
+    ['one backend push for new endpoints', backend('shop/tea', '10.20.3.5')[1], ['push backends:1']],
+    ['none for an unchanged Ingress', site('a'), []],
+    [
+      'a regex check and a route push for a new regex',
+      site('a', { 'use-regex': 'true' }, { path: '/t.a' }),
+      ['compile', 'push routes:1'],
+    ],
+    [
+      'a test, a reload and a full push for a new settings class',
+      timeout('a', 61),
+      ['test', 'reload', 'switch', 'push all'],
+    ],
+  ])('are %s', async (_, object, calls) => {
     expect(
       await costOf(await started(site('a'), ...(object.kind === 'HTTPRoute' ? [httpRoute('r')] : [])), (world) =>
         world.put(object),
@@ -37,20 +45,20 @@ describe('the cost of a change', () => {
     ).toEqual(calls)
   })
 
-  it('is no reload for settings that come back', async () => {
+  it('include no reload when an Ingress returns to its earlier settings', async () => {
     const world = await started(timeout('a', 61))
     await world.put(timeout('a', 62)).settled()
     expect(await costOf(world, () => world.put(timeout('a', 61)))).toEqual(['push routes:1'])
   })
 
-  it('is no reload for a path beside an Ingress without a host that asks for client certificates', async () => {
+  it('include no reload for a new path while an Ingress without a host requires client certificates', async () => {
     const hostless = site('tenant/all', { 'auth-tls-secret': 'tenant/ca' }, { host: '' })
     const world = await started(site('a'), hostless, secret('tenant/ca', { 'ca.crt': pem.certificate }))
     expect(await costOf(world, () => world.put(site('a', {}, { path: '/new' })))).toEqual(['push routes:1'])
   })
 })
 
-describe('what needs no reload does not wait for one', () => {
+describe('a change during a pending reload', () => {
   const neighbour = [
     site('a'),
     site('gone'),
@@ -65,7 +73,7 @@ describe('what needs no reload does not wait for one', () => {
     ['isolating', 13, 'test'],
     ['reloading', 61, 'reload'],
     ['reloading', 61, 'switch'],
-  ])('while %s, with a timeout of %i s, before the call %s', async (phase, seconds, call) => {
+  ])('is pushed while %s an Ingress with a timeout of %i s, before the call %s', async (phase, seconds, call) => {
     const world = await started(...neighbour, pair)
     await world.put(timeout('tenant/slow', seconds)).runUntil(call)
     if (phase === 'isolating') await world.run(1)
@@ -83,19 +91,19 @@ describe('what needs no reload does not wait for one', () => {
       'Rhttp * r.routes.example',
       'Rhttp * new.routes.example',
     ])
-    // Once the master has read its routes, the new workers get the change with the push that follows at once.
+    // The master has already read its routes, so the new workers get the change with the push right after the reload.
     if (call === 'switch') await world.run(3)
     while (await world.run(1)) expect(answerOf(world, 'tea.example')).toBe('shop/new')
     expect([world.nginx.data, world.violations]).toEqual([wholeData(world.pipeline.outputs), []])
   })
 
-  it('also while the rate limit holds one back', async () => {
+  it('is pushed while the rate limit delays the reload', async () => {
     const world = await started(site('a'))
     await world.put(timeout('tenant/slow', 61), site('b')).run(2)
     expect([hostsIn(world), world.nowMs < 1000]).toEqual([['a.example.org', 'b.example.org'], true])
   })
 
-  it('but a host keeps its route until its server block is loaded', async () => {
+  it('does not remove a host from the routing table before its server block is loaded', async () => {
     const world = await started(site('a'), httpRoute('r'))
     await world
       .put(site('a', { 'ssl-ciphers': 'HIGH' }), site('all', { 'ssl-ciphers': 'HIGH' }, { host: '' }))
@@ -103,7 +111,7 @@ describe('what needs no reload does not wait for one', () => {
     expect([answerOf(world, 'a.example.org'), answerOf(world, 'unknown.example')]).toEqual(['shop/a', '404'])
   })
 
-  it('and a route does not enter a class that the next configuration drops', async () => {
+  it('is held back if its route uses a settings class that the next configuration drops', async () => {
     const tls = (name) => site(name, { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })
     const world = await started(tls('a'), pair)
     await world.put(timeout('a', 61)).runUntil('reload')
@@ -111,7 +119,7 @@ describe('what needs no reload does not wait for one', () => {
     expect(world.violations).toEqual([])
   })
 
-  it('and a backend name does not pass to another namespace under its old routes', async () => {
+  it('is held back if it moves a backend name to another namespace while old routes use it', async () => {
     const old = site('a', {}, { to: 'eu-api' })
     const world = await started(...backend('shop/eu-api', '10.20.0.1'), ...backend('shop-eu/api', '10.20.0.2'), old)
     await world.put(timeout('a', 61), site('shop-eu/b', {}, { to: 'api' }), site('c')).runUntil('switch')
@@ -122,7 +130,7 @@ describe('what needs no reload does not wait for one', () => {
     expect((await world.settled()).nginx.data.backends['shop-eu-api-80']).toContain('10.20.0.2')
   })
 
-  it('and a push that fails is made up for', async () => {
+  it('is sent again if its push fails', async () => {
     const world = await started(site('a'))
     await world.put(timeout('tenant/slow', 61)).runUntil('switch')
     await world.suffer('worker-before')
@@ -142,9 +150,9 @@ describe('a controller that finds nginx running', () => {
   })
 
   it.each([
-    ['is not known', undefined],
-    ['is another', 'events {}'],
-  ])('reloads it if its configuration %s, and says that its data is foreign', async (_, text) => {
+    ['is unknown', undefined],
+    ['differs', 'events {}'],
+  ])('reloads it if its configuration %s, and marks the reload as foreign', async (_, text) => {
     const world = await started(site('a'))
     const { reload } = world.port
     const requests = []
@@ -157,8 +165,8 @@ describe('a controller that finds nginx running', () => {
   })
 })
 
-describe('reports', () => {
-  it('name what was accepted, once', async () => {
+describe('the reports of the synchronizer', () => {
+  it('name each accepted Ingress, route, problem and certificate once', async () => {
     const world = await started(site('a'), site('b', {}, { to: 'none' }), httpRoute('r'), pair)
     const accepted = async (change) => {
       await change.settled()
@@ -188,7 +196,7 @@ describe('reports', () => {
     expect(await accepted(world.put(gateway('shop/edge', [https])))).toEqual(['x.tea.example cert', true])
   })
 
-  it('name only what nginx serves, while later changes still wait', async () => {
+  it('name only what nginx serves, while later changes are still pending', async () => {
     const world = await started(...around, site('a'))
     await world.put(timeout('a', 61), httpRoute('r')).runUntil('reload')
     await world.put(timeout('a', 62), httpRoute('later')).runUntil('test')
@@ -203,7 +211,7 @@ describe('reports', () => {
     })
   })
 
-  it('give the reasons of a reload', async () => {
+  it('give the reasons for a reload', async () => {
     const world = await (await started(site('a'))).put(timeout('a', 61)).settled()
     expect(reportsOf(world, 'reloaded')).toMatchObject([
       { reasons: ['start'], causes: ['start'] },
@@ -211,7 +219,7 @@ describe('reports', () => {
     ])
   })
 
-  it('name a certificate once, whichever push has brought it', async () => {
+  it('name each certificate once, whether it came with a start, a push or a reload', async () => {
     const secure = (name, annotations) => site(name, annotations, { host: `${name}.tea.example`, tls: 'cert' })
     const world = await started(pair, secure('a'))
     await world.put(secure('b')).settled()
@@ -221,7 +229,7 @@ describe('reports', () => {
     )
   })
 
-  it('tell of failures, and of Secrets that hold up the start', async () => {
+  it('include failures, and Secrets that delay the start', async () => {
     const world = new Simulation([...tea, site('a')])
     world.unread.add('shop/cert')
     expect([(await world.settled()).reports, world.nginx]).toEqual([[{ kind: 'unread-secrets', count: 1 }], undefined])
@@ -236,7 +244,7 @@ describe('reports', () => {
 })
 
 describe('a push', () => {
-  it('of all data has the routes after a loss, and not after a reload, which has brought them', async () => {
+  it('of all data includes the routes after a data loss, but not after a reload', async () => {
     const world = new Simulation([...tea, site('a')])
     const { pushAll } = world.port
     const hadRoutes = []
@@ -247,14 +255,14 @@ describe('a push', () => {
     expect([hostsIn(await world.settled()), hadRoutes]).toEqual([['a.example.org'], [false, true]])
   })
 
-  it('comes after the password file that its route names', async () => {
+  it('happens only after the password file of its route is written', async () => {
     const world = await started(site('locked', password), users('alice'))
     const { size } = world.files
     expect(await costOf(world, () => world.put(users('bob')))).toEqual(['push routes:1'])
     expect([world.files.size, world.violations]).toEqual([size + 1, []])
   })
 
-  it('beside a reload waits until nginx has compiled its regexes, and leaves out those that it refuses', async () => {
+  it('during a reload waits until nginx has compiled its regexes, and omits those that do not compile', async () => {
     const regex = (name, path) => site(name, { 'use-regex': 'true' }, { path })
     const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('reload')
     await world.put(regex('bad', '/(REJECTED)'), regex('good', '/t.a')).runPushes()
@@ -263,7 +271,7 @@ describe('a push', () => {
     expect(await costOf(world, () => world.put(regex('again', '/t.a')))).toEqual(['push routes:1'])
   })
 
-  it('beside a reload that fails has all data sent again', async () => {
+  it('that fails during a reload causes a full push', async () => {
     const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('switch')
     await world.suffer('worker-after')
     await world.put(site('b')).runPushes()
@@ -272,7 +280,7 @@ describe('a push', () => {
 })
 
 describe('a configuration that nginx rejects', () => {
-  /** The next test fails, whatever the configuration. */
+  /** Makes the next `nginx -t` fail, whatever the configuration. */
   async function rejectedOnce() {
     const world = await started(site('a'))
     const { test } = world.port
@@ -283,7 +291,7 @@ describe('a configuration that nginx rejects', () => {
     return world.put(settings({ 'keep-alive': '70' }))
   }
 
-  it('without a culprit is a failure, and is tried again', async () => {
+  it('is reported as a failure and retried if no invalid object is found', async () => {
     const world = await (await rejectedOnce()).settled()
     expect(reportsOf(world, 'failed').map(({ error }) => error.message)).toEqual([
       expect.stringContaining('out of memory'),
@@ -291,13 +299,13 @@ describe('a configuration that nginx rejects', () => {
     expect([reportsOf(world, 'quarantined'), world.nginx.text.includes('keepalive_timeout 70s')]).toEqual([[], true])
   })
 
-  it('is no failure if the cluster has changed meanwhile', async () => {
+  it('is not reported as a failure if the cluster has changed during the test', async () => {
     const world = await (await rejectedOnce()).runUntil('test')
     await world.put(site('b')).settled()
     expect([reportsOf(world, 'rejected').length, reportsOf(world, 'failed')]).toEqual([1, []])
   })
 
-  it('with a culprit is no failure, also beside an unused class', async () => {
+  it('is not reported as a failure if an Ingress is quarantined, even with an unused settings class', async () => {
     const world = await (await started(timeout('a', 61))).put(timeout('a', 13)).settled()
     expect(world.reports.slice(2).map(({ kind }) => kind)).toEqual(['rejected', 'quarantined', 'accepted'])
   })
@@ -306,19 +314,16 @@ describe('a configuration that nginx rejects', () => {
 it.each([
   [1, 2],
   [Number.POSITIVE_INFINITY, 4],
-])(
-  'if Secrets arrive %d times while it waits for them, a sync reads the cluster %i times',
-  async (arrivals, readings) => {
-    const world = new Simulation(tea)
-    let count = 0
-    world.port.beforeUpdate = () => count++
-    world.port.settle = async () => count <= arrivals
-    await world.settled()
-    expect(count).toBe(readings)
-  },
-)
+])('if Secrets arrive %d times during a sync, the sync reads the cluster %i times', async (arrivals, readings) => {
+  const world = new Simulation(tea)
+  let count = 0
+  world.port.beforeUpdate = () => count++
+  world.port.settle = async () => count <= arrivals
+  await world.settled()
+  expect(count).toBe(readings)
+})
 
-it('the names of ExternalName Services are followed', async () => {
+it('resolves the names of ExternalName Services, and drops a loopback address', async () => {
   const external = service('shop/milk', { type: 'ExternalName', externalName: 'milk.example', ports: [{ port: 80 }] })
   const world = await started(site('a', {}, { to: 'milk' }), external)
   world.addresses.set('milk.example', ['192.0.2.7', '127.0.0.1'])
@@ -336,7 +341,7 @@ it('the names of ExternalName Services are followed', async () => {
 it.each([
   [{ 'enable-serial-reloads': 'true' }, false],
   [{}, true],
-])('with %o, a reload beside old workers happens: %s', async (data, reloads) => {
+])('with %o, whether nginx reloads while old workers are running is %s', async (data, reloads) => {
   const world = await started(site('a'), settings(data))
   world.hasOldWorkers = true
   await world.put(timeout('a', 61)).run(12)
@@ -345,7 +350,7 @@ it.each([
   expect((await world.settled()).nginx.text).toContain('upstream_timeout 61')
 })
 
-it('closing waits for the call under way, and starts no other', async () => {
+it('close() waits for the running call, and starts no other', async () => {
   const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('test')
   let isClosed = false
   void world.synchronizer.close().then(() => (isClosed = true))
