@@ -13,43 +13,63 @@ const text = `http {
 const complaints = (spec: ConfigSpec): readonly string[] =>
   checkConfigFacts(text, spec, false).flatMap(({ complaint }) => complaint ?? [])
 
-describe('facts about a configuration', () => {
+describe('checkConfigFacts', () => {
   const cart = { server: 'a.example', location: '= /cart' }
   const rows: readonly (readonly [fact: string, right: ConfigSpec, wrong: ConfigSpec])[] = [
-    ['a line without quotes', { contains: ['proxy_set_header A x y'] }, { contains: ['proxy_set_header A'] }],
-    ['an expression', { contains: ['/^proxy_read_timeout \\d+s$/'] }, { contains: ['/^proxy_send/'] }],
-    ['the opening of a block', { contains: ['location = /cart'] }, { contains: ['location /cart'] }],
-    ['a line that must not be there', { absent: ['gzip on'] }, { absent: ['proxy_read_timeout 60s'] }],
-    ['a directive by name', { absentDirectives: ['alias'] }, { absentDirectives: ['proxy_pass'] }],
     [
-      'a directive is no beginning of another',
+      'contains matches a whole line, without its quotes',
+      { contains: ['proxy_set_header A x y'] },
+      { contains: ['proxy_set_header A'] },
+    ],
+    [
+      'contains matches a line against a /regex/',
+      { contains: ['/^proxy_read_timeout \\d+s$/'] },
+      { contains: ['/^proxy_send/'] },
+    ],
+    [
+      'contains matches the opening line of a block',
+      { contains: ['location = /cart'] },
+      { contains: ['location /cart'] },
+    ],
+    ['absent fails if the line exists', { absent: ['gzip on'] }, { absent: ['proxy_read_timeout 60s'] }],
+    [
+      'absentDirectives fails if a directive of that name exists',
+      { absentDirectives: ['alias'] },
+      { absentDirectives: ['proxy_pass'] },
+    ],
+    [
+      'absentDirectives does not match a prefix of a directive name',
       { absentDirectives: ['proxy'] },
       { absentDirectives: ['proxy_pass http://u'] },
     ],
     [
-      'a line of a block',
+      'blocks finds a line in the named location',
       { blocks: [{ ...cart, contains: ['proxy_pass http://u'] }] },
       { blocks: [{ ...cart, contains: ['proxy_pass http://v'] }] },
     ],
     [
-      'what a block inherits, unless it has its own',
+      'blocks accepts an inherited directive, unless the location overrides it',
       { blocks: [{ ...cart, contains: ['proxy_read_timeout 60s'] }] },
       { blocks: [{ ...cart, contains: ['proxy_set_header A x y'] }] },
     ],
     [
-      'a block by its first name',
+      'blocks finds a server by its first name only',
       { blocks: [{ server: 'b.example' }] },
       { blocks: [{ server: 'c.example', contains: ['x'] }] },
     ],
-    ['the order of servers', { serverOrder: ['a.example', 'b.example'] }, { serverOrder: ['b.example', 'a.example'] }],
-    ['the size', { maxBytes: 1000 }, { maxBytes: 10 }],
+    [
+      'serverOrder fails if the servers are in another order',
+      { serverOrder: ['a.example', 'b.example'] },
+      { serverOrder: ['b.example', 'a.example'] },
+    ],
+    ['maxBytes fails if the text is larger', { maxBytes: 1000 }, { maxBytes: 10 }],
   ]
   it.each(rows)('%s', (_, right, wrong) => {
     expect(complaints(right)).toEqual([])
     expect(complaints(wrong)).not.toEqual([])
   })
 
-  it('a text that does not parse fails', () => {
+  it('fails for a configuration that does not parse', () => {
     expect(checkConfigFacts('http {', {}, false).some(({ complaint }) => complaint !== undefined)).toBe(true)
   })
 })

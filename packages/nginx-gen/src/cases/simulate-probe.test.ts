@@ -34,7 +34,7 @@ it.each([
   ['failed', { expect: { notStatus: 200 } }],
   ['failed', { expect: { upstream: { headers: { Host: 'b.test' } } } }],
   ['skipped', { expect: { setCookie: [{ name: 'session' }] } }],
-])('%s: %j', (outcome, request) => {
+])('reports %s for the request %j to a host with a canary', (outcome, request) => {
   const data = { flags: ['--watch-ingress-without-class'], cluster, requests: [{ host: 'a.test', ...request }] }
   expect(runIngressCase({ data, suite: 'ingress' }).at(-1)?.outcome).toBe(outcome)
 })

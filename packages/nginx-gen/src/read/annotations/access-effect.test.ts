@@ -7,11 +7,11 @@ const entries = [
   ...Object.entries(settings).map(([key, one]) => ({ ...one, name: `key ${key}` })),
 ]
 
-it('every annotation and ConfigMap key says whether it can affect access', () => {
+it('every annotation and ConfigMap key declares whether it can affect access', () => {
   expect(entries.filter(({ access }) => access === undefined).map(({ name }) => name)).toEqual([])
 })
 
-it('neither a protection nor a snippet is harmless', () => {
+it('no protective or snippet annotation or key is marked harmless', () => {
   const guarding = entries.filter(({ protective, name }) => protective || name.endsWith('-snippet'))
   expect(guarding.filter(({ access }) => access === 'harmless').map(({ name }) => name)).toEqual([])
 })

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest'
 import { shop } from '../../testing/shop.ts'
 
-/** Cookie affinity of the shop's backend. */
+/** Returns the cookie affinity of the test backend under these annotations. */
 function affinity(annotations: { readonly [name: string]: string }) {
   return shop({ annotations, path: '/cart' }).translation.value.backends.find(({ name }) => name === 'shop-tea-80')
     ?.affinity
 }
 
 describe('cookie affinity', () => {
-  it('is off without the annotation', () => {
+  it('is off if only session-cookie-name is set', () => {
     expect(affinity({ 'session-cookie-name': 'route' })).toBeUndefined()
   })
 
-  it('has the original’s defaults and knows where it was asked for', () => {
+  it('uses the defaults of ingress-nginx, and records the host and path that enable it', () => {
     expect(affinity({ affinity: 'cookie' })).toMatchObject({
       mode: 'balanced',
       cookieName: 'INGRESSCOOKIE',
@@ -21,7 +21,7 @@ describe('cookie affinity', () => {
     })
   })
 
-  it('takes what is valid and leaves out what is not', () => {
+  it('applies valid cookie annotations and ignores invalid ones', () => {
     const wish = affinity({
       affinity: 'cookie',
       'affinity-mode': 'persistent',
@@ -34,7 +34,7 @@ describe('cookie affinity', () => {
     expect(wish?.cookieName).toBe('INGRESSCOOKIE')
   })
 
-  it('writes no SameSite that is spelled in another way than browsers know', () => {
+  it('omits SameSite for the lower-case value lax', () => {
     expect(affinity({ affinity: 'cookie', 'session-cookie-samesite': 'lax' })?.sameSite).toBeUndefined()
   })
 })

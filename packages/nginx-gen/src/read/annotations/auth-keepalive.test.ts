@@ -4,7 +4,7 @@ import { locationLines, shop } from '../../testing/shop.ts'
 const kept = { 'auth-url': 'http://auth.example:9000/check?a=b', 'auth-keepalive': '7' }
 const configMap = { 'use-http2': 'false' }
 
-/** The location that asks. */
+/** Returns the text of the internal auth location. */
 function question(built: ReturnType<typeof shop>): string {
   return /location = \/_external-auth-[0-9a-f]+ \{[^}]*\}/.exec(built.text)?.[0] ?? ''
 }
@@ -13,8 +13,8 @@ function upstream(built: ReturnType<typeof shop>): string {
   return /upstream auth_[0-9a-f]+ \{[^}]*\}[^}]*\}/.exec(built.text)?.[0] ?? ''
 }
 
-describe('connections to an authentication service', () => {
-  it('stay where Lua asks, over an upstream of their own', () => {
+describe('auth-keepalive', () => {
+  it('sends the auth subrequest from Lua, through a keepalive upstream', () => {
     const built = shop({ configMap, annotations: { ...kept, 'auth-response-headers': 'X-User, X-Team' } })
     const lines = locationLines(built)
     expect(lines.join()).not.toContain('auth_request ')
@@ -27,7 +27,7 @@ describe('connections to an authentication service', () => {
     expect(upstream(built)).toMatch(/keepalive 7;\s+keepalive_requests 1000;\s+keepalive_timeout 60s;/)
   })
 
-  it('go to a backend that is resolved and balanced like external names', () => {
+  it('adds a backend for the host and port of auth-url', () => {
     const { backends } = shop({ configMap, annotations: kept }).translation.value
     const own = backends.find(({ name }) => name === 'external-auth:auth.example:9000')
     expect(own?.endpoints).toEqual([{ address: 'auth.example', port: 9000 }])
@@ -39,7 +39,7 @@ describe('connections to an authentication service', () => {
   it.each([
     ['https://auth.example', 'auth.example', 443],
     ['http://192.0.2.1/', '192.0.2.1', 80],
-  ])('the service of %s listens at %s, port %d', (url, address, port) => {
+  ])('connects for the auth-url %s to %s, port %d', (url, address, port) => {
     const built = shop({ configMap, annotations: { ...kept, 'auth-url': url } })
     const { backends } = built.translation.value
     expect(question(built)).toContain(`proxy_ssl_name ${address};`)
@@ -48,21 +48,21 @@ describe('connections to an authentication service', () => {
 
   const plain: readonly (readonly [string, { readonly [name: string]: string }, { readonly [key: string]: string }])[] =
     [
-      ['HTTP/2 is offered', {}, {}],
-      ['the host is a variable', { 'auth-url': 'http://$host/check' }, configMap],
-      ['no requests may be kept', { 'auth-keepalive-requests': '0' }, configMap],
-      ['they may not idle', { 'auth-keepalive-timeout': '-1' }, configMap],
-      ['their number is below nothing', { 'auth-keepalive': '-3' }, configMap],
-      ['their number is none', { 'auth-keepalive': 'many' }, configMap],
+      ['use-http2 is on', {}, {}],
+      ['the host of auth-url is a variable', { 'auth-url': 'http://$host/check' }, configMap],
+      ['auth-keepalive-requests is 0', { 'auth-keepalive-requests': '0' }, configMap],
+      ['auth-keepalive-timeout is negative', { 'auth-keepalive-timeout': '-1' }, configMap],
+      ['auth-keepalive is negative', { 'auth-keepalive': '-3' }, configMap],
+      ['auth-keepalive is not a number', { 'auth-keepalive': 'many' }, configMap],
     ]
-  it.each(plain)('are not kept where %s', (_, annotations, settings) => {
+  it.each(plain)('falls back to auth_request if %s', (_, annotations, settings) => {
     const built = shop({ configMap: settings, annotations: { ...kept, ...annotations } })
     expect(locationLines(built).join()).toContain('auth_request /_external-auth-')
     expect(upstream(built)).toBe('')
     expect(built.translation.accepted).toHaveLength(1)
   })
 
-  it('takes the defaults for requests and seconds that are no numbers', () => {
+  it('uses the defaults if the request limit and timeout are not numbers', () => {
     const annotations = { ...kept, 'auth-keepalive-requests': 'x', 'auth-keepalive-timeout': 'y' }
     expect(upstream(shop({ configMap, annotations }))).toMatch(/keepalive_requests 1000;\s+keepalive_timeout 60s;/)
   })

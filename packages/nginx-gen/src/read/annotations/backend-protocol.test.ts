@@ -4,23 +4,47 @@ import { locationLines, shop } from '../../testing/shop.ts'
 
 describe('the request to the backend', () => {
   it.each([
-    ['HTTPS is spoken where wanted', { 'backend-protocol': 'HTTPS' }, 'proxy_pass https://upstream_balancer'],
-    ['the case of letters does not count', { 'backend-protocol': 'grpc' }, 'grpc_pass grpc://upstream_balancer'],
-    ['the scheme may follow the client', { 'backend-protocol': 'AUTO_HTTP' }, 'proxy_pass $scheme://upstream_balancer'],
-    ['a word that is no protocol is HTTP', { 'backend-protocol': 'SPDY' }, 'proxy_pass http://upstream_balancer'],
-    ['FastCGI has its own directive', { 'backend-protocol': 'FCGI' }, 'fastcgi_pass upstream_balancer'],
-    ['the Host header can be set', { 'upstream-vhost': 'inside.example' }, 'proxy_set_header Host inside.example'],
     [
-      'variables expand in it',
+      'backend-protocol: HTTPS proxies with https',
+      { 'backend-protocol': 'HTTPS' },
+      'proxy_pass https://upstream_balancer',
+    ],
+    [
+      'backend-protocol accepts the lower-case value grpc',
+      { 'backend-protocol': 'grpc' },
+      'grpc_pass grpc://upstream_balancer',
+    ],
+    [
+      'backend-protocol: AUTO_HTTP uses the scheme of the request',
+      { 'backend-protocol': 'AUTO_HTTP' },
+      'proxy_pass $scheme://upstream_balancer',
+    ],
+    [
+      'an unknown backend-protocol falls back to HTTP',
+      { 'backend-protocol': 'SPDY' },
+      'proxy_pass http://upstream_balancer',
+    ],
+    ['backend-protocol: FCGI renders fastcgi_pass', { 'backend-protocol': 'FCGI' }, 'fastcgi_pass upstream_balancer'],
+    [
+      'upstream-vhost sets the Host header',
+      { 'upstream-vhost': 'inside.example' },
+      'proxy_set_header Host inside.example',
+    ],
+    [
+      'upstream-vhost may contain nginx variables',
       { 'upstream-vhost': '$service_name.example' },
       'proxy_set_header Host $service_name.example',
     ],
-    ['Connection can be set', { 'connection-proxy-header': 'close' }, 'proxy_set_header Connection close'],
+    [
+      'connection-proxy-header sets the Connection header',
+      { 'connection-proxy-header': 'close' },
+      'proxy_set_header Connection close',
+    ],
   ])('%s', (_, annotations, line) => {
     expect(locationLines(shop({ annotations: annotations as { [name: string]: string } }))).toContain(line)
   })
 
-  it('gRPC has headers and times of its own', () => {
+  it('backend-protocol: GRPCS renders timeouts and headers as grpc_* directives', () => {
     const annotations = { 'backend-protocol': 'GRPCS', 'proxy-read-timeout': '33', 'upstream-vhost': 'x.example' }
     const lines = locationLines(shop({ annotations }))
     expect(lines).toContain('grpc_read_timeout 33s')
@@ -40,11 +64,11 @@ describe('the request to the backend', () => {
     expect(lines).toContain('fastcgi_param SCRIPT_FILENAME /srv$fastcgi_script_name')
   })
 
-  it('a ConfigMap of parameters that is not there denies, whatever the protocol', () => {
+  it('a missing fastcgi-params-configmap returns 503, even if the protocol is not FCGI', () => {
     expect(locationLines(shop({ annotations: { 'fastcgi-params-configmap': 'gone' } }))).toContain('return 503')
   })
 
-  it('one with a text that is no parameter refuses the Ingress', () => {
+  it('an invalid value in fastcgi-params-configmap rejects the Ingress', () => {
     const objects = [configMap('shop/params', { A: 'x;y' })]
     expect(shop({ annotations: { 'fastcgi-params-configmap': 'params' }, objects }).translation.accepted).toEqual([])
   })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { shop } from '../../testing/shop.ts'
 
-/** The backend of the shop. */
+/** Returns the backend of the test Ingress. */
 function backend(test: Parameters<typeof shop>[0]) {
   return shop(test).translation.value.backends.find(({ name }) => name === 'shop-tea-80')
 }
@@ -9,19 +9,19 @@ function backend(test: Parameters<typeof shop>[0]) {
 describe('balancing of a backend', () => {
   it.each([
     ['is round robin by default', {}, { kind: 'round-robin' }],
-    ['may be EWMA', { 'load-balance': 'ewma' }, { kind: 'ewma' }],
+    ['is EWMA with load-balance: ewma', { 'load-balance': 'ewma' }, { kind: 'ewma' }],
     [
-      'may be a hash',
+      'is a hash with upstream-hash-by',
       { 'upstream-hash-by': '$request_uri' },
       { kind: 'hash', key: '$request_uri', subsetSize: undefined },
     ],
     [
-      'may be a hash over sets of three',
+      'uses subsets of three endpoints with upstream-hash-by-subset',
       { 'upstream-hash-by': '$host', 'upstream-hash-by-subset': 'true' },
       { kind: 'hash', key: '$host', subsetSize: 3 },
     ],
     [
-      'may be a hash of a text with spaces',
+      'accepts spaces in the key of upstream-hash-by',
       { 'upstream-hash-by': '$host of $request_uri' },
       { kind: 'hash', key: '$host of $request_uri', subsetSize: undefined },
     ],
@@ -29,18 +29,18 @@ describe('balancing of a backend', () => {
     expect(backend({ annotations })?.balancing).toEqual(balancing)
   })
 
-  it('comes from the ConfigMap where the Ingress says nothing', () => {
+  it('comes from the ConfigMap if the Ingress has no annotation', () => {
     expect(backend({ configMap: { 'load-balance': 'ewma' } })?.balancing).toEqual({ kind: 'ewma' })
   })
 
-  it('uses the cluster IP where that is wanted', () => {
+  it('uses the cluster IP with service-upstream: "true"', () => {
     expect(backend({ annotations: { 'service-upstream': 'true' } })?.endpoints).toEqual([
       { address: '10.96.0.7', port: 80 },
     ])
   })
 
   it.each([['maybe'], [''], ['false']])(
-    'uses the endpoints for service-upstream: "%s", whatever the ConfigMap says',
+    'uses the endpoints for service-upstream: "%s", even if the ConfigMap enables it',
     (value) => {
       const built = { annotations: { 'service-upstream': value }, configMap: { 'service-upstream': 'true' } }
       expect(backend(built)?.endpoints).toEqual([{ address: '10.244.1.5', port: 8080 }])

@@ -11,7 +11,7 @@ const objects = [
 ]
 
 describe('auth-type: basic', () => {
-  it('asks for the passwords of the Secret', () => {
+  it('requires the passwords in auth-secret, and removes the Authorization header', () => {
     const built = shop({
       objects,
       annotations: { 'auth-type': 'basic', 'auth-secret': 'file', 'auth-realm': 'Shop floor' },
@@ -24,12 +24,12 @@ describe('auth-type: basic', () => {
     expect(lines).toContain(`auth_basic_user_file /etc/ingress-controller/files/${file?.name}`)
   })
 
-  it('goes on asking where the realm is the word by which nginx stops asking', () => {
+  it('keeps authentication enabled if auth-realm is "off"', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'file', 'auth-realm': 'off' }
     expect(locationLines(shop({ objects, annotations }))).toContain('auth_basic "off "')
   })
 
-  it('reads a map of users in one order', () => {
+  it('writes one sorted line per key of an auth-map Secret', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'map', 'auth-secret-type': 'auth-map' }
     expect(shop({ objects, annotations }).translation.value.files[0]?.content).toBe('ada:$apr1$x\nbob:$apr1$y\n')
   })
@@ -41,28 +41,28 @@ describe('auth-type: basic', () => {
   })
 
   const denied: readonly (readonly [string, { readonly [name: string]: string }])[] = [
-    ['no Secret', { 'auth-type': 'basic' }],
+    ['a missing auth-secret annotation', { 'auth-type': 'basic' }],
     ['a Secret that does not exist', { 'auth-type': 'basic', 'auth-secret': 'gone' }],
     ['a Secret without passwords', { 'auth-type': 'basic', 'auth-secret': 'empty' }],
-    ['a Secret of another namespace', { 'auth-type': 'basic', 'auth-secret': 'other/file' }],
-    ['a path for a Secret', { 'auth-type': 'basic', 'auth-secret': '../file' }],
-    ['a password that adds a user', { 'auth-type': 'basic', 'auth-secret': 'evil', 'auth-secret-type': 'auth-map' }],
-    ['digest, which is not available', { 'auth-type': 'digest', 'auth-secret': 'file' }],
+    ['a Secret in another namespace', { 'auth-type': 'basic', 'auth-secret': 'other/file' }],
+    ['a file path as the Secret name', { 'auth-type': 'basic', 'auth-secret': '../file' }],
+    ['a password with a line break', { 'auth-type': 'basic', 'auth-secret': 'evil', 'auth-secret-type': 'auth-map' }],
+    ['the unsupported type digest', { 'auth-type': 'digest', 'auth-secret': 'file' }],
   ]
-  it.each(denied)('%s denies', (_, annotations) => {
+  it.each(denied)('returns 503 for %s', (_, annotations) => {
     const built = shop({ objects, annotations })
     expect(locationLines(built)).toContain('return 503')
     expect(built.translation.value.files).toEqual([])
   })
 
-  it('another namespace is fine where the administrator allows it', () => {
+  it('reads a Secret in another namespace only with allow-cross-namespace-resources', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'other/file' }
     expect(shop({ objects, annotations }).translation.problems[0]?.message).toContain('allow-cross-namespace-resources')
     const built = shop({ objects, annotations, configMap: { 'allow-cross-namespace-resources': 'true' } })
     expect(built.translation.value.files[0]?.content).toBe('eve:z')
   })
 
-  it('a type that is none refuses the Ingress', () => {
+  it('rejects an Ingress with an unknown auth-type', () => {
     expect(shop({ annotations: { 'auth-type': 'basicx' } }).translation.accepted).toEqual([])
   })
 })

@@ -8,7 +8,7 @@ import { defaultExtendedOptions } from '../model/extended-options.ts'
 import { readIngress } from '../translate/read-ingress.ts'
 import { canary } from './canary.ts'
 
-/** The policy that annotations without prefix give. */
+/** Returns the canary policy for these annotations, which are given without their prefix. */
 function policy(annotations: { readonly [name: string]: string }) {
   const prefixed = Object.fromEntries(
     Object.entries(annotations).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
@@ -22,16 +22,16 @@ describe('canary policy', () => {
     expect(policy({ canary: 'true' })).toMatchObject({ weight: 0, weightTotal: 100 })
   })
 
-  it('takes a total above 100, and 100 for one below', () => {
+  it('accepts a canary-weight-total above 100, and raises a smaller one to 100', () => {
     expect(policy({ canary: 'true', 'canary-weight-total': '1000' })?.weightTotal).toBe(1000)
     expect(policy({ canary: 'true', 'canary-weight-total': '10' })?.weightTotal).toBe(100)
   })
 
-  it('ignores a header name that is none', () => {
+  it('ignores an invalid header name in canary-by-header', () => {
     expect(policy({ canary: 'true', 'canary-by-header': 'a b' })?.header).toBeUndefined()
   })
 
-  it('may wait for a header value with spaces', () => {
+  it('accepts spaces in canary-by-header-value', () => {
     const wanted = policy({ canary: 'true', 'canary-by-header': 'X-Team', 'canary-by-header-value': 'tea and milk' })
     expect(wanted?.headerValue).toBe('tea and milk')
   })

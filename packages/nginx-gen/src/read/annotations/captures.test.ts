@@ -14,7 +14,7 @@ it.each([
   ["(?'n'a)?(?(n)b)(?(<n>)c)", `(?'${ours}'a)?(?(${ours})b)(?(<${ours}>)c)`],
   ['(?#[)(?<n>a)', `(?#[)(?<${ours}>a)`],
   ['(?<=a)(?<!b)(c)', '(?<=a)(?<!b)(c)'],
-])('%s names no variable of nginx', (pattern, renamed) => {
+])('renames every named group and reference in %s', (pattern, renamed) => {
   expect(privatePattern(pattern)).toBe(renamed)
 })
 
@@ -22,7 +22,7 @@ const regexPath = { path: '/app/(?<cookie_session>.*)', pathType: 'Implementatio
 const outcomeOf = ({ tree, translation }, host, path) =>
   simulateRequest(tree, { host, path }, { lua: modelLua(translation.value) }).outcome
 
-it('the Ingress reads its own groups, in annotations and in its ConfigMaps', () => {
+it('an Ingress can use its named groups in annotations and in referenced ConfigMaps', () => {
   const built = shop({
     ...regexPath,
     annotations: {
@@ -42,7 +42,7 @@ it('the Ingress reads its own groups, in annotations and in its ConfigMaps', () 
   expect([built.problems, /\$\{?(?:cookie_session|shop)/.test(built.text)]).toEqual([[], false])
 })
 
-it('equal annotations of an Ingress without that group read the variable of nginx', () => {
+it('a group named cookie_session does not shadow the nginx variable for other Ingresses', () => {
   const annotations = { 'use-regex': 'true', 'upstream-vhost': '$cookie_session' }
   const objects = [site('older', annotations), site('newer', annotations)]
   const built = shop({ ...regexPath, annotations, objects })
@@ -50,7 +50,7 @@ it('equal annotations of an Ingress without that group read the variable of ngin
   expect(built.text.match(/Host "?\$cookie_session/g)).toHaveLength(2)
 })
 
-it('an Ingress has at most 32 names', () => {
+it('accepts 32 named groups in an Ingress and rejects 33', () => {
   const withNames = (count) =>
     shop({
       ...regexPath,

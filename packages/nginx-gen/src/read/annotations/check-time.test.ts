@@ -1,4 +1,5 @@
-// No value of a tenant may keep the controller busy: the check of every annotation takes about as long as the value is.
+// No annotation value may keep the controller busy: every parser must take time roughly linear in the length of its
+// input.
 
 import { describe, expect, it } from 'vitest'
 import { annotations } from './registry.ts'
@@ -26,15 +27,15 @@ const units = [
 const joints = ['', 'a', '$a', ' ', '0', ',']
 const ends = ['!', '"', '', '/', '$']
 
-describe('the check of a value', () => {
+describe('the parser', () => {
   it.each(annotations.map((annotation) => [annotation.names[0], annotation.value] as const))(
-    'of %s ends at once, whatever the value repeats',
+    'of %s finishes quickly on repetitive input',
     (_, { parse }) => {
       const start = process.cpuUsage()
       for (const unit of units) {
         for (const joint of joints) for (const end of ends) parse((unit + joint).repeat(40) + end)
       }
-      // Two readings of one repeated text would double the time forty times.
+      // A regex that can match one repetition in two ways would take 2^40 steps.
       expect(process.cpuUsage(start).user / 1000).toBeLessThan(2000)
     },
   )

@@ -8,7 +8,7 @@ const listed = shop({
 
 const from = (origin: string, method = 'OPTIONS') => ({ host: 'tea.example', method, headers: { origin } })
 
-describeRequests('a list of origins', listed.tree, [
+describeRequests('cors-allow-origin with a list of origins', listed.tree, [
   [from('https://a.example'), '204', 'a preflight of a listed origin is answered'],
   [from('HTTPS://A.EXAMPLE'), '204', 'the case of letters does not count'],
   [from('https://x.b.example:8443'), '204', 'a star stands for one label'],
@@ -19,14 +19,14 @@ describeRequests('a list of origins', listed.tree, [
 ])
 
 describe('enable-cors', () => {
-  it('answers everybody with a star by default', () => {
+  it('allows every origin by default', () => {
     const lines = locationLines(shop({ annotations: { 'enable-cors': 'true' } }))
     expect(lines).toContain('more_set_headers "Access-Control-Allow-Origin: *"')
     expect(lines).toContain('more_set_headers "Access-Control-Max-Age: 1728000"')
   })
 
   it.each([['evil.example'], ['https://a.example"; return 299; #'], ['']])(
-    'an origin list of only %j allows nobody, or is the default when empty',
+    'allows no origin for an invalid cors-allow-origin, and all for an empty one: %j',
     (value) => {
       const lines = locationLines(shop({ annotations: { 'enable-cors': 'true', 'cors-allow-origin': value } })).join(
         '\n',
@@ -35,7 +35,7 @@ describe('enable-cors', () => {
     },
   )
 
-  it('a bad list of methods is the default list', () => {
+  it('uses the default methods if cors-allow-methods is invalid', () => {
     const lines = locationLines(shop({ annotations: { 'enable-cors': 'true', 'cors-allow-methods': 'GET; x' } }))
     expect(lines).toContain('more_set_headers "Access-Control-Allow-Methods: GET, PUT, POST, DELETE, PATCH, OPTIONS"')
   })

@@ -10,24 +10,24 @@ const objects = [
 const admitted = { 'global-allowed-response-headers': 'X-Team' }
 
 describe('custom-headers', () => {
-  it('adds headers of the ConfigMap, in which a dollar is a dollar', () => {
+  it('adds the headers of the ConfigMap without expanding $', () => {
     const built = shop({ objects, configMap: admitted, annotations: { 'custom-headers': 'shop/good' } })
     expect(locationLines(built)).toContain('more_set_headers "X-Team: tea ${literal_dollar} and more"')
   })
 
-  it('may come from a ConfigMap of another namespace', () => {
+  it('reads a ConfigMap in another namespace', () => {
     const annotations = { 'custom-headers': 'edge/all' }
     const built = shop({ objects: [configMap('edge/all', { 'X-Team': 'edge' })], configMap: admitted, annotations })
     expect(locationLines(built)).toContain('more_set_headers "X-Team: edge"')
   })
 
   it.each([
-    ['a header that is not admitted', 'shop/other'],
+    ['a header that is not in global-allowed-response-headers', 'shop/other'],
     ['a value with a line break', 'shop/evil'],
     ['a ConfigMap that does not exist', 'shop/gone'],
     ['a ConfigMap without its namespace', 'good'],
-    ['a name that is none', 'a b'],
-  ])('%s denies', (_, value) => {
+    ['an invalid ConfigMap name', 'a b'],
+  ])('returns 503 for %s', (_, value) => {
     const built = shop({ objects, configMap: admitted, annotations: { 'custom-headers': value } })
     expect(locationLines(built)).toContain('return 503')
   })

@@ -5,31 +5,31 @@ import { locationLines, serverLines, shop } from '../../testing/shop.ts'
 
 const auth = { 'auth-url': 'http://auth.example/check' }
 
-/** The location that asks, whatever its name. */
+/** Returns the text of the internal auth location. */
 function question(built: ReturnType<typeof shop>): string {
   return /location = \/_external-auth-[0-9a-f]+ \{[^}]*\}/.exec(built.text)?.[0] ?? ''
 }
 
 describe('auth-url', () => {
-  it('asks before each request', () => {
+  it('sends an auth subrequest to the URL', () => {
     const built = shop({ annotations: auth })
     expect(locationLines(built).some((line) => line.startsWith('auth_request /_external-auth-'))).toBe(true)
     expect(question(built)).toContain('set $auth_target http://auth.example/check;')
   })
 
-  it('never shows a custom error page to the question, which could turn a refusal into a permission', () => {
+  it('disables custom error pages in the auth subrequest, which could turn a denial into an approval', () => {
     const built = shop({ annotations: auth, configMap: { 'custom-http-errors': '401,403' } })
     expect(question(built)).toContain('proxy_intercept_errors off;')
     expect(question(built)).toContain('error_page 306 /;')
   })
 
-  it('passes headers of the answer on, whatever the client sent', () => {
+  it('sets auth-response-headers from the auth response, overriding those of the client', () => {
     const lines = locationLines(shop({ annotations: { ...auth, 'auth-response-headers': 'X-User' } }))
     expect(lines).toContain('auth_request_set $authHeader0 $upstream_http_x_user')
     expect(lines).toContain('proxy_set_header X-User $authHeader0')
   })
 
-  it('sends clients to sign in with the address they wanted', () => {
+  it('appends the requested URL to auth-signin as rd', () => {
     const built = shop({ annotations: { ...auth, 'auth-signin': 'https://sso.example/start?x=1' } })
     expect(built.text).toContain(
       'return 302 "https://sso.example/start?x=1&rd=$pass_access_scheme://$http_host$escaped_request_uri";'.replaceAll(
@@ -39,34 +39,34 @@ describe('auth-url', () => {
     )
   })
 
-  it('leaves a sign-in page that says the address itself alone', () => {
+  it('does not change an auth-signin URL that already has rd', () => {
     const built = shop({ annotations: { ...auth, 'auth-signin': 'https://sso.example/?rd=here' } })
     expect(built.text).toContain('return 302 https://sso.example/?rd=here;')
   })
 
-  it('tells a sign-in page the address where its parameter is there and empty', () => {
+  it('appends rd to an auth-signin URL whose rd is empty', () => {
     const built = shop({ annotations: { ...auth, 'auth-signin': 'https://sso.example/?rd=' } })
     expect(built.text).toContain('return 302 https://sso.example/?rd=&rd=$pass_access_scheme')
   })
 
-  it('is not asked for paths of certificate authorities', () => {
+  it('does not authenticate ACME challenge paths', () => {
     const built = shop({ annotations: auth, path: '/.well-known/acme-challenge/x', pathType: 'Exact' })
     expect(locationLines(built, 'location = /.well-known/acme-challenge/x').join()).not.toContain('auth_request')
   })
 
   const denied: readonly (readonly [string, { readonly [name: string]: string }])[] = [
-    ['a URL that is none', { 'auth-url': 'nonsense' }],
+    ['an invalid URL', { 'auth-url': 'nonsense' }],
     ['a host with an empty label', { 'auth-url': 'http://a..b/' }],
-    ['a method that is none', { ...auth, 'auth-method': 'GETX' }],
-    ['a header list that is none', { ...auth, 'auth-response-headers': 'a b;' }],
-    ['a duration that is none', { ...auth, 'auth-cache-duration': 'forever' }],
-    ['a ConfigMap that does not exist', { ...auth, 'auth-proxy-set-headers': 'shop/gone' }],
-    ['a ConfigMap without its namespace', { ...auth, 'auth-proxy-set-headers': 'headers' }],
-    ['a ConfigMap of another namespace', { ...auth, 'auth-proxy-set-headers': 'other/headers' }],
-    ['a bad request redirect', { ...auth, 'auth-request-redirect': 'a b' }],
-    ['a bad cookie flag', { ...auth, 'auth-always-set-cookie': 'maybe' }],
+    ['an invalid auth-method', { ...auth, 'auth-method': 'GETX' }],
+    ['an invalid auth-response-headers', { ...auth, 'auth-response-headers': 'a b;' }],
+    ['an invalid auth-cache-duration', { ...auth, 'auth-cache-duration': 'forever' }],
+    ['a header ConfigMap that does not exist', { ...auth, 'auth-proxy-set-headers': 'shop/gone' }],
+    ['a header ConfigMap named without its namespace', { ...auth, 'auth-proxy-set-headers': 'headers' }],
+    ['a header ConfigMap in another namespace', { ...auth, 'auth-proxy-set-headers': 'other/headers' }],
+    ['an invalid auth-request-redirect', { ...auth, 'auth-request-redirect': 'a b' }],
+    ['an invalid auth-always-set-cookie', { ...auth, 'auth-always-set-cookie': 'maybe' }],
   ]
-  it.each(denied)('%s denies and never opens', (_, annotations) => {
+  it.each(denied)('returns 503 and does not proxy for %s', (_, annotations) => {
     const built = shop({
       annotations,
       objects: [configMap('other/headers', { 'X-A': 'b' }), configMap('shop/headers', { 'X-A': 'b' })],
@@ -75,37 +75,34 @@ describe('auth-url', () => {
     expect(locationLines(built).join()).not.toContain('proxy_pass')
   })
 
-  it.each([['$nothing'], ['$(x)'], ['$']])(
-    'the variable %s that nginx does not know refuses the Ingress',
-    (variable) => {
-      expect(shop({ annotations: { 'auth-url': `http://auth.example/${variable}` } }).translation.accepted).toEqual([])
-    },
-  )
+  it.each([['$nothing'], ['$(x)'], ['$']])('rejects the Ingress if the URL has the unknown variable %s', (variable) => {
+    expect(shop({ annotations: { 'auth-url': `http://auth.example/${variable}` } }).translation.accepted).toEqual([])
+  })
 })
 
 describe('global-auth-url', () => {
   const configMapData = { 'global-auth-url': 'http://auth.example/all' }
 
-  it('asks for every Ingress', () => {
+  it('applies to an Ingress without auth annotations', () => {
     expect(locationLines(shop({ configMap: configMapData })).join()).toContain('auth_request')
   })
 
-  it('is not asked where an Ingress opts out', () => {
+  it('does not apply with enable-global-auth: "false"', () => {
     const built = shop({ configMap: configMapData, annotations: { 'enable-global-auth': 'false' } })
     expect(locationLines(built).join()).not.toContain('auth_request')
   })
 
-  it('is still asked where opting out is misspelled', () => {
+  it('still applies if enable-global-auth has an invalid value', () => {
     const built = shop({ configMap: configMapData, annotations: { 'enable-global-auth': 'off' } })
     expect(locationLines(built).join()).toContain('auth_request')
   })
 
-  it('may be told where to redirect with variables', () => {
+  it('accepts variables in global-auth-request-redirect', () => {
     const configMap = { ...configMapData, 'global-auth-request-redirect': 'https://$host$request_uri' }
     expect(question(shop({ configMap }))).toContain('X-Auth-Request-Redirect https://$host$request_uri;')
   })
 
-  it('yields to the question of the Ingress', () => {
+  it('is overridden by the auth-url of an Ingress', () => {
     const built = shop({ configMap: configMapData, annotations: auth })
     expect(question(built)).toContain('http://auth.example/check')
     expect(serverLines(built).join()).not.toContain('/all')
@@ -126,7 +123,7 @@ describe('the host of a URL', () => {
   })
 })
 
-it('auth-request-redirect may hold variables', () => {
+it('auth-request-redirect may contain variables', () => {
   const { text } = shop({
     annotations: { 'auth-url': 'http://gate.example/', 'auth-request-redirect': '/app$request_uri' },
   })

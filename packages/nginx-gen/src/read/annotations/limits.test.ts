@@ -43,7 +43,7 @@ it.each([
   ['$y$jFT$salt', undefined, false],
   ['_zzzzsalt', undefined, false],
   ['$7$unknown', 31, true],
-])('the password hash %s, with a highest cost of %s, may be used: %s', (hash, maxPasswordCost, isKept) => {
+])('keeps the password hash %s under --max-password-cost=%s: %s', (hash, maxPasswordCost, isKept) => {
   const { translation, problems } = shop({
     annotations: { 'auth-type': 'basic', 'auth-secret': 'users' },
     objects: [secret('shop/users', { auth: `alice:${hash}\nbob:{PLAIN}b\n` })],
@@ -54,7 +54,7 @@ it.each([
 })
 
 it.each(['auth-tls-secret', 'proxy-ssl-secret'])(
-  '%s denies if one certificate of the bundle has lost a line',
+  '%s reports an error if a certificate in ca.crt is truncated',
   (name) => {
     const damaged = pem.certificate.split('\n').toSpliced(3, 1).join('\n')
     const problemsOf = (bundle) =>
@@ -65,7 +65,7 @@ it.each(['auth-tls-secret', 'proxy-ssl-secret'])(
   },
 )
 
-it('no annotation resets the count of hops', () => {
+it('auth-response-headers cannot set the loop counter X-Ingress-Hops', () => {
   const annotations = { 'auth-url': 'http://auth.example/', 'auth-response-headers': 'X-Ingress-Hops,X-User' }
   expect(shop({ annotations }).text).not.toMatch(/x-ingress-hops/i)
 })

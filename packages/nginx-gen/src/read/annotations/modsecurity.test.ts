@@ -9,7 +9,7 @@ const modules = {
 }
 const built = (test: ShopOptions) => shop({ ...test, options: { modules } })
 
-/** Lines about the firewall in the shop's location. */
+/** Returns the ModSecurity directives in the location of the test Ingress. */
 function lines(annotations: { readonly [name: string]: string }, configMap: { readonly [key: string]: string } = {}) {
   const risky = { 'annotations-risk-level': 'Critical', ...configMap }
   return locationLines(built({ annotations, configMap: risky })).filter((line) => line.startsWith('modsecurity'))
@@ -26,13 +26,13 @@ describe('ModSecurity', () => {
   ])[] = [
     ['is off by default', {}, {}, []],
     [
-      'inspects by the installed rules',
+      'loads the installed rules with enable-modsecurity',
       on,
       {},
       ['modsecurity on', 'modsecurity_rules_file /etc/nginx/modsecurity.conf'],
     ],
     [
-      'adds the core rules',
+      'adds the core rules with enable-owasp-core-rules',
       { ...on, 'enable-owasp-core-rules': 'true', 'modsecurity-transaction-id': '$request_id' },
       {},
       [
@@ -43,39 +43,44 @@ describe('ModSecurity', () => {
       ],
     ],
     [
-      'takes rules of the Ingress instead',
+      'uses modsecurity-snippet instead of the installed rules',
       { ...on, 'modsecurity-snippet': 'SecRuleEngine On' },
       snippets,
       ['modsecurity on', 'modsecurity_rules "SecRuleEngine On"'],
     ],
     [
-      'leaves them out where snippets are off',
+      'ignores modsecurity-snippet if snippets are disabled',
       { ...on, 'modsecurity-snippet': 'SecRuleEngine On' },
       {},
       ['modsecurity on', 'modsecurity_rules_file /etc/nginx/modsecurity.conf'],
     ],
-    ['adds nothing where it is on for all', on, { 'enable-modsecurity': 'true' }, []],
-    ['may be left', { 'enable-modsecurity': 'false' }, { 'enable-modsecurity': 'true' }, ['modsecurity off']],
-    ['does nothing for the core rules alone', { 'enable-owasp-core-rules': 'true' }, {}, []],
+    ['adds nothing to a location if the ConfigMap already enables it', on, { 'enable-modsecurity': 'true' }, []],
+    [
+      'lets an Ingress opt out if the ConfigMap enables it',
+      { 'enable-modsecurity': 'false' },
+      { 'enable-modsecurity': 'true' },
+      ['modsecurity off'],
+    ],
+    ['stays off if only enable-owasp-core-rules is set', { 'enable-owasp-core-rules': 'true' }, {}, []],
   ]
   it.each(rows)('%s', (_, annotations, configMap, wanted) => {
     expect(lines(annotations, configMap)).toEqual(wanted)
   })
 
-  it('reads escapes as nginx does, and keeps a dollar', () => {
+  it('decodes escapes in modsecurity-snippet as nginx does, and keeps a literal $', () => {
     const rules = String.raw`SecRule ARGS "@rx ^\\d\'$" "id:1,deny"`
     expect(lines({ ...on, 'modsecurity-snippet': rules }, snippets)[1]).toBe(
       String.raw`modsecurity_rules "SecRule ARGS \"@rx ^\\d'$\" \"id:1,deny\""`,
     )
   })
 
-  it('refuses rules that end early', () => {
+  it('rejects a modsecurity-snippet with an unescaped single quote', () => {
     const configMap = { ...snippets, 'annotations-risk-level': 'Critical' }
     const annotations = { ...on, 'modsecurity-snippet': "SecRuleEngine On'; lua_code_cache off; '" }
     expect(built({ annotations, configMap }).translation.accepted).toEqual([])
   })
 
-  it('for all stands in http and not where nginx asks itself', () => {
+  it('is enabled in http by the ConfigMap, and turned off in the auth and error locations', () => {
     const configMap = {
       'enable-modsecurity': 'true',
       'enable-owasp-modsecurity-crs': 'true',
@@ -90,14 +95,14 @@ describe('ModSecurity', () => {
     }
   })
 
-  it('keeps hosts out of the router, which is the first location of a request there', () => {
+  it('gives the inspected hosts server blocks instead of dynamic routing', () => {
     const { value } = built({ annotations: on }).translation
     expect(renderRouted(value).hosts.find(({ host }) => host === 'tea.example')?.kind).toBe('static')
     const all = built({ configMap: { 'enable-modsecurity': 'true' } }).translation.value
     expect(renderRouted(all).hosts.every(({ kind }) => kind === 'static')).toBe(true)
   })
 
-  it('is reported and changes nothing where its module is not installed', () => {
+  it('is reported and has no effect if the module is not installed', () => {
     const plain = shop({ annotations: on })
     expect(plain.problems.map(({ code }) => code)).toEqual(['NGX_ANNOTATION_UNAVAILABLE'])
     expect(locationLines(plain)).toEqual(locationLines(shop()))
@@ -108,7 +113,7 @@ describe('ModSecurity', () => {
 })
 
 describe('brotli', () => {
-  it('compresses where its module is installed', () => {
+  it('is enabled by enable-brotli if the module is installed', () => {
     const { text, problems } = built({ configMap: { 'enable-brotli': 'true', 'brotli-level': '6' } })
     expect(text).toContain('load_module /usr/lib/nginx/modules/ngx_http_brotli_filter_module.so;')
     expect(text).toMatch(

@@ -9,11 +9,11 @@ const objects = [
 ]
 
 describe('proxy-ssl-*', () => {
-  it('have no effect without a Secret', () => {
+  it('have no effect without proxy-ssl-secret', () => {
     expect(locationLines(shop({ annotations: { 'proxy-ssl-verify': 'on' } })).join()).not.toContain('proxy_ssl')
   })
 
-  it('verify the backend and show a certificate', () => {
+  it('verify the backend and present a client certificate', () => {
     const annotations = { 'proxy-ssl-secret': 'shop/full', 'proxy-ssl-verify': 'on', 'proxy-ssl-name': 'in.example' }
     const lines = locationLines(shop({ objects, annotations }))
     expect(lines).toContain('proxy_ssl_verify on')
@@ -21,7 +21,7 @@ describe('proxy-ssl-*', () => {
     expect(lines.join()).toMatch(/proxy_ssl_certificate_key [^,]*\/pair-[0-9a-f]{32}\.pem/)
   })
 
-  it('say nothing of SNI to the rest of the host without a name', () => {
+  it('write proxy_ssl_server_name in the server block only if proxy-ssl-name is set', () => {
     const annotations = { 'proxy-ssl-secret': 'shop/full', 'proxy-ssl-server-name': 'on' }
     expect(serverLines(shop({ objects, annotations })).join()).not.toContain('proxy_ssl_server_name')
     expect(locationLines(shop({ objects, annotations }))).toContain('proxy_ssl_server_name on')
@@ -29,7 +29,7 @@ describe('proxy-ssl-*', () => {
     expect(named).toContain('proxy_ssl_server_name on')
   })
 
-  it('spell them for gRPC too', () => {
+  it('render grpc_ssl_* directives for a GRPCS backend', () => {
     const annotations = { 'proxy-ssl-secret': 'shop/full', 'backend-protocol': 'GRPCS' }
     expect(locationLines(shop({ objects, annotations })).join()).toContain('grpc_ssl_verify off')
   })

@@ -3,42 +3,47 @@ import { locationLines, shop } from '../../testing/shop.ts'
 
 describe('proxy-* annotations', () => {
   const rows: readonly (readonly [string, string, string, string])[] = [
-    ['a read timeout is in seconds', 'proxy-read-timeout', '13', 'proxy_read_timeout 13s'],
-    ['a body size keeps its unit', 'proxy-body-size', '8m', 'client_max_body_size 8m'],
-    ['no limit of the body is 0', 'proxy-body-size', '0', 'client_max_body_size 0'],
-    ['a unit of bytes is dropped, nginx has none', 'proxy-buffer-size', '8192b', 'proxy_buffer_size 8192'],
+    ['proxy-read-timeout is in seconds', 'proxy-read-timeout', '13', 'proxy_read_timeout 13s'],
+    ['proxy-body-size keeps its unit', 'proxy-body-size', '8m', 'client_max_body_size 8m'],
+    ['proxy-body-size: 0 removes the limit', 'proxy-body-size', '0', 'client_max_body_size 0'],
     [
-      'gibibytes of memory are mebibytes, nginx knows no others',
+      'proxy-buffer-size drops the unit b, which nginx does not accept',
+      'proxy-buffer-size',
+      '8192b',
+      'proxy_buffer_size 8192',
+    ],
+    [
+      'client-body-buffer-size converts 1g to 1024m, because nginx does not accept g there',
       'client-body-buffer-size',
       '1g',
       'client_body_buffer_size 1024m',
     ],
-    ['buffering can be switched on', 'proxy-buffering', 'on', 'proxy_buffering on'],
+    ['proxy-buffering: on enables buffering', 'proxy-buffering', 'on', 'proxy_buffering on'],
     [
-      'a cookie domain is rewritten',
+      'proxy-cookie-domain rewrites the cookie domain',
       'proxy-cookie-domain',
       'in.example out.example',
       'proxy_cookie_domain in.example out.example',
     ],
     [
-      'a cookie domain may have a port',
+      'proxy-cookie-domain accepts a port',
       'proxy-cookie-domain',
       'in.example:8080 out.example',
       'proxy_cookie_domain in.example:8080 out.example',
     ],
     [
-      'retries of POST come last',
+      'proxy-next-upstream moves non_idempotent to the end',
       'proxy-next-upstream',
       'non_idempotent error',
       'proxy_next_upstream error non_idempotent',
     ],
     [
-      'redirects of the backend are rewritten by default rules',
+      'proxy-redirect-from: default renders proxy_redirect default',
       'proxy-redirect-from',
       'default',
       'proxy_redirect default',
     ],
-    ['the answer may be slowed down', 'limit-rate', '50', 'limit_rate 50k'],
+    ['limit-rate is in KiB per second', 'limit-rate', '50', 'limit_rate 50k'],
   ]
   it.each(rows)('%s', (_, name, value, line) => {
     const built = shop({ annotations: { [name]: value } })
@@ -47,21 +52,21 @@ describe('proxy-* annotations', () => {
   })
 
   it.each([
-    ['one buffer', { 'proxy-buffers-number': '2' }],
-    ['buffers of nothing', { 'proxy-buffer-size': '0' }],
-    ['busy buffers smaller than one', { 'proxy-busy-buffers-size': '1k' }],
-    ['busy buffers larger than all but one', { 'proxy-busy-buffers-size': '1m' }],
+    ['only two buffers', { 'proxy-buffers-number': '2' }],
+    ['a buffer size of 0', { 'proxy-buffer-size': '0' }],
+    ['busy buffers smaller than one buffer', { 'proxy-busy-buffers-size': '1k' }],
+    ['busy buffers larger than all buffers but one', { 'proxy-busy-buffers-size': '1m' }],
     ['a temporary file smaller than a buffer', { 'proxy-max-temp-file-size': '1k' }],
-  ])('%s, which nginx refuses, set the Ingress aside', (_, annotations) => {
+  ])('reject an Ingress with %s, which nginx would not load', (_, annotations) => {
     expect(shop({ annotations }).translation.accepted).toEqual([])
   })
 
-  it('a body size in bytes leaves the limit of nginx, whatever the ConfigMap says', () => {
+  it('the proxy-body-size 16b gives the nginx default of 1m, regardless of the ConfigMap', () => {
     const built = shop({ annotations: { 'proxy-body-size': '16b' }, configMap: { 'proxy-body-size': '8m' } })
     expect(locationLines(built)).toContain('client_max_body_size 1m')
   })
 
-  it('larger buffers alone are taken', () => {
+  it('a larger proxy-buffer-size is accepted without other buffer settings', () => {
     expect(shop({ annotations: { 'proxy-buffer-size': '128k' } }).problems).toEqual([])
   })
 
@@ -71,12 +76,12 @@ describe('proxy-* annotations', () => {
     )
   })
 
-  it('half a rewriting of redirects leaves nginx its default', () => {
+  it('proxy-redirect-from without proxy-redirect-to renders proxy_redirect default', () => {
     const annotations = { 'proxy-redirect-from': 'http://a.example/' }
     expect(locationLines(shop({ annotations }))).toContain('proxy_redirect default')
   })
 
-  it('the default redirect rules stand behind the proxy_pass they are computed from', () => {
+  it('proxy_redirect default comes after the proxy_pass that it is derived from', () => {
     const lines = locationLines(shop({ annotations: { 'proxy-redirect-from': 'default' } }))
     expect(lines.indexOf('proxy_redirect default')).toBeGreaterThan(
       lines.indexOf('proxy_pass http://upstream_balancer'),
@@ -84,12 +89,12 @@ describe('proxy-* annotations', () => {
   })
 
   const bad: readonly (readonly [string, string, string])[] = [
-    ['a time with a unit', 'proxy-read-timeout', '10s'],
-    ['a word for a size', 'proxy-body-size', 'big'],
-    ['yes for on', 'proxy-buffering', 'yes'],
-    ['one word for a cookie path', 'proxy-cookie-path', '/one'],
-    ['a condition nginx does not know', 'proxy-next-upstream', 'sometimes'],
-    ['a line break', 'proxy-body-size', '1m\n2m'],
+    ['a timeout with a unit', 'proxy-read-timeout', '10s'],
+    ['a body size that is not a number', 'proxy-body-size', 'big'],
+    ['the value yes for proxy-buffering', 'proxy-buffering', 'yes'],
+    ['a proxy-cookie-path with one argument', 'proxy-cookie-path', '/one'],
+    ['an unknown proxy-next-upstream condition', 'proxy-next-upstream', 'sometimes'],
+    ['a value with a line break', 'proxy-body-size', '1m\n2m'],
   ]
   it.each(bad)('%s is ignored with a problem', (_, name, value) => {
     const built = shop({ annotations: { [name]: value } })
@@ -97,7 +102,7 @@ describe('proxy-* annotations', () => {
     expect(built.problems.map(({ code }) => code)).toEqual(['NGX_ANNOTATION_VALUE'])
   })
 
-  it('a bad client-body-buffer-size refuses the whole Ingress', () => {
+  it('an invalid client-body-buffer-size rejects the whole Ingress', () => {
     const built = shop({ annotations: { 'client-body-buffer-size': 'big' } })
     expect(built.translation.refused).toEqual([{ kind: 'Ingress', namespace: 'shop', name: 'front' }])
     expect(locationLines(built)).toEqual([])

@@ -15,7 +15,7 @@ it.each([
 it.each([
   ['ExtensionRef', extensionAnnotations],
   ['parametersRef', accessAnnotations],
-])('names %s for every annotation that it takes', (place, names) => {
+])('names %s as the Gateway API equivalent of every annotation that it supports', (place, names) => {
   expect(names.filter((name) => !gatewayEquivalentOf(name).includes(place))).toEqual([])
 })
 

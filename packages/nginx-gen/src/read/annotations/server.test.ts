@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { locationLines, serverLines, shop } from '../../testing/shop.ts'
 
 describe('annotations of a whole host', () => {
-  it('further names of the host stand beside it, sorted, without repetition', () => {
+  it('server-alias adds names to server_name, sorted and without duplicates', () => {
     const built = shop({ annotations: { 'server-alias': 'b.example, a.example, b.example, tea.example' } })
     expect(serverLines(built)[0]).toBe('server_name tea.example a.example b.example')
   })
 
-  it('an alias may be an expression', () => {
+  it('server-alias accepts a regex', () => {
     expect(serverLines(shop({ annotations: { 'server-alias': '~^t\\d+\\.example$' } }))[0]).toMatch(/~\^t/)
   })
 
@@ -15,7 +15,7 @@ describe('annotations of a whole host', () => {
     expect(shop({ annotations: { 'server-alias': value } }).translation.accepted).toEqual([])
   })
 
-  it('ciphers and their order are the host’s', () => {
+  it('ssl-ciphers and ssl-prefer-server-ciphers are rendered in the server block', () => {
     const annotations = { 'ssl-ciphers': 'ALL:!aNULL', 'ssl-prefer-server-ciphers': 'true' }
     expect(serverLines(shop({ annotations }))).toEqual(
       expect.arrayContaining(['ssl_ciphers ALL:!aNULL', 'ssl_prefer_server_ciphers on']),
@@ -23,17 +23,17 @@ describe('annotations of a whole host', () => {
   })
 
   it.each([['ALL:!EXPORT56:RC4+RSA:@STRENGTH'], ['DEFAULT@SECLEVEL=0:!aNULL'], ['HIGH:']])(
-    'the cipher list %s is one',
+    'ssl-ciphers accepts %s',
     (value) => {
       expect(serverLines(shop({ annotations: { 'ssl-ciphers': value } }))).toContain(`ssl_ciphers ${value}`)
     },
   )
 
-  it('preloads are pushed where the location wants it', () => {
+  it('http2-push-preload renders http2_push_preload in the location', () => {
     expect(locationLines(shop({ annotations: { 'http2-push-preload': 'true' } }))).toContain('http2_push_preload on')
   })
 
-  it('TLS is handed through by name where the flag allows it', () => {
+  it('ssl-passthrough forwards TLS to the cluster IP with --enable-ssl-passthrough', () => {
     const built = shop({ annotations: { 'ssl-passthrough': 'true' }, options: { sslPassthrough: true } })
     expect(built.translation.value.servers.find(({ host }) => host === 'tea.example')?.passthrough).toEqual({
       address: '10.96.0.7',

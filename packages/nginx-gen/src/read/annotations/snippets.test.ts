@@ -4,13 +4,13 @@ import { locationLines, serverLines, shop } from '../../testing/shop.ts'
 const open = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
 describe('snippets', () => {
-  it('are refused by the risk level as it comes', () => {
+  it('reject the Ingress at the default risk level', () => {
     const built = shop({ annotations: { 'configuration-snippet': 'return 204;' } })
     expect(built.translation.accepted).toEqual([])
     expect(built.problems[0]?.code).toBe('NGX_ANNOTATION_RISK')
   })
 
-  it('are left out where only the risk level admits them', () => {
+  it('are ignored at the risk level Critical without allow-snippet-annotations', () => {
     const built = shop({
       annotations: { 'configuration-snippet': 'return 299;' },
       configMap: { 'annotations-risk-level': 'Critical' },
@@ -19,7 +19,7 @@ describe('snippets', () => {
     expect(built.translation.accepted).toHaveLength(1)
   })
 
-  it('stand in their block where both are open', () => {
+  it('are written to their block if the risk level and allow-snippet-annotations permit them', () => {
     const annotations = { 'configuration-snippet': 'more_set_headers "X-A: 1";', 'server-snippet': 'gzip on;' }
     const built = shop({ annotations, configMap: open })
     expect(locationLines(built)).toContain('more_set_headers "X-A: 1"')
@@ -30,15 +30,15 @@ describe('snippets', () => {
     ['an unbalanced brace', '} location /x { return 299;'],
     ['a missing semicolon', 'return 204'],
     ['Lua', 'content_by_lua_block { ngx.say(1) }'],
-    ['a module', 'load_module /tmp/x.so;'],
-    ['a file', 'location /x { alias /etc; }'],
-    ['a socket', 'proxy_pass http://unix:/run/x.sock;'],
-  ])('%s refuses the Ingress even then', (_, text) => {
+    ['load_module', 'load_module /tmp/x.so;'],
+    ['alias', 'location /x { alias /etc; }'],
+    ['proxy_pass to a Unix socket', 'proxy_pass http://unix:/run/x.sock;'],
+  ])('reject the Ingress for %s, even if snippets are allowed', (_, text) => {
     const built = shop({ annotations: { 'configuration-snippet': text }, configMap: open })
     expect(built.translation.accepted).toEqual([])
   })
 
-  it('of the administrator always stand', () => {
+  it('from the ConfigMap are written without allow-snippet-annotations', () => {
     const built = shop({
       configMap: { 'location-snippet': 'more_set_headers "X-L: 1";', 'http-snippet': 'gunzip on;' },
     })

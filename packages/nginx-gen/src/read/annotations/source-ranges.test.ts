@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { locationLines, shop } from '../../testing/shop.ts'
 
-/** The access rules of the location in order. */
+/** Returns the access directives of the location, in order. */
 function rules(options: Parameters<typeof shop>[0]): readonly string[] {
   return locationLines(shop(options)).filter((line) => /^(?:allow|deny|return 503)/.test(line))
 }
 
-describe('lists of client addresses', () => {
-  it('allow those listed and nobody else', () => {
+describe('source ranges', () => {
+  it('allowlist-source-range allows the listed addresses and denies all others', () => {
     expect(rules({ annotations: { 'allowlist-source-range': '192.0.2.0/24, 198.51.100.7' } })).toEqual([
       'allow 192.0.2.0/24',
       'allow 198.51.100.7',
@@ -15,26 +15,26 @@ describe('lists of client addresses', () => {
     ])
   })
 
-  it('read the older name too', () => {
+  it('whitelist-source-range works as an alias of allowlist-source-range', () => {
     expect(rules({ annotations: { 'whitelist-source-range': '192.0.2.0/24' } })).toEqual([
       'allow 192.0.2.0/24',
       'deny all',
     ])
   })
 
-  it('deny before they allow', () => {
+  it('the deny list is checked before the allow list', () => {
     const annotations = { 'allowlist-source-range': '192.0.2.0/24', 'denylist-source-range': '192.0.2.9' }
     expect(rules({ annotations })).toEqual(['deny 192.0.2.9', 'allow 192.0.2.0/24', 'deny all'])
   })
 
-  it('come from the ConfigMap where the Ingress has none', () => {
+  it('the ConfigMap supplies the allow list if the Ingress has none', () => {
     expect(rules({ configMap: { 'whitelist-source-range': '203.0.113.0/24' } })).toEqual([
       'allow 203.0.113.0/24',
       'deny all',
     ])
   })
 
-  it('repeat the global list, which nginx does not inherit beside own rules', () => {
+  it('block-cidrs is repeated in a location with its own rules, which would not inherit it', () => {
     const options = {
       annotations: { 'allowlist-source-range': '192.0.2.0/24' },
       configMap: { 'block-cidrs': '192.0.2.66' },
@@ -46,11 +46,11 @@ describe('lists of client addresses', () => {
     expect(rules({ annotations: { [name]: '' } })).toEqual(['return 503'])
   })
 
-  it('the older name may be empty', () => {
+  it('an empty whitelist-source-range restricts nothing', () => {
     expect(rules({ annotations: { 'whitelist-source-range': '' } })).toEqual([])
   })
 
-  it('of the ConfigMap say nothing about hosts that no Ingress has', () => {
+  it('the lists of the ConfigMap do not apply to the catch-all server', () => {
     const built = shop({
       configMap: { 'whitelist-source-range': '203.0.113.0/24', 'denylist-source-range': '192.0.2.1' },
     })

@@ -27,7 +27,7 @@ it.each([
   )
 })
 
-it('annotations that nothing reads any more are reported', () => {
+it('reports a retired annotation such as influxdb-host', () => {
   const built = shop({ annotations: { 'influxdb-host': 'x' } })
   expect(built.problems.map(({ code }) => code)).toEqual(['NGX_ANNOTATION_UNAVAILABLE'])
 })

@@ -32,6 +32,7 @@ export interface ControllerOptions {
   readonly defaultCertificate: string | undefined
   readonly disableCatchAll: boolean
   readonly disableExternalName: boolean
+  /** The prefix of all annotations. Default: `nginx.ingress.kubernetes.io`. */
   readonly annotationsPrefix: string
   /** Whether annotation values are restricted to the characters that ingress-nginx allows. Default: true. */
   readonly validatesAnnotations: boolean
@@ -44,9 +45,12 @@ export interface ControllerOptions {
   readonly topologyAwareRouting: boolean
   /** The zone of the controller's node, for topology hints. */
   readonly zone: string | undefined
+  /** The port on which nginx serves HTTP. Default: 80. */
   readonly httpPort: number
+  /** The port on which nginx serves HTTPS. Default: 443. */
   readonly httpsPort: number
   readonly passthroughProxyPort: number
+  /** The loopback port of the built-in default backend, which returns 404. Default: 8181. */
   readonly defaultServerPort: number
   readonly statusPort: number
   readonly streamPort: number
