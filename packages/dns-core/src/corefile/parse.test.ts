@@ -25,14 +25,14 @@ const parse = (text: string, files: { [path: string]: string } = {}): string[] =
   ]
 }
 
-describe('the grammar of Corefiles', () => {
+describe('parseCorefile', () => {
   it.each([
     ['.:53\nerrors\nlog', ['.:53: errors; log'], 'a file without braces is one block'],
     ['a,\nb {\n errors\n}', ['a b: errors'], 'keys go on after a comma'],
     [
       '. {\n a "b c" "d\\"e" "f\\g"\n}',
       ['.: a "b c" "d\\"e" "f\\\\g"'],
-      'quotes keep blanks; only a quote can be escaped',
+      'quotes preserve spaces, and only a quote can be escaped',
     ],
     ['. {\n a "" b\n}', ['.: a "" "b"'], 'a quoted word may be empty'],
     ['. {\n a # c\n b\n}', ['.: a; b'], 'comments end with their line'],
@@ -41,16 +41,16 @@ describe('the grammar of Corefiles', () => {
     [
       '.:{$PORT} {\n a {%SPACED%} {$NONE}x {$}\n}',
       ['.:1053: a "a b" "x" "{$}"'],
-      'variables stay one word, unset ones are empty',
+      'a variable expands to one token, and an unset one is empty',
     ],
     [
       '(s) {\n errors\n log\n}\n. {\n import s\n any\n}',
       ['.: errors; log; any'],
-      'snippets stand where they are imported',
+      'a snippet is expanded where it is imported',
     ],
     ['. {\n import other\n}', ['.: whoami "x"'], 'files are imported'],
     ['a {\n errors\n}\nb {\n log\n}', ['a: errors', 'b: log'], 'blocks follow each other'],
-  ])('%j', (text, expected) => {
+  ])('parses %j', (text, expected) => {
     expect(parse(text, { other: 'whoami x' })).toEqual(expected)
   })
 })

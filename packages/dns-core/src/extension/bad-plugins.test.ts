@@ -1,4 +1,4 @@
-// A plugin's mistakes reach only its own queries.
+// A faulty custom plugin must affect only its own queries.
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { ByteBudget, definePlugin, pluginKit as dns, emptyReply, queryDns } from '../index.ts'
@@ -30,12 +30,12 @@ it.each([
   ['k'.repeat(403), `"${'k'.repeat(255)}" "${'k'.repeat(148)}"`],
   ['東', '"\\230\\157\\177"'],
   ['', '""'],
-])('sends text %# as UTF-8 in strings of 255 bytes', async (text, printed) => {
+])('encodes TXT value %# as UTF-8, in strings of at most 255 bytes', async (text, printed) => {
   const { answer } = await ask(answering(dns.textRecord('a.test', 5, [text])), 'TXT')
   expect(answer).toEqual([`a.test. 5 IN TXT ${printed}`])
 })
 
-it('shows a test what is on the wire', async () => {
+it('returns a fractional TTL from queryDns as the integer that is sent on the wire', async () => {
   expect((await ask(answering({ ...address, ttlSeconds: 1.5 }))).answer).toEqual(['a.test. 1 IN A 192.0.2.1'])
 })
 
@@ -54,7 +54,7 @@ it.each([
   [answering({ ...address, type: 16, data: { kind: 'text', strings: ['k'.repeat(256)] } }), 'strings of at most'],
   [answering({ ...address, type: 33, data: { kind: 'srv', port: 70_000, target: 'b.' } }), 'a priority'],
   [answering({ ...address, type: 16, data: { kind: 'txt' } }), 'a known kind'],
-])('rejects result %#', async (handle, message) => {
+])('rejects invalid plugin result %# with an error that names the plugin', async (handle, message) => {
   await expect(ask(handle)).rejects.toThrow(`plugin/own: expected ${message}`)
 })
 
@@ -67,7 +67,7 @@ it("relays an upstream's unassigned response code", async () => {
   expect(await askServer(server, 'a.test.')).toMatch(/12$/)
 })
 
-it('shares no reply', async () => {
+it('gives a plugin copies of replies, so that modifying one does not affect later queries', async () => {
   dns.reply().reply.answer.push(address)
   expect([dns.reply().reply.answer, emptyReply.answer]).toEqual([[], []])
   const edit = (query, { next }) => {
@@ -88,7 +88,7 @@ it('answers SERVFAIL and logs when handle never settles', async () => {
   expect([await reply, log]).toEqual(['SERVFAIL', [expect.stringContaining('plugin/own: handle returned no result')]])
 })
 
-it('does not blame a plugin for a slow upstream', async () => {
+it('extends the deadline of a plugin that is waiting for a slow upstream', async () => {
   const exchange = (_upstream, question) => after(7000, { kind: 'reply', reply: emptyReply, question })
   const { server } = start(
     own(async (query, { next }) => next(query)),
@@ -99,7 +99,7 @@ it('does not blame a plugin for a slow upstream', async () => {
   expect(await reply).toBe('NOERROR')
 })
 
-it('bounds the queries that wait for it, and leaves room for forwarded ones', async () => {
+it('refuses queries for a stuck plugin beyond the memory budget, and still forwards others', async () => {
   const pendingQueries = new ByteBudget(10 * 8192)
   const { server } = start(
     own((query) => (query.name === 'a.test.' ? never() : dns.next)),
@@ -113,7 +113,7 @@ it('bounds the queries that wait for it, and leaves room for forwarded ones', as
   expect(pendingQueries.take(10 * 8192)).toBe(true)
 })
 
-it('stops calling a plugin whose queue never drains, for as few names as it can, until it drains', async () => {
+it('stops calling a stuck plugin for ever larger domains, and resumes when its calls settle', async () => {
   const queue = []
   const handle = ({ name }) => (name.includes('stuck') ? new Promise((resolve) => queue.push(resolve)) : dns.reply())
   const plugin = definePlugin({ name: 'own', create: () => ({ handle, ignores: ({ name }) => name === 'ignored.' }) })

@@ -1,4 +1,4 @@
-// Plugins from outside, through the public entry point.
+// Tests custom plugins through the public entry point.
 
 import { expect, it } from 'vitest'
 import {
@@ -20,7 +20,7 @@ const name = 'tea.shop.svc.cluster.local'
 const corefile = (line = 'own') => `. {\n${line}\nkubernetes cluster.local\ncache\n}`
 const own = (handle, more = {}) => [definePlugin({ name: 'own', create: () => ({ handle }), ...more })]
 
-it('answers from a Corefile and manifests in one call', async () => {
+it('queryDns answers the name of a Service from a Corefile and manifests', async () => {
   expect(await queryDns({ corefile: corefile(''), manifests, name })).toEqual({
     rcode: 'NOERROR',
     answer: [`${name}. 5 IN A 10.96.4.4`],
@@ -36,11 +36,16 @@ it.each([
     {},
     'NOERROR 192.0.2.1',
   ],
-  ['passes on', () => kit.next, {}, 'NOERROR 10.96.4.4'],
-  ['drops', () => kit.drop, {}, 'DROPPED'],
-  ['waits', async (query, { next }) => kit.reply({ ...(await next(query)).reply, rcode: 3 }), {}, 'NXDOMAIN 10.96.4.4'],
+  ['returns next', () => kit.next, {}, 'NOERROR 10.96.4.4'],
+  ['drops the query', () => kit.drop, {}, 'DROPPED'],
+  [
+    'awaits and edits the next reply',
+    async (query, { next }) => kit.reply({ ...(await next(query)).reply, rcode: 3 }),
+    {},
+    'NXDOMAIN 10.96.4.4',
+  ],
   ['runs after kubernetes', () => kit.fail(kit.rcode.REFUSED), { before: 'forward' }, 'NOERROR 10.96.4.4'],
-])('a plugin that %s', async (_name, handle, more, expected) => {
+])('returns the expected response with a plugin that %s', async (_name, handle, more, expected) => {
   const { rcode, answer } = await queryDns({ corefile: corefile(), manifests, name, plugins: own(handle, more) })
   expect([rcode, ...answer.map((line) => line.split(' ').at(-1))].join(' ')).toBe(expected)
 })
@@ -61,7 +66,7 @@ it.each([
   [{}, "Unknown directive 'own'"],
   [{ corefile: corefile(''), manifests: 'a: [' }, 'manifests: expected YAML'],
   [{ type: 'AA' }, 'expected a record type'],
-])('reports mistake %#', async (options, message) => {
+])('throws a descriptive error for invalid plugin or input %#', async (options, message) => {
   await expect(queryDns({ corefile: corefile(), manifests, name, ...options })).rejects.toThrow(message)
 })
 
@@ -72,29 +77,32 @@ it.each([[{}], [() => undefined], [() => ({ name: 'own' })]])('rejects the defau
 it.each([
   ['nothing', {}, 5],
   ['that it ignores the name', { ignores: () => true }, 2],
-])('a plugin that declares %s is not bypassed wrongly', (_name, declared, expected) => {
-  let calls = 0
-  const handle = () => {
-    calls++
-    return kit.next
-  }
-  const plugins = createPlugins(({ definePlugin }) =>
-    definePlugin({ name: 'own', create: () => ({ handle, ...declared }) }),
-  )
-  const plans = serverPlans(corefile(), {
-    fileName: '',
-    root: '',
-    defaultPort: 53,
-    surroundings: noSurroundings,
-    plugins,
-  })
-  const [listener] = createDnsServer(plans.value, plainPorts()).listeners
-  const hot = new HotAnswers()
-  const query = queryOf('shop.svc.cluster.local.', 1)
-  const bytes = encodeQuery(query)
-  for (let i = 0; i < 5; i++) {
-    if (hot.answer(bytes, bytes.length, { isDatagram: true, family: 4 }, new Uint8Array(512)) === 0)
-      hot.learn(query, listener.answer(query))
-  }
-  expect(calls).toBe(expected)
-})
+])(
+  'bypasses a plugin with pre-encoded responses only if it allows that: it declares %s',
+  (_name, declared, expected) => {
+    let calls = 0
+    const handle = () => {
+      calls++
+      return kit.next
+    }
+    const plugins = createPlugins(({ definePlugin }) =>
+      definePlugin({ name: 'own', create: () => ({ handle, ...declared }) }),
+    )
+    const plans = serverPlans(corefile(), {
+      fileName: '',
+      root: '',
+      defaultPort: 53,
+      surroundings: noSurroundings,
+      plugins,
+    })
+    const [listener] = createDnsServer(plans.value, plainPorts()).listeners
+    const hot = new HotAnswers()
+    const query = queryOf('shop.svc.cluster.local.', 1)
+    const bytes = encodeQuery(query)
+    for (let i = 0; i < 5; i++) {
+      if (hot.answer(bytes, bytes.length, { isDatagram: true, family: 4 }, new Uint8Array(512)) === 0)
+        hot.learn(query, listener.answer(query))
+    }
+    expect(calls).toBe(expected)
+  },
+)

@@ -61,17 +61,17 @@ it.each([
     definePlugin({ name: 'own', watch: ['Pod'], create: (_config, { cluster }) => cluster.list('Pod') }),
     'read them in handle',
   ],
-])('reports mistake %#', async (plugin, message) => {
+])('throws a descriptive error for invalid use %# of watch or ports.cluster', async (plugin, message) => {
   await expect(ask(plugin)).rejects.toThrow(message)
 })
 
-it('does not take a custom resource for empty when it was given only a snapshot', async () => {
+it('answers SERVFAIL when a plugin reads a custom resource that the snapshot cannot contain', async () => {
   const plugins = [reading([custom], (cluster) => cluster.list('Host'))]
   const server = testServer('. {\nown\n}', { plugins, ports: { watchObjects: plainPorts().watchObjects } })
   expect(await askServer(server, 'a.')).toBe('SERVFAIL')
 })
 
-/** A plugin behind the cache that answers the keys of ConfigMaps, and an upstream that answers on demand. */
+/** Starts a plugin that runs after the cache and answers the keys of ConfigMaps, and a fake upstream. */
 function start() {
   const world = { open: 0, log: [], replies: [] }
   const plugin = definePlugin({
@@ -102,14 +102,14 @@ function start() {
   return Object.assign(world, { server, ask: async (name) => (await askServer(server, name)).split(' ').at(-1) })
 }
 
-it('is not ready before its first list, and fails only the queries that need it', async () => {
+it('reports a plugin as not ready before its initial list, and fails only the queries that read the cluster', async () => {
   const { server, sink, ask } = start()
   expect([server.notReady(), await ask('a.'), await ask('other.')]).toEqual([['own'], 'SERVFAIL', '198.51.100.1'])
   sink.markSynced()
   expect([server.notReady(), await ask('a.')]).toEqual([[], '198.51.100.1'])
 })
 
-it('follows changes through the cache, which keeps what the plugin ignores', async () => {
+it('evicts cached answers when a watched object changes, and keeps those that the plugin ignores', async () => {
   const world = start()
   const { sink, ask } = world
   sink.markSynced()
@@ -128,7 +128,7 @@ it('follows changes through the cache, which keeps what the plugin ignores', asy
   expect([world.replies.filter((name) => name === 'other.').length, world.open]).toEqual([1, 0])
 })
 
-it('does not cache a response that was outdated while it was awaited', async () => {
+it('does not cache a response if a watched object changed while it was in flight', async () => {
   const world = start()
   world.sink.markSynced()
   const early = world.ask('a.')
@@ -136,7 +136,7 @@ it('does not cache a response that was outdated while it was awaited', async () 
   expect([await early, await world.ask('a.')]).toEqual(['198.51.100.1', '192.0.2.1'])
 })
 
-it('skips an object that its index function fails on', async () => {
+it('logs and skips an object for which the index function throws', async () => {
   const { sink, ask, log } = start()
   sink.apply('dns/empty', configMap('empty', undefined))
   sink.apply('dns/a', configMap('a', { 'a.': '192.0.2.1' }))

@@ -1,5 +1,5 @@
-// Ready answers of the cache against the ordinary way: byte for byte what it would have sent at that moment, and nothing at
-// all where it would have done more than send.
+// A pre-encoded response from the cache must equal, byte for byte, what the plugin chain would send at that moment.
+// There must be none if the chain would do more than send it.
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -20,7 +20,10 @@ const addresses = (count: number, owner = name): DnsRecord[] =>
   Array.from({ length: count }, (_, i) => addressRecord(owner, 300, `192.0.2.${i + 1}`))
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 
-/** A cache in front of an upstream that says this; both ways to its answers. */
+/**
+ * Starts a cache in front of an upstream that returns `answer`. It can be queried through the chain or the pre-encoded
+ * responses.
+ */
 function setUp(answer: readonly DnsRecord[], lines = 'cache 30', extra: Partial<Reply> = {}) {
   const world = { nowMs: 1_000_000, hits: 0, refreshes: 0 }
   const reply: Reply = { ...emptyReply, recursionAvailable: true, answer, ...extra }
@@ -50,7 +53,7 @@ function setUp(answer: readonly DnsRecord[], lines = 'cache 30', extra: Partial<
   })
   const [listener] = server.listeners
   const hot = new HotAnswers()
-  /** The ordinary way; it teaches the short one. */
+  /** Queries the plugin chain, and offers the result to the pre-encoded responses. */
   const slowly = async (query: Query): Promise<string> => {
     const asked = await listener?.answer(query)
     if (asked?.kind !== 'reply') throw new Error('expected a reply')
@@ -72,21 +75,27 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const ask = (extra: Partial<Query> = {}, asked = name, type: number = rrType.A): Query =>
   queryOf(asked, type, { id: 7, ...extra })
 
-describe('a cached answer from ready bytes', () => {
+describe('a pre-encoded response from the cache', () => {
   const chain = [nameRecord(name, rrType.CNAME, 60, 'b.example.net.'), ...addresses(2, 'b.example.net.')]
   const rows: readonly (readonly [string, readonly DnsRecord[], Partial<Query>, string?, Partial<Reply>?])[] = [
-    ['has the TTL of the moment', addresses(1), {}],
-    ['keeps the letters of the question', addresses(1), { name: 'A.ExamplE.org.' }],
-    ['has an OPT record for those who sent one', addresses(2), { edns }],
-    ['goes over streams as well', addresses(2), { transport: 'tcp' }],
-    ['has every TTL of a chain', chain, {}],
-    ['keeps its TTL where the Corefile says so', addresses(1), {}, 'cache 30 {\nkeepttl\n}'],
-    ['passes plugins that change nothing', addresses(1), {}, 'errors\nloop\ncache 30'],
-    ['says AD to those who asked about it', addresses(1), { authenticData: true }, 'cache', { authenticData: true }],
-    ['says no AD to others', addresses(1), {}, 'cache', { authenticData: true }],
-    ['says AD with DO', addresses(1), { edns: { ...edns, dnssecOk: true } }, 'cache', { authenticData: true }],
-    ['carries CD back', addresses(1), { checkingDisabled: true }],
-    ['carries a missing RD back', addresses(1), { recursionDesired: false }],
+    ['has the remaining TTL', addresses(1), {}],
+    ['keeps the letter case of the question', addresses(1), { name: 'A.ExamplE.org.' }],
+    ['has an OPT record if the query has one', addresses(2), { edns }],
+    ['is used over TCP', addresses(2), { transport: 'tcp' }],
+    ['updates the TTL of every record in a CNAME chain', chain, {}],
+    ['keeps its TTL with keepttl', addresses(1), {}, 'cache 30 {\nkeepttl\n}'],
+    ['is used when errors and loop are enabled', addresses(1), {}, 'errors\nloop\ncache 30'],
+    ['has AD if the query has AD', addresses(1), { authenticData: true }, 'cache', { authenticData: true }],
+    ['has no AD if the query has neither AD nor DO', addresses(1), {}, 'cache', { authenticData: true }],
+    [
+      'has AD if the query has DO',
+      addresses(1),
+      { edns: { ...edns, dnssecOk: true } },
+      'cache',
+      { authenticData: true },
+    ],
+    ['echoes CD', addresses(1), { checkingDisabled: true }],
+    ['echoes a cleared RD', addresses(1), { recursionDesired: false }],
   ]
   it.each(rows.map((row) => ({ says: row[0], row })))(
     '$says',
@@ -103,7 +112,7 @@ describe('a cached answer from ready bytes', () => {
     },
   )
 
-  it('is another one for every bit that replies may depend on', async () => {
+  it('is stored separately for the CD, AD and DO bits', async () => {
     const { slowly, quickly } = setUp(addresses(1))
     const queries = [
       {},
@@ -119,7 +128,7 @@ describe('a cached answer from ready bytes', () => {
     }
   })
 
-  it('counts as a hit of the cache each time', async () => {
+  it('counts as a cache hit each time it is sent', async () => {
     const { world, slowly, quickly } = setUp(addresses(1))
     await slowly(ask())
     await slowly(ask())
@@ -128,13 +137,13 @@ describe('a cached answer from ready bytes', () => {
     expect(world.hits).toBe(3)
   })
 
-  it('is left to the ordinary way where that would compress it', async () => {
+  it('is not used if the plugin chain would compress the response', async () => {
     const { slowly, quickly } = setUp(addresses(20))
     for (const query of [ask(), ask(), ask({ edns }), ask({ edns })]) await slowly(query)
     expect([quickly(ask()), quickly(ask({ edns }))?.length]).toEqual([undefined, 2 * (12 + 19 + 20 * 29 + 11)])
   })
 
-  it('ends with its item', async () => {
+  it('expires with its cache entry, and is not used again', async () => {
     const { world, slowly, quickly } = setUp(addresses(1))
     await slowly(ask())
     await slowly(ask())
@@ -144,7 +153,7 @@ describe('a cached answer from ready bytes', () => {
     expect(quickly(ask())).toBeUndefined()
   })
 
-  it('is left to the cache near its end, so that popular names are refreshed', async () => {
+  it('is not used in the prefetch window, so that popular names are refreshed', async () => {
     const { world, slowly, quickly } = setUp(addresses(1), 'cache 30 {\nprefetch 3 1m 20%\n}')
     await slowly(ask())
     await slowly(ask())
@@ -156,7 +165,7 @@ describe('a cached answer from ready bytes', () => {
     expect(world.refreshes).toBe(1)
   })
 
-  it('goes the moment the object changes that it was made from', async () => {
+  it('is evicted as soon as its Service changes', async () => {
     const { slowly, quickly, index } = setUp([])
     const tea = ask({}, 'tea.shop.svc.cluster.local.')
     await slowly(tea)
@@ -168,7 +177,7 @@ describe('a cached answer from ready bytes', () => {
     expect(await slowly(tea)).toContain(Buffer.from([10, 96, 4, 5]).toString('hex'))
   })
 
-  it('turns addresses around behind loadbalance, aliases first', async () => {
+  it('rotates its addresses with loadbalance, and keeps the CNAME first', async () => {
     const { slowly, quickly } = setUp(
       [nameRecord(name, rrType.CNAME, 60, 'b.example.net.'), ...addresses(3, 'b.example.net.')],
       'loadbalance\ncache',
@@ -189,7 +198,7 @@ describe('a cached answer from ready bytes', () => {
     ['rewrite continue ttl regex (.*) 7-40\ncache', 'a plugin that changes answers'],
     ['log\ncache', 'a plugin that wants to see each question'],
     ["view v {\nexpr type() == 'A'\n}\ncache", 'a block that is not for everybody'],
-  ])('is not made behind this: %s (%s)', async (lines) => {
+  ])('is not stored with %s (%s)', async (lines) => {
     const { slowly, quickly } = setUp(addresses(3), lines)
     await slowly(ask())
     await slowly(ask())

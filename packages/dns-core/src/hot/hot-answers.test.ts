@@ -1,4 +1,5 @@
-// Ready answers against the ordinary way: the same reply for the same question, and gone when an object changes.
+// A pre-encoded response of the kubernetes plugin must equal the plugin chain's reply, and be evicted when an object
+// changes.
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -49,7 +50,7 @@ const ask = (text: string, extra: Partial<Query> = {}): Query => {
   return queryOf(name, typeNumber(type) ?? 0, { id: 7, ...extra })
 }
 
-describe('ready answers', () => {
+describe('pre-encoded responses of the kubernetes plugin', () => {
   it.each([
     [
       'tea.shop.svc.cluster.local. A',
@@ -61,19 +62,19 @@ describe('ready answers', () => {
       'tea.shop.svc.cluster.local. A',
       { edns, id: 9 },
       '9 tea.shop.svc.cluster.local. NOERROR | tea.shop.svc.cluster.local. 5 IN A 10.96.4.4',
-      'a service asked with EDNS',
+      'a Service queried with EDNS',
     ],
     [
       'Tea.Shop.svc.CLUSTER.local. A',
       {},
       '7 Tea.Shop.svc.CLUSTER.local. NOERROR | Tea.Shop.svc.CLUSTER.local. 5 IN A 10.96.4.4',
-      'letters as asked',
+      'the letter case of the query',
     ],
     [
       'no.Shop.svc.CLUSTER.local. A',
       {},
       '7 no.Shop.svc.CLUSTER.local. NXDOMAIN | CLUSTER.local. 5 IN SOA ns.dns.CLUSTER.local. hostmaster.CLUSTER.local. 0 7200 1800 86400 5',
-      'a denial with the zone as asked',
+      'NXDOMAIN with the zone in the letter case of the query',
     ],
     [
       '4.4.96.10.in-addr.arpa. PTR',
@@ -81,13 +82,13 @@ describe('ready answers', () => {
       '7 4.4.96.10.in-addr.arpa. NOERROR | 4.4.96.10.in-addr.arpa. 5 IN PTR tea.shop.svc.cluster.local.',
       'a reverse name',
     ],
-  ])('%s: %o', (question, extra, expected, says) => {
+  ])('equal the reply of the chain for %s with %o', (question, extra, expected, says) => {
     const { learn, repeat } = setUp()
     learn(ask(question.toLowerCase().replace(/ .*/, (type) => type.toUpperCase())))
     expect([says, repeat(ask(question, extra))]).toEqual([says, expected])
   })
 
-  it('wait for another answer when names in data would be spelled otherwise', () => {
+  it('are not used for an SRV query in another letter case', () => {
     const { learn, repeat } = setUp()
     learn(ask('_http._tcp.tea.shop.svc.cluster.local. SRV'))
     expect(repeat(ask('_http._tcp.tea.shop.svc.cluster.local. SRV'))).toContain(
@@ -96,7 +97,7 @@ describe('ready answers', () => {
     expect(repeat(ask('_http._tcp.tea.shop.svc.CLUSTER.local. SRV'))).toBeUndefined()
   })
 
-  it('are learned from questions in any letters', () => {
+  it('are learned from a mixed-case query for NXDOMAIN, but not for SRV', () => {
     const { learn, repeat } = setUp()
     learn(ask('No.shop.svc.CLUSTER.local. A'))
     learn(ask('_http._tcp.tea.shop.svc.CLUSTER.local. SRV'))
@@ -105,14 +106,14 @@ describe('ready answers', () => {
     expect(repeat(ask('_http._tcp.tea.shop.svc.CLUSTER.local. SRV'))).toBeUndefined()
   })
 
-  it('leave what is too large to the ordinary way', () => {
+  it('are not used if they exceed the output buffer', () => {
     const { learn, repeat } = setUp()
     learn(ask('db.shop.svc.cluster.local. A'))
     expect(repeat(ask('db.shop.svc.cluster.local. A'), 512)).toBeDefined()
     expect(repeat(ask('db.shop.svc.cluster.local. A'), 60)).toBeUndefined()
   })
 
-  it('turn addresses around behind loadbalance and nowhere else', () => {
+  it('rotate addresses only with loadbalance', () => {
     const firsts = (lines: string): Set<string | undefined> => {
       const { learn, repeat } = setUp(lines)
       learn(ask('db.shop.svc.cluster.local. A'))
@@ -121,7 +122,7 @@ describe('ready answers', () => {
     expect([firsts('loadbalance').size, firsts('').size]).toEqual([3, 1])
   })
 
-  it('go when an object changes that they were made from, and only then', () => {
+  it('are evicted only when their Service, EndpointSlice or Namespace changes', () => {
     const { learn, repeat, index } = setUp()
     const [tea, db, absent] = ['tea', 'db', 'new'].map((name) => ask(`${name}.shop.svc.cluster.local. A`))
     if (tea === undefined || db === undefined || absent === undefined) throw new Error('three questions')
@@ -140,14 +141,14 @@ describe('ready answers', () => {
     expect(repeat(tea)).toBeUndefined()
   })
 
-  it('carry the serial of today in denials', () => {
+  it('have the current SOA serial in NXDOMAIN', () => {
     const { learn, repeat, index } = setUp()
     learn(ask('no.shop.svc.cluster.local. A'))
     index.apply({ kind: 'Service', namespace: 'shop', name: 'other', object: service('shop/other') }, 9_000_000)
     expect(repeat(ask('no.shop.svc.cluster.local. A'))).toContain(' 9000 7200 ')
   })
 
-  it('are not made where a plugin changes answers', () => {
+  it('are not stored if a rewrite rule changes the answer', () => {
     const { learn, repeat } = setUp('rewrite continue ttl regex (.*) 7-40')
     learn(ask('tea.shop.svc.cluster.local. A'))
     expect(repeat(ask('tea.shop.svc.cluster.local. A'))).toBeUndefined()

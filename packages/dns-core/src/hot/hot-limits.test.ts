@@ -1,4 +1,5 @@
-// Pre-encoded responses as the daemon uses them: equal to the chain's whatever else the Corefile has, and bounded.
+// Pre-encoded responses, configured as in the daemon, must equal the plugin chain's replies with any Corefile, and use
+// bounded memory.
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -90,7 +91,7 @@ describe('pre-encoded responses', () => {
   it.each([
     ['com.svc', { kind: 'Namespace', namespace: '', name: 'com', object: namespace('com') }],
     ['com.shop.svc', { kind: 'Service', namespace: 'shop', name: 'com', object: service('shop/com') }],
-  ] as const)('cover unseen names below %s until it exists', async (parent, change) => {
+  ] as const)('answer new names below %s with NXDOMAIN until that object exists', async (parent, change) => {
     const { slowly, quickly } = setUp(block())
     const { index } = await slowly(`a.example.${parent}.cluster.local.`)
     expect(quickly(`other.${parent}.cluster.local.`)).toBeDefined()
@@ -98,7 +99,7 @@ describe('pre-encoded responses', () => {
     expect(quickly(`other.${parent}.cluster.local.`)).toBeUndefined()
   })
 
-  it('are not kept for a name seen once', async () => {
+  it('are not stored for a name seen once, with onlyRepeated', async () => {
     const { slowly, quickly, hot } = setUp(block(), { onlyRepeated: true })
     await slowly(tea)
     expect(hot.sizeBytes).toBe(0)
@@ -106,13 +107,13 @@ describe('pre-encoded responses', () => {
     expect(quickly(tea)).toBeDefined()
   })
 
-  it('stay within their bytes', async () => {
+  it('stay within maxBytes', async () => {
     const { slowly, hot } = setUp(block(), { maxBytes: 50_000 })
     for (let i = 0; i < 1000; i++) await slowly(`n${i}.shop.svc.cluster.local.`)
     expect(hot.sizeBytes).toBeLessThan(60_000)
   })
 
-  it('are freed when the cache evicts their entry to stay within its bytes', async () => {
+  it('are freed when the cache evicts their entry at its memory limit', async () => {
     const { slowly, hot } = setUp(block('cache'), {}, { cacheBytes: 40_000 })
     for (let i = 0; i < 100; i++) await slowly(`twice${i >> 1}.test.`)
     expect(hot.sizeBytes).toBeGreaterThan(20_000)

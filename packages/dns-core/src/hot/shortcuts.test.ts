@@ -1,5 +1,5 @@
-// Two servers get the same queries while the cluster, a hosts file, upstream answers and the time change. One uses every
-// shortcut, the other none. Their responses and logs must be equal.
+// Two servers get the same queries while the cluster, a hosts file, upstream answers and the time change. One uses all
+// fast paths ("shortcuts"), such as pre-encoded responses, and the other none. Their responses and logs must be equal.
 
 import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -64,7 +64,7 @@ const reverseNames = [
 ]
 const soa = parseRecord('example. 20 IN SOA ns.example. admin.example. 1 1 1 1 20')
 
-/** No step of an observed query is left out. */
+/** Observing a query disables the shortcuts inside plugins. */
 const observer = { enter() {}, leave() {} }
 
 function createWorld() {
@@ -155,7 +155,9 @@ const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 0)
 const seeds = (process.env.KUBEWIRE_THOROUGH ? [0, 1, 2] : [0]).map((i) => 1 + ((firstSeed + i) % 200_000))
 const steps = process.env.KUBEWIRE_THOROUGH ? 1500 : 250
 
-/** Returns the server with shortcuts. */
+/**
+ * Sends random queries and changes to both servers and compares the results. Returns the server that uses shortcuts.
+ */
 async function compare(lines: string, seed: number, asked: readonly string[]) {
   let state = seed * 7919
   const below = (count: number) => {
@@ -232,7 +234,7 @@ describe.each(Object.entries(searching))('autopath with %s', (_name, lines) => {
   })
 })
 
-describe('a repeated search', () => {
+describe('a repeated autopath query', () => {
   const name = 'x.example.shop.svc.cluster.local.'
   async function repeatSearch(lines = searching.hosts, asked = name) {
     const world = createWorld()
@@ -269,7 +271,7 @@ describe('a repeated search', () => {
     expect((await ask()).records[0].join()).toContain('198.51.100.1')
   })
 
-  it('forgets a deleted line of the hosts file', async () => {
+  it('stops using a line that was deleted from the hosts file', async () => {
     const { world, server, ask } = await repeatSearch()
     for (const hosts of [`198.51.100.1 ${name}`, '']) {
       Object.assign(world, { hosts, nowMs: world.nowMs + 1000 })
@@ -278,7 +280,7 @@ describe('a repeated search', () => {
     }
   })
 
-  it('spells the alias as each query does', async () => {
+  it('gets a CNAME in the letter case of each query', async () => {
     const upper = name.toUpperCase()
     expect((await (await repeatSearch()).ask({ name: upper })).alias).toBe(upper)
     expect((await (await repeatSearch(searching.hosts, upper)).ask({ name })).alias).toBe(name)
@@ -292,14 +294,14 @@ describe('a repeated search', () => {
     expect(server.shortcuts).toBe(0)
   })
 
-  it('passes an acl each time', async () => {
+  it('is not pre-encoded if an acl runs after autopath', async () => {
     const acl = 'acl example {\nblock net 192.0.2.0/24\n}'
     const { server } = await repeatSearch(`${searching['a cache']}\n${acl}`, nameOf('shop/a'))
     expect(server.shortcuts).toBe(0)
   })
 })
 
-it('autopath asks the cache only for the name that can exist', async () => {
+it('autopath queries the cache only for the search candidate that can exist', async () => {
   const counted = []
   const server = testServer(`. {\n${searching['a cache']}\nautopath @kubernetes\n}`, {
     objects: [
@@ -315,8 +317,8 @@ it('autopath asks the cache only for the name that can exist', async () => {
   expect(counted.filter((name) => name === 'coredns_cache_requests_total')).toHaveLength(1)
 })
 
-describe.each(Object.entries(corefiles))('shortcuts with the Corefile %s', (_name, lines) => {
-  it.each(seeds)('change no response, seed %i', async (seed) => {
+describe.each(Object.entries(corefiles))('fast paths with the Corefile %s', (_name, lines) => {
+  it.each(seeds)('give the same responses as the plugin chain, seed %i', async (seed) => {
     expect((await compare(lines, seed, names)).shortcuts).toBeGreaterThan(steps / 7.5)
   })
 
@@ -330,7 +332,7 @@ describe.each(Object.entries(corefiles))('shortcuts with the Corefile %s', (_nam
     expect(await ask()).toBe(2)
   })
 
-  it('cover new search list names, until the TTL ends', async () => {
+  it('answer new search-list names with one NXDOMAIN until its TTL ends', async () => {
     const world = createWorld()
     const server = start(lines, world, true)
     const ask = (label: string) => server.ask(queryOf(`${label}.com.svc.cluster.local.`, rrType.A))

@@ -1,4 +1,4 @@
-// Answers to single questions that the conformance cases do not ask.
+// Lookups that the conformance cases do not cover.
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -21,20 +21,16 @@ const corefile = `.:53 {
     kubernetes cluster.local
 }`
 
-describe('a headless service with an address and a name among its endpoints', () => {
+describe('a headless Service with an IP endpoint and an FQDN endpoint', () => {
   it.each([
     [
-      'answers the address, and follows the name',
+      'answers A with the address, and a CNAME to the FQDN with its address',
       'A',
       'NOERROR aa | db.shop.svc.cluster.local. 5 A 10.20.3.4 | db.shop.svc.cluster.local. 5 CNAME db.partner.example. | db.partner.example. 3600 A 192.0.2.10',
     ],
+    ['answers AAAA with only the CNAME', 'AAAA', 'NOERROR aa | db.shop.svc.cluster.local. 5 CNAME db.partner.example.'],
     [
-      'follows the name where it has no address of the family',
-      'AAAA',
-      'NOERROR aa | db.shop.svc.cluster.local. 5 CNAME db.partner.example.',
-    ],
-    [
-      'has a port of the address alone, of the whole weight',
+      'answers SRV with only the IP endpoint, at weight 100',
       'SRV',
       'NOERROR aa | db.shop.svc.cluster.local. 5 SRV 0 100 5432 10-20-3-4.db.shop.svc.cluster.local. | additional: 10-20-3-4.db.shop.svc.cluster.local. 5 A 10.20.3.4',
     ],
@@ -43,7 +39,7 @@ describe('a headless service with an address and a name among its endpoints', ()
     expect(await askServer(server, `db.shop.svc.cluster.local. ${type}`)).toBe(reply)
   })
 
-  it('lists the name in a transfer as a port that leads nowhere', async () => {
+  it('lists the FQDN endpoint in a transfer as an SRV record with the target "."', async () => {
     const server = testServer(corefile, { objects })
     const reply = await askServer(server, 'cluster.local. AXFR', { transport: 'tcp' })
     expect(reply.split(' | ').filter((line) => /db/.test(line))).toEqual([

@@ -12,7 +12,7 @@ function sliceOf(name: string, annotations: { readonly [key: string]: string }):
   return { ...slice, metadata: { ...slice.metadata, annotations } }
 }
 
-describe('the programming latency of a slice', () => {
+describe('programmingLatency', () => {
   const index = createZoneIndex()
   const services = [service('shop/tea', { clusterIP: '10.96.4.4' }), service('shop/db', { clusterIPs: ['None'] })]
   for (const object of snapshotOf(services).services) {
@@ -22,16 +22,21 @@ describe('the programming latency of a slice', () => {
   const nowMs = Date.parse('2026-01-01T00:00:01.5Z')
 
   it.each([
-    ['of a service with an address', 'shop/tea', { [trigger]: changed }, { serviceKind: 'cluster_ip', seconds: 1.5 }],
     [
-      'of a headless service',
+      'is reported as cluster_ip for a ClusterIP Service',
+      'shop/tea',
+      { [trigger]: changed },
+      { serviceKind: 'cluster_ip', seconds: 1.5 },
+    ],
+    [
+      'is reported as headless_with_selector for a headless Service',
       'shop/db',
       { [trigger]: changed },
       { serviceKind: 'headless_with_selector', seconds: 1.5 },
     ],
-    ['of a service that is not known yet', 'shop/new', { [trigger]: changed }, undefined],
-    ['without the time of its change', 'shop/tea', {}, undefined],
-    ['with a time that is none', 'shop/tea', { [trigger]: 'yesterday' }, undefined],
+    ['is undefined for an unknown Service', 'shop/new', { [trigger]: changed }, undefined],
+    ['is undefined without the trigger time annotation', 'shop/tea', {}, undefined],
+    ['is undefined for an invalid trigger time', 'shop/tea', { [trigger]: 'yesterday' }, undefined],
   ])('%s', (_name, slice, annotations, expected) => {
     expect(programmingLatency(index, sliceOf(slice, annotations), nowMs)).toEqual(expected)
   })

@@ -18,7 +18,7 @@ const show = (request: NameRequest): string => {
   }
 }
 
-describe('names of a cluster zone', () => {
+describe('parseRequestName', () => {
   it.each([
     ['', 'apex', 'the zone itself'],
     ['svc.', 'apex', 'the tree of services'],
@@ -36,12 +36,12 @@ describe('names of a cluster zone', () => {
     ['eu.west.pin._zone.tea.shop.svc.', 'tea of shop [|||] pin eu.west', 'endpoints of one topology zone'],
     ['pin._zone.tea.shop.svc.', 'tea of shop [||pin|zone]', 'without a zone label it is a port'],
     ['a.only._zone.tea.shop.svc.', 'invalid', 'another directive'],
-  ])('%s is %s (%s)', (left, expected) => {
+  ])('parses %s as %s (%s)', (left, expected) => {
     const options = { isMulticluster: false, hasZonalNames: true }
     expect(show(parseRequestName(`${left}cluster.local.`, 'cluster.local.', options))).toBe(expected)
   })
 
-  it('reads two plain labels as endpoint and cluster in multi-cluster zones', () => {
+  it('parses two labels without underscores as endpoint and cluster in a multi-cluster zone', () => {
     const options = { isMulticluster: true, hasZonalNames: false }
     const read = (name: string): string => show(parseRequestName(name, 'x.', options))
     expect(read('e.east.tea.shop.svc.x.')).toBe('tea of shop [e|east||]')

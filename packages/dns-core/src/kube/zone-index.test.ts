@@ -9,7 +9,7 @@ const versioned = <T extends KubeObject>(object: T, resourceVersion: string): T 
   metadata: { ...object.metadata, resourceVersion },
 })
 
-describe('which changes move the SOA serial', () => {
+describe('the SOA serial', () => {
   const tea = service('shop/tea', { clusterIPs: ['10.96.4.4'] })
   const slice = endpointSlice('shop/tea', ['10.20.3.4'])
   const client = pod('shop/client', ['10.20.9.9'])
@@ -23,7 +23,7 @@ describe('which changes move the SOA serial', () => {
       slice,
       endpointSlice('shop/tea', [{ addresses: ['10.20.3.4'], targetRef: { name: 'x' } }]),
       false,
-      'another target name',
+      'another targetRef name',
     ],
     [
       'EndpointSlice',
@@ -47,7 +47,7 @@ describe('which changes move the SOA serial', () => {
     },
   )
 
-  it('does not count zones where zonal names are off', () => {
+  it('does not advance for a changed topology zone if zonal names are off', () => {
     const index = createZoneIndex()
     const key = { kind: 'EndpointSlice', namespace: 'shop', name: 'tea-a' } as const
     index.apply({ ...key, object: versioned(slice, '1') }, 1_000_000)
@@ -56,7 +56,7 @@ describe('which changes move the SOA serial', () => {
     expect(index.serials.internal).toBe(1000)
   })
 
-  it('ignores an update with the version it has', () => {
+  it('does not advance for an update with the same resourceVersion', () => {
     const index = createZoneIndex()
     const key = { kind: 'Service', namespace: 'shop', name: 'tea' } as const
     index.apply({ ...key, object: versioned(tea, '1') }, 1_000_000)
@@ -65,8 +65,8 @@ describe('which changes move the SOA serial', () => {
   })
 })
 
-describe('what the index holds', () => {
-  it('finds services by address, slices by service and address, and forgets them', () => {
+describe('the zone index', () => {
+  it('finds Services by address and slices by Service and address, and drops a deleted slice', () => {
     const index = createZoneIndex()
     const [tea, slice] = [service('shop/tea', { clusterIPs: ['10.96.4.4'] }), endpointSlice('shop/tea', ['10.20.3.4'])]
     index.apply({ kind: 'Service', namespace: 'shop', name: 'tea', object: tea }, 0)
@@ -92,7 +92,7 @@ describe('what the index holds', () => {
     expect([...index.podsByAddress('10.1.1.1')].map(({ name }) => name)).toEqual(['new', 'old'])
   })
 
-  it('keeps a terminating pod as it was and never adds one', () => {
+  it('keeps the address of a Pod that starts terminating, and never adds one that is already terminating', () => {
     const index = createZoneIndex()
     const terminating = (ip: string): KubeObject => {
       const object = pod('shop/p', [ip])

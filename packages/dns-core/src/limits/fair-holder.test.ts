@@ -7,10 +7,10 @@ import { WaitingList } from './waiting-list.ts'
 const fill = (holder, count) => Array.from({ length: count }, () => holder.claim(10)).filter(Boolean).length
 
 it.each([
-  ['two working holders end with equal parts', false, false, 5],
-  ['a working holder takes everything from a failing one', true, false, 10],
-  ['a failing holder takes nothing from a working one', false, true, 0],
-  ['two failing holders end with equal parts', true, true, 5],
+  ['two healthy holders end with equal shares', false, false, 5],
+  ['a healthy holder evicts all reservations of a failing one', true, false, 10],
+  ['a failing holder evicts nothing from a healthy one', false, true, 0],
+  ['two failing holders end with equal shares', true, true, 5],
 ])('%s', (_name, isFirstFailing, isSecondFailing, taken) => {
   const budget = new ByteBudget(100)
   const [first, second] = [isFirstFailing, isSecondFailing].map((isFailing) =>
@@ -19,7 +19,7 @@ it.each([
   expect([fill(first, 20), fill(second, 20)]).toEqual([10, taken])
 })
 
-it('never holds more than the budget, and gets all of it back', () => {
+it('never reserves more than the budget, and frees all of it on release', () => {
   const step = fc.record({
     who: fc.nat(3),
     bytes: fc.integer({ min: 1, max: 60 }),
@@ -48,7 +48,7 @@ it('never holds more than the budget, and gets all of it back', () => {
   fc.assert(property, { numRuns: 200 })
 })
 
-it('lists a holder as busy once, and only while it has a claim', () => {
+it('lists a holder as busy once, and only while it has a reservation', () => {
   const busy = new WaitingList()
   const holder = createFairHolder(new ByteBudget(10), busy)
   for (const count of [1, 2, 1]) {

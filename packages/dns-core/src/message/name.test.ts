@@ -9,7 +9,7 @@ describe('names', () => {
     ['example.org.', 'badexample.org.', false, 'a longer label'],
     ['lab.', 'one\\.lab.', false, 'an escaped dot separates nothing'],
     ['lab.', 'one\\\\.lab.', true, 'an escaped backslash before a dot'],
-  ])('%s holds %s: %s (%s)', (zone, name, expected) => {
+  ])('the zone %s contains %s: %s (%s)', (zone, name, expected) => {
     expect(isUnder(zone, name)).toBe(expected)
   })
 
@@ -19,12 +19,12 @@ describe('names', () => {
     expect(parentName('.')).toBe('.')
   })
 
-  it('picks the longest zone', () => {
+  it('picks the longest zone that contains a name', () => {
     expect(longestZone(['.', 'org.', 'example.org.'], 'a.example.org.')).toBe('example.org.')
     expect(longestZone(['net.'], 'a.example.org.')).toBeUndefined()
   })
 
-  it('knows the limits of the wire', () => {
+  it('rejects empty labels, labels over 63 bytes and names over 255 bytes', () => {
     expect(isValidName(`${'a'.repeat(63)}.org`)).toBe(true)
     expect(isValidName(`${'a'.repeat(64)}.org`)).toBe(false)
     expect(isValidName(`${'a.'.repeat(127)}`)).toBe(true)
@@ -32,7 +32,7 @@ describe('names', () => {
     expect(isValidName('a..b')).toBe(false)
   })
 
-  it('orders names from the right', () => {
+  it('sorts names by their labels from the right, and folds them to lower case', () => {
     expect(['b.a.', 'a.b.', 'a.'].sort(compareNames)).toEqual(['a.', 'b.a.', 'a.b.'])
     expect(foldName('ExAmple.')).toBe('example.')
   })

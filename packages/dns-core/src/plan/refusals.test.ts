@@ -1,5 +1,5 @@
-// Directives that CoreDNS takes or refuses, recorded from the program: ours says the same in the same words, but for the
-// nearest known name that it adds.
+// Directives that CoreDNS accepts or rejects, recorded from the real program. Kubewire must give the same messages,
+// apart from the "did you mean" hint that it adds.
 
 // biome-ignore lint/style/noRestrictedImports: the package reads no files, its recorded data is one.
 import { readFileSync } from 'node:fs'
@@ -14,25 +14,25 @@ const rows = recorded
   .slice(1)
   .map((text) => text.trim().split('\n=> ') as [directive: string, said: string])
 
-describe('a directive', () => {
-  it('is there in hundreds', () => {
+describe('a directive recorded from CoreDNS', () => {
+  it('is one of more than 500 recorded cases', () => {
     expect(rows.length).toBeGreaterThan(500)
   })
 
-  it.each(rows)('%j: %s', (directive, said) => {
+  it.each(rows)('%j gives the same result: %s', (directive, said) => {
     const text = `.:1053 {\n${directive}\n}\n`
     const options = { fileName: 'Corefile', root: '', defaultPort: 53, surroundings: noSurroundings }
     const problems = serverPlans(text, options).problems.map(printCorefileProblem)
     const withoutHints = problems.map((problem) => problem.replace(/, did you mean '[^']*'\?/, ''))
-    // The original stops at its first problem, ours goes on.
+    // CoreDNS stops at its first problem, while Kubewire reports all of them.
     expect(withoutHints.slice(0, 1)).toEqual(said === 'accepted' ? [] : [said])
   })
 })
 
-describe('what a problem shows', () => {
+describe('the message of a Corefile problem', () => {
   it.each([
     ['control characters escaped', '"a\u0007\u001bb"', "Unknown directive 'a\\u0007\\u001bb'"],
-    ['long words cut', `x${'y'.repeat(200)}`, `Unknown directive 'x${'y'.repeat(79)}…'`],
+    ['long tokens truncated', `x${'y'.repeat(200)}`, `Unknown directive 'x${'y'.repeat(79)}…'`],
   ])('has %s', (_name, word, shown) => {
     const options = { fileName: 'Corefile', root: '', defaultPort: 53, surroundings: noSurroundings }
     const [problem] = serverPlans(`.:1053 {\n${word}\n}\n`, options).problems

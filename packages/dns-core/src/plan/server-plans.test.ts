@@ -5,7 +5,7 @@ import { serverPlans } from './server-plans.ts'
 
 const inside = (line: string): string => `.:53 {\n    kubernetes cluster.local {\n        ${line}\n    }\n}\n`
 
-describe('what a Corefile is refused for', () => {
+describe('an invalid Corefile', () => {
   it.each([
     [
       '.:53 {\n  kuberntes\n}',
@@ -15,14 +15,14 @@ describe('what a Corefile is refused for', () => {
     [
       '.:53 {\n  etcd\n}',
       "Corefile:2 - Error during parsing: plugin 'etcd' is known but not supported",
-      'a plugin that we do not have',
+      'an unsupported plugin',
     ],
     ['.:53 {\n  errors\n', "Corefile:2 - Syntax error: Unexpected token 'errors', expecting '}'", 'a missing brace'],
     ['.:53 {\n  hosts {\n', 'Corefile:2 - Error during parsing: Unexpected EOF', 'a missing brace of a directive'],
     [
       'grpc://.:53 {\n  errors\n}',
       "Corefile:1 - Error during parsing: transport 'grpc://' is known but not supported",
-      'a transport that we do not have',
+      'an unsupported transport',
     ],
     [
       '.:53 {\n  errors\n}\n.:53 {\n  errors\n}',
@@ -37,7 +37,7 @@ describe('what a Corefile is refused for', () => {
     [
       '.:53 {\n  import nope\n}',
       'Corefile:2 - Error during parsing: File to import not found: nope',
-      'an import of nothing',
+      'an import of a missing file',
     ],
     [
       '(a) {\n  import a\n}\n.:53 {\n  import a\n}',
@@ -63,13 +63,13 @@ describe('what a Corefile is refused for', () => {
     [
       inside('labels a!=b'),
       `plugin/kubernetes: unable to parse label selector value: 'a!=b': "!=" is not a valid label selector operator`,
-      'an operator that labels do not take',
+      'an unsupported label selector operator',
     ],
     [inside('ignore x'), "plugin/kubernetes: unable to parse ignore value: 'x'", 'a value of ignore'],
     [
       inside('upstream'),
       "plugin/kubernetes: Corefile:3 - Error during parsing: unknown property 'upstream'",
-      'a property of old releases',
+      'a property that was removed from CoreDNS',
     ],
     [
       inside('zonal\n        noendpoints'),
@@ -79,7 +79,7 @@ describe('what a Corefile is refused for', () => {
     [
       inside('multicluster x.org'),
       'plugin/kubernetes: Corefile:4 - Error during parsing: is not authoritative for the multicluster zone x.org. (authoritative zones: [cluster.local.])',
-      'a multi-cluster zone of nobody',
+      'a multicluster zone that is not one of the zones',
     ],
     [
       '.:53 {\n  kubernetes 10.in-addr.arpa\n}',
@@ -88,12 +88,12 @@ describe('what a Corefile is refused for', () => {
     ],
     ['.:53 {\n  cache 0\n}', 'plugin/cache: cache TTL can not be zero or negative: 0', 'a cache without time'],
     ['.:53 {\n  reload 1s\n}', 'plugin/reload: interval value must be greater or equal to 2s', 'a reload without rest'],
-  ])('%j is refused: %s', (corefile, expected) => {
+  ])('%j is rejected with: %s', (corefile, expected) => {
     expect(problemsOf(corefile)).toEqual([expected])
   })
 })
 
-describe('what popular Corefiles need', () => {
+describe('a commonly deployed Corefile', () => {
   it.each([
     [
       'kubeadm',
@@ -111,13 +111,13 @@ describe('what popular Corefiles need', () => {
       'OpenShift',
       '.:5353 {\n bufsize 1232\n errors\n log . {\n class error\n }\n health {\n lameduck 20s\n }\n ready\n kubernetes cluster.local in-addr.arpa ip6.arpa {\n pods insecure\n fallthrough in-addr.arpa ip6.arpa\n }\n prometheus 127.0.0.1:9153\n forward . /etc/resolv.conf {\n policy sequential\n }\n cache 900 {\n denial 9984 30\n }\n reload\n}\nhostname.bind:5353 {\n chaos\n}',
     ],
-    ['somebody who forgot the last brace', '.:53 {\n hosts {\n fallthrough\n }\n'],
-  ])('the one of %s is taken unchanged', (_name, corefile) => {
+    ['a user who omitted the last brace', '.:53 {\n hosts {\n fallthrough\n }\n'],
+  ])('is accepted unchanged from %s', (_name, corefile) => {
     expect(problemsOf(corefile)).toEqual([])
   })
 })
 
-describe('keys of blocks', () => {
+describe('server block keys', () => {
   const zonesOf = (key: string): string[] =>
     serverPlans(`${key} {\n errors\n}`, {
       fileName: 'Corefile',
@@ -136,10 +136,10 @@ describe('keys of blocks', () => {
       ['dns://2.0.192.in-addr.arpa.:53'].flatMap(() =>
         Array.from({ length: 128 }, (_, i) => `dns://${i}.2.0.192.in-addr.arpa.:53`),
       ),
-      'a prefix between boundaries stands for all zones of the next',
+      'a CIDR between octet boundaries expands to all zones at the next boundary',
     ],
     ['fd00::/8:5300', ['dns://d.f.ip6.arpa.:5300'], 'an IPv6 prefix with a port'],
-  ])('%s: %s', (key, expected) => {
+  ])('expands %s to %s', (key, expected) => {
     expect(zonesOf(key)).toEqual(expected)
   })
 })

@@ -1,9 +1,7 @@
-// One line for many failures.
-
 import { expect, it } from 'vitest'
 import { askServer, testServer } from '../testing/ask-corefile.ts'
 
-it('names the pattern of a summary as it stands in the Corefile', async () => {
+it('logs consolidated errors as one line, with the pattern as written in the Corefile', async () => {
   const lines: string[] = []
   const delayed: (() => void)[] = []
   const server = testServer(
@@ -26,7 +24,7 @@ it('names the pattern of a summary as it stands in the Corefile', async () => {
   ])
 })
 
-it('tells a failure of which rewrite made a reply, with the code of success', async () => {
+it('logs a failure that rewrite turned into a reply, with code 0 and the rewritten name', async () => {
   const lines: string[] = []
   const corefile = '.:53 {\nerrors\nrewrite name a.example b.example\nany\n}'
   const server = testServer(corefile, { ports: { log: (level, line) => void lines.push(`${level} ${line}`) } })

@@ -1,4 +1,4 @@
-// What minimal leaves of a reply that has an OPT record of its own, as those of upstreams do.
+// Tests `minimal` on a reply that has its own OPT record, as upstream replies do.
 
 import { expect, it } from 'vitest'
 import { queryOf } from '../message/query.ts'
@@ -10,8 +10,8 @@ import { testServer } from '../testing/ask-corefile.ts'
 const query = queryOf('a.example.', rrType.A)
 
 it.each([
-  ['drops it from a positive answer', rcode.NOERROR, undefined],
-  ['keeps it in a failure', rcode.SERVFAIL, []],
+  ['removes the upstream OPT record from a positive answer', rcode.NOERROR, undefined],
+  ['keeps the upstream OPT record in a SERVFAIL', rcode.SERVFAIL, []],
 ] as const)('%s', async (_name, code, options) => {
   const answer = [addressRecord('a.example.', 5, '192.0.2.1')]
   const reply = { ...emptyReply, rcode: code, answer, ednsOptions: [], saysDnssecOk: true, ednsSize: 1232 }

@@ -1,16 +1,20 @@
-// A directive that is only checked.
+// The directive is validated but has no effect.
 
 import { describe, expect, it } from 'vitest'
 import { problemsOf } from '../testing/ask-corefile.ts'
 
 describe('multisocket', () => {
   it.each([
-    ['is taken without a number', 'multisocket', []],
-    ['is taken with one', 'multisocket 4', []],
-    ['refuses none', 'multisocket 0', ['plugin/multisocket: num sockets can not be zero or negative: 0']],
-    ['refuses too many', 'multisocket 2000', ['plugin/multisocket: num sockets exceeds maximum (1024): 2000']],
+    ['accepts no argument', 'multisocket', []],
+    ['accepts 4 sockets', 'multisocket 4', []],
+    ['rejects 0 sockets', 'multisocket 0', ['plugin/multisocket: num sockets can not be zero or negative: 0']],
     [
-      'refuses what is no number',
+      'rejects more than 1024 sockets',
+      'multisocket 2000',
+      ['plugin/multisocket: num sockets exceeds maximum (1024): 2000'],
+    ],
+    [
+      'rejects a non-numeric argument',
       'multisocket x',
       ['plugin/multisocket: invalid num sockets: strconv.Atoi: parsing "x": invalid syntax'],
     ],

@@ -7,13 +7,13 @@ import { emptyReply, extendedError } from '../message/reply.ts'
 import { askServer, problemsOf, testServer } from '../testing/ask-corefile.ts'
 import { parseUpstream } from './forward/forward-config.ts'
 
-it('skips a rewrite rule whose label is empty', async () => {
+it('skips a rewrite rule whose metadata label is empty', async () => {
   const rule = 'rewrite name regex ^(\\w+)\\.test\\.$ {1}.{kubernetes/client-namespace}.svc.cluster.local. metadata'
   const server = testServer(`. {\nmetadata\n${rule}\nkubernetes cluster.local {\npods verified\n}\nwhoami\n}`)
   expect(await askServer(server, 'web.test.')).toContain('web.test. 0 A 192.0.2.1')
 })
 
-it('offers the name of a view as a label', async () => {
+it('provides the name of a view as the metadata label view/name', async () => {
   const block = (lines, address) => `. {\n${lines}hosts {\n${address} a.test\n}\n}\n`
   const view = "metadata\nview blue {\nexpr metadata('view/name') == 'blue'\n}\n"
   expect(await askServer(testServer(block(view, '192.0.2.1') + block('', '192.0.2.2')), 'a.test.')).toContain(
@@ -47,7 +47,7 @@ it.each([
   expect((await server.listeners[0].answer(queryOf('a.test.', 1))).reply.ednsOptions?.length).toBe(count)
 })
 
-it('takes the search path of erratic', async () => {
+it('autopath uses the search path of the erratic plugin', async () => {
   const nxdomain = 'template ANY ANY a.example.org {\nrcode NXDOMAIN\n}'
   const server = testServer(`. {\nautopath @erratic\n${nxdomain}\nerratic {\ndrop 0\n}\n}`)
   expect(await askServer(server, 'web.a.example.org.')).toContain('CNAME web.b.example.org.')
@@ -58,7 +58,7 @@ it.each([
   ['tls://192.0.2.1%dot.test:8853', '192.0.2.1', 8853],
   ['tls://192.0.2.1:8853%dot.test', '192.0.2.1', 8853],
   ['tls://[::1%dot.test]', '::1', 853],
-])('reads the server name of %s', (text, address, port) => {
+])('parses the address, port and TLS server name of %s', (text, address, port) => {
   expect(parseUpstream(text)).toEqual({ transport: 'tls', address, port, serverName: 'dot.test' })
 })
 
@@ -66,7 +66,7 @@ it.each([
   ['https {\nmax_streams 50\nmax_connections 2\n}', ''],
   ['https {\nmax_streams 4294967296\n}', 'max_streams must not exceed 4294967295'],
   ['tls cert key {\nkeylog keys.txt\n}', ''],
-])('checks %j', (lines, problem) => {
+])('validates the https or tls directive %j', (lines, problem) => {
   expect(problemsOf(`. {\n${lines}\n}`)).toEqual(problem === '' ? [] : [expect.stringContaining(problem)])
 })
 

@@ -1,4 +1,4 @@
-// One or more rows for each plugin: what a user of its directive sees.
+// At least one row for each plugin, with the response that its directive produces.
 
 import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -66,7 +66,7 @@ const rows: readonly Row[] = [
   { plugin: 'whoami', says: 'tells the client its address and port', lines: 'whoami', question: 'a.example.org. A', expected: 'NOERROR aa | additional: a.example.org. 0 A 192.0.2.1 | additional: _udp.a.example.org. 0 SRV 0 0 53000 .' },
 ]
 
-describe('plugins, each with what a user sees', () => {
+describe('the responses of each plugin', () => {
   it.each(rows)('$plugin $says', async ({ lines, question, expected, world, client }) => {
     const server = testServer(`.:53 {\n${lines}\n}`, { objects, ...world })
     const extra = client === undefined ? {} : { client: { address: client, port: 5353 } }
@@ -128,24 +128,24 @@ describe('plugins whose effect is not in the records of a reply', () => {
       (line) => askServer(start(line), 'cluster.local. AXFR', { transport: 'tcp' }),
       expect.stringContaining(`${tea} 5 A 10.96.4.4`),
     ],
-  ])('%j has an effect that is absent without it', async (line, observe, expected) => {
+  ])('%j has an effect that is absent without the directive', async (line, observe, expected) => {
     expect(await observe(line)).toEqual(expected)
     expect(await observe('')).not.toEqual(expected)
   })
 
-  it('loop does not take its own retries for a loop', async () => {
+  it('loop does not mistake its own retries for a loop', async () => {
     expect(await probeThreeTimes(true)('loop')).toEqual([])
   })
 })
 
-describe('the list of plugins', () => {
-  it('names nothing twice and supports nothing that it calls unsupported', () => {
+describe('the plugin registry', () => {
+  it('has no duplicate names, and none of the unsupported plugins', () => {
     const names = pluginRegistry.map(({ name }) => name)
     expect(new Set(names).size).toBe(names.length)
     expect(unsupportedPlugins.filter((name) => names.includes(name))).toEqual([])
   })
 
-  it('documents every plugin and property', () => {
+  it('has a summary for every plugin and property', () => {
     const bare = pluginRegistry.filter(({ summary, properties }) => {
       return summary === '' || Object.values(properties ?? {}).some((property) => property.summary === '')
     })

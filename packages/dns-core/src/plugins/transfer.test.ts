@@ -1,4 +1,4 @@
-// Incremental transfers: who holds which serial gets what; and what a zone of external names lists.
+// Tests what IXFR sends for each client serial, and what a transfer of a k8s_external zone lists.
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -45,7 +45,7 @@ describe('an incremental transfer', () => {
   })
 })
 
-it('lists a host name of a load balancer, two labels shorter where a port is named', async () => {
+it('lists the hostname of a load balancer, without its first two labels in the SRV record of a named port', async () => {
   const reply = await askServer(setUp().server, 'ext.example. AXFR', { transport: 'tcp' })
   expect(reply.split(' | ').filter((line) => line.includes('lb.shop'))).toEqual([
     'lb.shop.ext.example. 5 CNAME lb.partner.example.',

@@ -45,7 +45,7 @@ it('truncates for UDP to what dns-packet can encode in 512 bytes', async () => {
   expect([bytes.length, decode(bytes).flag_tc, decode(bytes).answers.length]).toEqual([506, true, 11])
 })
 
-it('names what gets no records', async () => {
+it('reports a problem for each object that gets no records', async () => {
   const kindless = { metadata: tea.metadata }
   expect(createResolver(tea).problems).toEqual([])
   expect(createResolver(headless).problems).toMatchObject([{ code: 'DNS_SERVICE_NO_RECORDS' }])
@@ -59,7 +59,7 @@ it('names what gets no records', async () => {
   ])
 })
 
-it('createDnsServer takes a name without its final dot, and a port without a protocol', async () => {
+it('createDnsServer accepts a name without its final dot, and a port without a protocol', async () => {
   const ports = plainPorts({ snapshot: snapshotOf([tea, namespace('shop')]) })
   const [reply] = await startOfflineServer('. {\nkubernetes cluster.local\n}', ports).ask(
     queryOf(`_http._tcp.${name}`, rrType.SRV),
@@ -97,7 +97,7 @@ describe('a plugin', () => {
     expect([response.answers, response.additionals]).toEqual([answers, answers])
   })
 
-  it('keeps working with a stray key that holds no records', async () => {
+  it('may pass reply() an unknown key that contains no records', async () => {
     const { answer } = await queryDns({ name, ...own(() => dns.reply({ answer: [address], ttl: 5 })) })
     expect(answer).toEqual(['a.test. 30 IN A 192.0.2.7'])
   })
@@ -108,7 +108,7 @@ describe('a plugin', () => {
     ['a bare code', 3],
     ['a misspelled section', { rcode: 0, records: [address] }],
     ['a misspelled code', { code: 3 }],
-    ['a section that is no list', { answers: address }],
+    ['a section that is not a list', { answers: address }],
     ['a name as MX data', { answer: [dns.nameRecord('a.test', rrType.MX, 30, 'mail.test')] }],
     ['a name as SRV data', { answer: [dns.nameRecord('a.test', rrType.SRV, 30, 'mail.test')] }],
     ...[
@@ -126,7 +126,7 @@ describe('a plugin', () => {
     await expect(queryDns({ name, ...options })).rejects.toThrow('plugin/own: expected')
   })
 
-  it('is warned of an unknown key in watch', () => {
+  it('gets a warning for an unknown key in watch', () => {
     const lines = []
     createResolver([], {
       ...own(() => dns.next, { watch: [{ kind: 'Pod', namespaces: ['a'] }] }),
@@ -200,7 +200,7 @@ describe('the files of a Corefile', () => {
     ['loadbalance weighted weights {\nreload 0s\n}', ['DNS_NEEDS_OPTION weights']],
     ['forward . 192.0.2.7', ['DNS_NEEDS_NETWORK forward']],
     ['forward . /etc/resolv.conf', ['DNS_NEEDS_OPTION forward', 'DNS_NEEDS_NETWORK forward']],
-  ])('says what %j lacks, and serves the cluster', async (line, problems) => {
+  ])('warns about what %j is missing, and still serves cluster names', async (line, problems) => {
     const resolver = createResolver(tea, { corefile: block(line) })
     expect([await ask(resolver), named(resolver)]).toEqual([
       'NOERROR 10.96.4.4',
@@ -208,13 +208,13 @@ describe('the files of a Corefile', () => {
     ])
   })
 
-  it('takes variables from env', async () => {
+  it('expands Corefile variables from the option env', async () => {
     const resolver = createResolver(tea, { corefile: '. {\nkubernetes {$ZONE}\n}', env: { ZONE: 'cluster.local' } })
     expect([await ask(resolver), resolver.problems]).toEqual(['NOERROR 10.96.4.4', []])
   })
 })
 
-it('prefers port 53, and names the other listeners', async () => {
+it('queries the listener on port 53, and warns about the others', async () => {
   const resolver = createResolver(tea, { corefile: `example.org:5353 {\nwhoami\n}\n${block('')}` })
   expect([await ask(resolver), named(resolver)]).toEqual([
     'NOERROR 10.96.4.4',
@@ -237,7 +237,7 @@ it.each([
   ['a redacted cluster IP', [{ ...tea, spec: { clusterIP: '***HIDDEN***' } }], 'spec.clusterIP'],
   ['no cluster IP', [{ ...tea, spec: {} }], 'spec.clusterIP'],
   ['a redacted endpoint', [headless, endpointSlice('shop/tea', ['***HIDDEN***'])], 'endpoints'],
-])('has no record for %s, and says so', async (_, objects, path) => {
+])('answers NXDOMAIN and reports a problem for %s', async (_, objects, path) => {
   const resolver = createResolver(objects)
   expect([await ask(resolver), resolver.problems]).toMatchObject([
     'NXDOMAIN',
@@ -245,17 +245,17 @@ it.each([
   ])
 })
 
-it('names an assumed Namespace if others were passed', () => {
+it('warns about an assumed Namespace if other Namespaces were passed', () => {
   expect(named(createResolver([tea, namespace('blog')]))).toEqual(['warning MODEL_ASSUMED shop'])
 })
 
-it('names the server with localAddresses', async () => {
+it('answers ns.dns.cluster.local with localAddresses', async () => {
   expect(await ask(createResolver([], { localAddresses: ['192.0.2.9'] }), 'ns.dns.cluster.local')).toBe(
     'NOERROR 192.0.2.9',
   )
 })
 
-it('answerBytes repeats a question with a dot inside a label', async () => {
+it('answerBytes echoes a question with a dot inside a label', async () => {
   const bytes = encode({ ...query('A', 'a_b.shop.svc.cluster.local') })
   bytes[bytes.indexOf('_')] = '.'.charCodeAt(0)
   const [response, ...more] = await createResolver(tea).answerBytes(bytes)
@@ -272,7 +272,7 @@ it('sets TC and keeps the OPT record when it truncates', async () => {
   expect(await withLimit(1232)).toMatchObject({ flag_tc: false, answers: { length: 20 } })
 })
 
-it('asks as 192.0.2.1 over TCP, and sends nothing for a dropped query', async () => {
+it('uses 192.0.2.1 over TCP as the default client, and returns nothing for a dropped query', async () => {
   const resolver = createResolver(tea, { corefile: block('acl {\ndrop net 192.0.2.1\n}') })
   expect([await resolver.answer(query('A', name)), await resolver.answerBytes(new Uint8Array(3))]).toEqual([
     undefined,
@@ -282,7 +282,7 @@ it('asks as 192.0.2.1 over TCP, and sends nothing for a dropped query', async ()
   expect(additionals.map((record) => record.name)).toContain(`_tcp.${name}`)
 })
 
-it('throws for a broken zone file, also beside one that is missing', () => {
+it('throws for an invalid zone file, even if another one is missing', () => {
   const corefile = `a.test {\nfile broken {\nreload 0\n}\n}\nb.test {\nfile missing\n}`
   expect(() => createResolver([], { corefile, files: { broken: 'bad A 1.2.3' } })).toThrow('plugin/file')
 })
@@ -292,7 +292,7 @@ it('joins the messages of a zone transfer', async () => {
   expect((await answer(query('AXFR', 'cluster.local'))).answers.map(({ type }) => type)).toContain('SRV')
 })
 
-it('names the option that gives forward its resolv.conf', () => {
+it('suggests the option files when forward lacks /etc/resolv.conf', () => {
   const { problems } = createResolver([], { corefile: '. {\nforward . /etc/resolv.conf\n}' })
   expect(problems[0].message).toContain('pass /etc/resolv.conf in the option files')
 })

@@ -1,4 +1,4 @@
-// The server around its plugins: exceptions, the choice of the block, views.
+// Tests the server's own logic: exceptions, the choice of the server block, and views.
 
 import { describe, expect, it } from 'vitest'
 import type { AnyPluginDefinition, MetricsPort, Plugin } from '../chain/plugin.ts'
@@ -6,7 +6,7 @@ import { askServer, testServer } from '../testing/ask-corefile.ts'
 import { createDnsServer } from './dns-server.ts'
 import { plainPorts } from './plain-ports.ts'
 
-/** A server of one block `.` whose only plugin, beside those named, is this one. */
+/** Starts a server with one block for `.`, which has `plugin` and empty plugins with the names in `others`. */
 function serverOf(plugin: Plugin, others: readonly string[], seen: string[]) {
   const definition = (name: string, created: Plugin): AnyPluginDefinition => ({
     name,
@@ -41,26 +41,29 @@ describe('an exception in a plugin', () => {
     ['later', { handle: () => Promise.reject(new Error('boom')) }],
   ]
 
-  it.each(faulty)('%s: the question fails, the panic counts, the server goes on', async (_name, plugin) => {
-    const seen: string[] = []
-    const server = serverOf(plugin, [], seen)
-    expect(await askServer(server, 'a.example. A')).toBe('SERVFAIL')
-    expect(await askServer(server, 'b.example. A')).toBe('SERVFAIL')
-    // The second failure within a second is counted but not logged.
-    expect(seen).toEqual([
-      'coredns_panics_total',
-      'error Recovered from panic in server: "dns://:53" boom',
-      'coredns_panics_total',
-    ])
-  })
+  it.each(faulty)(
+    'thrown %s: gives SERVFAIL, is counted as a panic, and does not stop the server',
+    async (_name, plugin) => {
+      const seen: string[] = []
+      const server = serverOf(plugin, [], seen)
+      expect(await askServer(server, 'a.example. A')).toBe('SERVFAIL')
+      expect(await askServer(server, 'b.example. A')).toBe('SERVFAIL')
+      // The second failure within a second is counted but not logged.
+      expect(seen).toEqual([
+        'coredns_panics_total',
+        'error Recovered from panic in server: "dns://:53" boom',
+        'coredns_panics_total',
+      ])
+    },
+  )
 
-  it.each(faulty)('%s: goes up when the block is debugged', async (_name, plugin) => {
+  it.each(faulty)('thrown %s: is rethrown if the block has the debug plugin', async (_name, plugin) => {
     const server = serverOf(plugin, ['debug'], [])
     await expect(async () => await askServer(server, 'a.example. A')).rejects.toThrow('boom')
   })
 })
 
-describe('the block of a question', () => {
+describe('the server block for a query', () => {
   const server = testServer(`
 org:53 {
   hosts /none {
@@ -80,23 +83,23 @@ b.org:53 {
     192.0.2.2 a.b.org
   }
 }`)
-  // The first listener holds all three blocks.
+  // The first listener has all three blocks.
   it.each([
-    ['is that of the longest zone', 'a.b.org. A', {}, 'NOERROR aa | a.b.org. 3600 A 192.0.2.2'],
+    ['is the one with the longest matching zone', 'a.b.org. A', {}, 'NOERROR aa | a.b.org. 3600 A 192.0.2.2'],
     [
-      'is the first that admits the question',
+      'is the first whose view admits the query',
       'a.b.org. A',
       { client: { address: '2001:db8::1', port: 53000 } },
       'NOERROR aa | a.b.org. 3600 A 192.0.2.6',
     ],
-    ['is the parent for DS', 'a.b.org. DS', {}, 'NOERROR aa'],
-    ['is none for names of nobody', 'example.net. A', {}, 'REFUSED'],
+    ['is that of the parent zone for DS', 'a.b.org. DS', {}, 'NOERROR aa'],
+    ['does not exist for a name outside all zones, which gets REFUSED', 'example.net. A', {}, 'REFUSED'],
   ] as const)('%s', async (_name, question, extra, expected) => {
     expect(await askServer(server, question, extra)).toBe(expected)
   })
 })
 
-describe('a DS question to the root', () => {
+describe('with two server blocks for the root zone', () => {
   const server = testServer(`.:53 {
   view everybody {
     expr true
@@ -112,9 +115,9 @@ describe('a DS question to the root', () => {
 }`)
 
   it.each([
-    ['is for the last block of the root', '. DS', 'REFUSED aa'],
-    ['of another type is for the first', '. NS', 'NOTAUTH aa'],
-    ['of a name under it, too', 'a.example. DS', 'NOTAUTH aa'],
+    ['a DS query for the root goes to the last block', '. DS', 'REFUSED aa'],
+    ['an NS query for the root goes to the first block', '. NS', 'NOTAUTH aa'],
+    ['a DS query for a name below the root goes to the first block', 'a.example. DS', 'NOTAUTH aa'],
   ])('%s', async (_name, question, expected) => {
     expect(await askServer(server, question)).toContain(expected)
   })
@@ -122,17 +125,17 @@ describe('a DS question to the root', () => {
 
 it.each([
   [
-    'is sent to those who sent an OPT record',
+    'is sent to a client with EDNS',
     { edns: { udpSize: 512, version: 0, dnssecOk: false, options: [] } },
     'BADCOOKIE aa',
   ],
-  ['is not sent to others, as there is no room for it', {}, 'no reply'],
-])('a code over 15 %s', async (_name, extra, reply) => {
+  ['is not sent to a client without EDNS', {}, 'no reply'],
+])('a response code above 15 %s', async (_name, extra, reply) => {
   const server = testServer('.:53 {\ntemplate ANY ANY {\n rcode BADCOOKIE\n}\n}')
   expect(await askServer(server, 'a.example. A', extra)).toBe(reply)
 })
 
-it('tells of every question that the server asked itself, and of the plugin that answered', async () => {
+it('reports each internal lookup to askedItself, with its zone and the plugin that answered', async () => {
   const told: string[] = []
   const server = testServer(
     '.:53 {\ntemplate IN A a.example {\n answer "{{ .Name }} 60 IN CNAME b.example."\n}\nhosts /dev/null {\n 192.0.2.1 b.example\n}\n}',

@@ -10,28 +10,28 @@ const dns = dnsOf([
 ])
 
 describe('toAnswer', () => {
-  it('holds for the records of a Service, in any order', async () => {
+  it('passes for the records of a Service', async () => {
     await expect(dns).toAnswer('tea.shop.svc.cluster.local. A', ['tea.shop.svc.cluster.local. 5 IN A 10.96.4.4'])
   })
 
-  it('holds for the keys of a scenario', async () => {
+  it('passes for an object with rcode, aa and answer', async () => {
     await expect(dns).toAnswer('tee.shop.svc.cluster.local. A', { rcode: 'NXDOMAIN', aa: true, answer: [] })
   })
 
-  it('fails with what was found', async () => {
+  it('fails with the expected and the actual records', async () => {
     const wrong = expect(dns).toAnswer('tea.shop.svc.cluster.local. A', [
       'tea.shop.svc.cluster.local. 5 IN A 10.96.4.5',
     ])
     await expect(wrong).rejects.toThrow(/expected \[.*10\.96\.4\.5\].*unexpected \[.*10\.96\.4\.4\]\nfound NOERROR/s)
   })
 
-  it('can be turned round', async () => {
+  it('can be negated with .not', async () => {
     await expect(dns).not.toAnswer('tea.shop.svc.cluster.local. A', { rcode: 'NXDOMAIN' })
     const wrong = expect(dns).not.toAnswer('tee.shop.svc.cluster.local. A', { rcode: 'NXDOMAIN' })
     await expect(wrong).rejects.toThrow(/expected a different answer, found\n {2}NXDOMAIN/)
   })
 
-  it('asks the Corefile that is given', async () => {
+  it('uses the Corefile passed to dnsOf', async () => {
     const corefile = '. {\n    template IN A { answer "{{ .Name }} 60 IN A 192.0.2.1" }\n}\n'
     await expect(dnsOf([], { corefile: corefile.replace('. {', '.:53 {') })).toAnswer('a.example. A', [
       'a.example. 60 IN A 192.0.2.1',

@@ -1,4 +1,4 @@
-// When connections are opened, reused and retired, on a fake clock.
+// Tests when connections are opened, reused and closed, with fake timers.
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { queryOf } from '../message/query.ts'
@@ -43,7 +43,7 @@ function setUp({ maxConnections = 100, maxAgeMs = 0, connectMs = 0 } = {}) {
   return { pool, sockets, ask, openCount: () => sockets.filter(({ isOpen }) => isOpen).length }
 }
 
-it('leaves all flows that went dead after one timeout', async () => {
+it('closes all stale idle connections after one timeout', async () => {
   const { ask, sockets, openCount } = setUp()
   await ask(8)
   for (const socket of sockets) socket.isDead = true
@@ -59,14 +59,14 @@ it.each([
   expect(sockets).toHaveLength(ports)
 })
 
-it('queues queries beyond its connections, and closes idle ones after expire', async () => {
+it('queues queries beyond maxConnections, and closes idle connections after expireMs', async () => {
   const { ask, openCount } = setUp({ maxConnections: 2 })
   expect([await ask(9), openCount()]).toEqual(['reply', 2])
   await vi.advanceTimersByTimeAsync(12_000)
   expect(openCount()).toBe(0)
 })
 
-it('does not count the time to connect against the response', async () => {
+it('does not count the time to connect against the response timeout', async () => {
   const asked = setUp({ connectMs: 95 }).ask()
   await vi.advanceTimersByTimeAsync(200)
   expect(await asked).toBe('reply')
@@ -79,6 +79,6 @@ it('finishes queries in flight when it is closed', async () => {
   expect([await asked, openCount()]).toEqual(['reply', 0])
 })
 
-it('reports a name that cannot be encoded', async () => {
+it('returns an error for a name that cannot be encoded', async () => {
   expect(await setUp().ask(1, `${'a'.repeat(64)}.test.`)).toBe('error')
 })

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { ConnectionPool } from './connection-pool.ts'
 
-it('starts another handshake only when one has finished or failed', () => {
+it('at maxHandshakes, starts another handshake only when one has finished or failed', () => {
   const dialed = []
   const dial = (events) => {
     dialed.push(events)
@@ -18,7 +18,7 @@ it('starts another handshake only when one has finished or failed', () => {
   expect(dialed).toHaveLength(4)
 })
 
-/** A pool in virtual time whose upstream never finishes a handshake by itself. */
+/** Creates a pool with fake timers, whose handshakes finish only when the test says so. */
 function distantPool() {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
@@ -39,7 +39,7 @@ function distantPool() {
   }
 }
 
-it('does not hold up a burst behind handshakes that only wait for the network', async () => {
+it('does not delay a burst of queries behind slow handshakes', async () => {
   const { pool, dialed } = distantPool()
   for (let i = 0; i < 9; i++) void pool.exchange(queryOf('a.test.', 1), 1000)
   await vi.advanceTimersByTimeAsync(100)
@@ -49,7 +49,7 @@ it('does not hold up a burst behind handshakes that only wait for the network', 
 it.each([
   ['a handshake that never ends', false, 2500],
   ['the response after a slow handshake', true, 3200],
-])('gives %s its own time', async (_name, connects, failsAtMs) => {
+])('gives %s its own timeout', async (_name, connects, failsAtMs) => {
   const { pool, dialed } = distantPool()
   const startMs = Date.now()
   const ended = pool.exchange(queryOf('a.test.', 1), 1000).then(() => Date.now() - startMs)

@@ -1,4 +1,5 @@
-// Mutated packets: nothing throws, nothing answers an answer, no reply is larger than its asker takes. Longer runs:
+// Mutated packets must never cause an exception, a response to a response, or a reply above the client's size limit.
+// For a longer run:
 // FUZZ_PACKETS=10000000 FUZZ_SEED=7 npx vitest run --project unit packages/dns-core/src/wire/fuzz
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
@@ -13,7 +14,7 @@ import { encodeReply } from './writer.ts'
 const packets = Number(process.env['FUZZ_PACKETS'] ?? (process.env['KUBEWIRE_THOROUGH'] ? 200_000 : 40_000))
 const seed = Number(process.env['FUZZ_SEED'] ?? process.env['KUBEWIRE_SEED'] ?? 20_261_129)
 
-/** Far above what a packet costs, so that only a hang ends a long run. */
+/** Far above the time that the packets need, so that only a hang reaches this timeout. */
 const limitMs = 60_000 + packets / 2
 const arrival = {
   transport: 'udp',

@@ -11,7 +11,7 @@ const name = 'db.shop.svc.cluster.local.'
 const addresses = (count: number): DnsRecord[] =>
   Array.from({ length: count }, (_, i) => addressRecord(name, 5, `10.20.${i >> 8}.${i & 255}`))
 
-describe('how large replies are', () => {
+describe('the size of encoded replies', () => {
   it.each([
     [1, 84, 1, false, 'one address is sent without compression'],
     [11, 494, 11, false, 'what fits without compression stays so'],
@@ -46,14 +46,14 @@ describe('how large replies are', () => {
     expect(encodeReply(queryOf(name, rrType.A, { edns, transport: 'tcp' }), reply).length).toBe(1489)
   })
 
-  it('cuts replies of inner lookups the same way', () => {
+  it('truncates the replies of internal lookups like UDP responses', () => {
     const cut = truncateReply(queryOf(name, rrType.A), authoritativeReply(addresses(40)))
     expect([cut.answer.length, cut.truncated]).toEqual([29, true])
   })
 })
 
-describe('what another decoder reads', () => {
-  it('gives back every record, compressed and not', () => {
+describe('an encoded reply, decoded by dns-packet', () => {
+  it('has every record, with and without compression', () => {
     const answer = [
       nameRecord(name, rrType.CNAME, 5, 'x.shop.svc.cluster.local.'),
       addressRecord('x.shop.svc.cluster.local.', 5, '2001:db8::1:0:2'),

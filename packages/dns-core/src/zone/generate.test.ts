@@ -1,17 +1,15 @@
-// What `$GENERATE` stands for, and what it refuses.
-
 import { describe, expect, it } from 'vitest'
 import { generateLines } from './generate.ts'
 
 describe('$GENERATE', () => {
   it.each([
     ['a range of numbers', '1-3', 'host$ A 192.0.2.$', ['host1 A 192.0.2.1', 'host2 A 192.0.2.2', 'host3 A 192.0.2.3']],
-    ['every second one', '0-4/2', 'h$', ['h0', 'h2', 'h4']],
+    ['a range with a step', '0-4/2', 'h$', ['h0', 'h2', 'h4']],
     ['an offset, a width and a base', '9-10', '${6,4,x} ${0,0,o} ${-9}', ['000f 11 0', '0010 12 1']],
-    ['capital letters', '26-26', '${0,2,X}', ['1A']],
-    ['dollars that are meant', '1-1', 'a$$b\\$c', ['a$b$c']],
-    ['backslashes, which take the next character with them', '1-1', 'a\\bc\\\\d', ['ac\\d']],
-  ])('fills %s', (_name, range, template, lines) => {
+    ['an upper-case hex format', '26-26', '${0,2,X}', ['1A']],
+    ['escaped dollar signs', '1-1', 'a$$b\\$c', ['a$b$c']],
+    ['backslashes, which are dropped with the next character', '1-1', 'a\\bc\\\\d', ['ac\\d']],
+  ])('expands %s', (_name, range, template, lines) => {
     expect(generateLines(range, template)).toEqual({ lines })
   })
 
@@ -27,7 +25,7 @@ describe('$GENERATE', () => {
     ['1-2', '${-5}', 'bad offset in $GENERATE'],
     ['1-2', '${0,999}', 'bad width in $GENERATE'],
     ['1-2', '${0,1,d,1}', 'bad modifier in $GENERATE'],
-  ])('refuses %s %s', (range, template, error) => {
+  ])('rejects the range %s with the template %s', (range, template, error) => {
     expect(generateLines(range, template)).toMatchObject({ error })
   })
 })

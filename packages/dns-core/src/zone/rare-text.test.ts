@@ -1,4 +1,4 @@
-// Text of rare record types, there and back, and what is refused or printed in the generic form.
+// Tests parsing and printing of less common record types, including invalid text and the fallback to the generic form.
 
 import { describe, expect, it } from 'vitest'
 import { decodeMessage } from '../wire/decode-message.ts'
@@ -41,45 +41,49 @@ const kept: readonly string[] = [
   'a.example. 60 IN TYPE65280 \\# 3 010203',
 ]
 
-describe('text of a rare record', () => {
-  it.each(kept)('comes back as it was: %s', (text) => {
+describe('the text of a less common record type', () => {
+  it.each(kept)('survives parsing and printing: %s', (text) => {
     expect(textOf(text)).toBe(text)
   })
 
   it.each([
-    ['digits of a key over several words', 'a. 60 IN DNSKEY 257 3 8 AwE AAQ==', 'a. 60 IN DNSKEY 257 3 8 AwEAAQ=='],
+    [
+      'a key that is split over several tokens',
+      'a. 60 IN DNSKEY 257 3 8 AwE AAQ==',
+      'a. 60 IN DNSKEY 257 3 8 AwEAAQ==',
+    ],
     ['hexadecimal digits in lower case', 'a. 60 IN DS 1 8 2 ab cd', 'a. 60 IN DS 1 8 2 ABCD'],
     [
       'times in seconds',
       'a. 60 IN RRSIG A 8 1 60 0 1 5 a. AAAA',
       'a. 60 IN RRSIG A 8 1 60 19700101000000 19700101000001 5 a. AAAA',
     ],
-    ['the generic form of a type that has text', 'a. 60 IN DS \\# 5 0001080201', 'a. 60 IN DS 1 8 2 01'],
-    ['a value of CAA beyond ASCII', 'a. 60 IN CAA 0 issue "é"', 'a. 60 IN CAA 0 issue "\\195\\169"'],
-  ])('takes %s', (_name, text, printed) => {
+    ['the generic form of a type that has its own syntax', 'a. 60 IN DS \\# 5 0001080201', 'a. 60 IN DS 1 8 2 01'],
+    ['a non-ASCII CAA value', 'a. 60 IN CAA 0 issue "é"', 'a. 60 IN CAA 0 issue "\\195\\169"'],
+  ])('accepts and normalizes %s', (_name, text, printed) => {
     expect(textOf(text)).toBe(printed)
   })
 
   it.each([
     ['a number that does not fit its bits', 'a. 60 IN DS 65536 8 2 00'],
     ['no digest', 'a. 60 IN DS 1 8 2'],
-    ['half a byte', 'a. 60 IN TLSA 3 1 1 123'],
+    ['an odd number of hex digits', 'a. 60 IN TLSA 3 1 1 123'],
     ['a key of another protocol', 'a. 60 IN DNSKEY 257 2 8 AwEAAQ=='],
     ['a fingerprint of the wrong length', 'a. 60 IN SSHFP 1 1 0011'],
     ['an unknown type in a list of types', 'a. 60 IN NSEC b. A NONSENSE'],
     ['a tag with other characters than letters and digits', 'a. 60 IN CAA 0 is-sue "x"'],
     ['a label of 64 bytes', `a. 60 IN NSEC ${'x'.repeat(64)}. A`],
-    ['a parameter that is there twice', 'a. 60 IN HTTPS 1 . port=1 port=2'],
-    ['a parameter without a name', 'a. 60 IN HTTPS 1 . unknown=1'],
+    ['a duplicate parameter', 'a. 60 IN HTTPS 1 . port=1 port=2'],
+    ['an unknown parameter name', 'a. 60 IN HTTPS 1 . unknown=1'],
     ['an address of the other family', 'a. 60 IN HTTPS 1 . ipv4hint=2001:db8::1'],
     ['an angle that is too large', 'a. 60 IN LOC 91 0 0 N 0 0 0 E 0m'],
-    ['a size that no number holds', `a. 60 IN LOC 1 0 0 N 0 0 0 E 0m ${'9'.repeat(400)}m`],
-    ['an altitude above what 32 bits hold', 'a. 60 IN LOC 1 0 0 N 0 0 0 E 42849673m'],
-    ['an altitude below the reference', 'a. 60 IN LOC 1 0 0 N 0 0 0 E -100001m'],
+    ['a size that overflows', `a. 60 IN LOC 1 0 0 N 0 0 0 E 0m ${'9'.repeat(400)}m`],
+    ['an altitude that exceeds 32 bits', 'a. 60 IN LOC 1 0 0 N 0 0 0 E 42849673m'],
+    ['an altitude below the minimum', 'a. 60 IN LOC 1 0 0 N 0 0 0 E -100001m'],
     ['a location without a direction', 'a. 60 IN LOC 52 22 23 4 53 32 E 0m'],
-    ['words behind the last field', 'a. 60 IN KX 10 b. c.'],
-    ['a date that is none', 'a. 60 IN RRSIG A 8 1 60 20261341000000 1 5 a. AAAA'],
-  ])('refuses %s', (_name, text) => {
+    ['extra tokens after the last field', 'a. 60 IN KX 10 b. c.'],
+    ['an invalid date', 'a. 60 IN RRSIG A 8 1 60 20261341000000 1 5 a. AAAA'],
+  ])('rejects %s', (_name, text) => {
     expect(parseRecord(text)).toHaveProperty('error')
   })
 
@@ -97,8 +101,8 @@ describe('text of a rare record', () => {
   })
 })
 
-describe('names inside data of an upstream', () => {
-  it('are written out where they point into its message', () => {
+describe('names inside the record data of an upstream', () => {
+  it('are decompressed', () => {
     const header = '000080000001000100000000'
     const question = '01610765 78616d706c6500 0011 0001'
     const answer = 'c00c 0011 0001 0000003c 0007 04 6d61696c c00e c00c'.replace('0007', '0009')

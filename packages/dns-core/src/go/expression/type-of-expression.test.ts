@@ -11,7 +11,7 @@ const said = (text: string): string => {
   return 'error' in compiled ? compiled.error : compiled.type
 }
 
-describe('an expression whose types cannot fit', () => {
+describe('an expression with a type error', () => {
   it.each([
     ['1 + true', 'invalid operation: + (mismatched types int and bool)'],
     ['1 < "a"', 'invalid operation: < (mismatched types int and string)'],
@@ -29,12 +29,12 @@ describe('an expression whose types cannot fit', () => {
     ['metadata(1) == ""', 'cannot use int as argument (type string) to call metadata '],
     ['1 ? 2 : 3', 'non-bool expression (type int) used as condition'],
     ['any(split(name(), "."), # == 1)', 'invalid operation: == (mismatched types string and int)'],
-  ])('%s is refused', (text, error) => {
+  ])('rejects %s', (text, error) => {
     expect(said(text)).toBe(error)
   })
 })
 
-describe('an expression whose types fit', () => {
+describe('a well-typed expression', () => {
   it.each([
     ['type() == "A" || do() and not (bufsize() > 1000)', 'bool'],
     ['size() % 2 == 0 && opcode() == 0', 'bool'],
@@ -47,7 +47,7 @@ describe('an expression whose types fit', () => {
     ['nil == name()', 'bool'],
     ['group(1) + group("a")', 'string'],
     ['unknown in "abc" || unknown + 1 > 2 || not unknown', 'bool'],
-  ])('%s is taken', (text, type) => {
+  ])('accepts %s and infers its type', (text, type) => {
     expect(said(text)).toBe(type)
   })
 })

@@ -1,9 +1,9 @@
-// Go expressions: what they match, and what Go says about those that do not compile.
+// Checks that regular expressions match as in Go, and fail to compile with Go's messages.
 
 import { describe, expect, it } from 'vitest'
 import { compileGoRegexp } from './go-regexp.ts'
 
-describe('a Go expression', () => {
+describe('compileGoRegexp', () => {
   it.each([
     ['^(?P<host>[a-z]+)[.]example[.]$', 'tea.example.', ['tea.example.', 'tea']],
     ['^[\\pL\\d]+$', 'ab1', ['ab1']],
@@ -27,7 +27,7 @@ describe('a Go expression', () => {
     ['\\x61\\x{62}', 'ab', ['ab']],
     ['(?:a|b)c', 'bc', ['bc']],
     ['^ip-(?P<a>[0-9]*)-(?P<b>[0-9]*)', 'ip-10-9.', ['ip-10-9', '10', '9']],
-  ])('%s matches %s', (pattern, text, groups) => {
+  ])('matches the pattern %s against %s as Go does', (pattern, text, groups) => {
     const compiled = compileGoRegexp(pattern)
     if ('error' in compiled) expect.fail(compiled.error)
     expect([...(compiled.exec(text) ?? [])]).toEqual(groups)
@@ -44,7 +44,7 @@ describe('a Go expression', () => {
     ['(a)\\1', 'invalid escape sequence: `\\1`'],
     ['a\\', 'trailing backslash at end of expression: ``'],
     ['[z-a]', 'invalid character class range: `z-a`'],
-  ])('%s does not compile', (pattern, message) => {
+  ])('rejects %s with the message of Go', (pattern, message) => {
     expect(compileGoRegexp(pattern)).toEqual({ error: `error parsing regexp: ${message}` })
   })
 })

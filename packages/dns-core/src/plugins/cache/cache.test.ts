@@ -1,4 +1,5 @@
-// The cache on a clock of its own: what is stored, for how long, what a client sees, and what leaves with its object.
+// Tests the cache with a fake clock: what is stored, for how long, what clients receive, and what a cluster change
+// evicts.
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -26,7 +27,7 @@ const soa = (minimum: number): DnsRecord => ({
   },
 })
 
-/** A cache in front of an upstream whose reply and clock the test sets. */
+/** Starts a cache in front of a fake upstream. The test controls its reply and the clock. */
 function setUp(lines: string, first: Partial<Reply>) {
   const transports: string[] = []
   const world = { nowMs: 1_000_000, asked: 0, transports, reply: { ...emptyReply, ...first } as Reply | undefined }
@@ -60,8 +61,8 @@ function setUp(lines: string, first: Partial<Reply>) {
 
 const address = (ttl: number): Partial<Reply> => ({ answer: [addressRecord('a.example.org.', ttl, '192.0.2.1')] })
 
-describe('what a cache gives out', () => {
-  it('counts TTLs down and asks again when they are over', async () => {
+describe('the cache', () => {
+  it('counts TTLs down, and queries the upstream again when they expire', async () => {
     const { world, ask } = setUp('cache 30', address(300))
     expect(await ask()).toBe('NOERROR | a.example.org. 30 A 192.0.2.1')
     world.nowMs += 12_000
@@ -79,7 +80,7 @@ describe('what a cache gives out', () => {
       { rcode: 3, authority: [soa(60)] },
       'NXDOMAIN | authority: example.org. 53 SOA ns.example.org. a.example.org. 1 2 3 4 60',
       1,
-      'denials with a SOA',
+      'caches NXDOMAIN with a SOA',
     ],
     ['cache', { rcode: 3 }, 'NXDOMAIN', 2, 'no denials without a SOA'],
     [
@@ -87,7 +88,7 @@ describe('what a cache gives out', () => {
       { ...address(60), truncated: true },
       'NOERROR tc | a.example.org. 60 A 192.0.2.1',
       2,
-      'nothing that was cut short',
+      'does not cache a truncated reply',
     ],
     ['cache', { rcode: 5 }, 'REFUSED', 2, 'no refusals'],
     ['cache example.net', address(60), 'NOERROR | a.example.org. 60 A 192.0.2.1', 2, 'nothing outside its zones'],
@@ -96,23 +97,26 @@ describe('what a cache gives out', () => {
       address(60),
       'NOERROR | a.example.org. 60 A 192.0.2.1',
       2,
-      'nothing of disabled zones',
+      'does not cache in a disabled zone',
     ],
     [
       'cache',
       { ...address(60), authoritative: true, recursionAvailable: true },
       'NOERROR aa ra | a.example.org. 53 A 192.0.2.1',
       1,
-      'flags as stored',
+      'preserves the AA and RA flags',
     ],
-  ])('%j, second answer %j', async (lines, reply, expected, asked, says) => {
-    const { world, ask } = setUp(lines, reply as Partial<Reply>)
-    await ask()
-    world.nowMs += 7000
-    expect([says, await ask(), world.asked]).toEqual([says, expected, asked])
-  })
+  ])(
+    'with %j, answers a repeated query correctly after the upstream reply %j',
+    async (lines, reply, expected, asked, says) => {
+      const { world, ask } = setUp(lines, reply as Partial<Reply>)
+      await ask()
+      world.nowMs += 7000
+      expect([says, await ask(), world.asked]).toEqual([says, expected, asked])
+    },
+  )
 
-  it('keeps a failure without a reply for five seconds', async () => {
+  it('caches SERVFAIL for five seconds when the upstream does not reply', async () => {
     const { world, ask } = setUp('cache', {})
     world.reply = undefined
     expect(await ask()).toBe('SERVFAIL')
@@ -122,7 +126,7 @@ describe('what a cache gives out', () => {
     expect(await ask()).toBe('NOERROR | a.example.org. 60 A 192.0.2.1')
   })
 
-  it('tells apart types, classes, DO and CD', async () => {
+  it('keys entries by type and class, and ignores letter case', async () => {
     const { world, ask } = setUp('cache', address(60))
     for (const question of ['a.example.org. A', 'A.Example.ORG. A', 'a.example.org. AAAA', 'a.example.org. A CH'])
       await ask(question)
@@ -130,8 +134,8 @@ describe('what a cache gives out', () => {
   })
 })
 
-describe('what a cache does ahead of time and after it', () => {
-  it('refreshes popular entries when a tenth of their time is left', async () => {
+describe('prefetch and serve_stale', () => {
+  it('prefetches a popular entry when a tenth of its TTL is left', async () => {
     const { world, ask, runDelayed } = setUp('cache 100 {\nprefetch 2\n}', address(100))
     await ask()
     world.nowMs += 50_000
@@ -142,7 +146,7 @@ describe('what a cache does ahead of time and after it', () => {
     expect([await ask(), world.asked]).toEqual(['NOERROR | a.example.org. 100 A 192.0.2.1', 2])
   })
 
-  it('serves stale answers with TTL 0 at once and refreshes behind them', async () => {
+  it('serves a stale answer at once with TTL 0, and refreshes it in the background', async () => {
     const { world, ask, runDelayed } = setUp('cache 30 {\nserve_stale 1h\n}', address(30))
     await ask()
     world.nowMs += 60_000
@@ -154,7 +158,7 @@ describe('what a cache does ahead of time and after it', () => {
     expect(world.asked).toBe(3)
   })
 
-  it('asks over TCP where nobody waits for the answer', async () => {
+  it('uses TCP for a background refresh', async () => {
     const { world, ask, runDelayed } = setUp('cache 30 {\nserve_stale 1h\n}', address(30))
     await ask()
     world.nowMs += 60_000
@@ -163,7 +167,7 @@ describe('what a cache does ahead of time and after it', () => {
     expect(world.transports).toEqual(['udp', 'tcp'])
   })
 
-  it('keeps a stale denial while refreshes fail, and forgets it for an answer', async () => {
+  it('keeps a stale NXDOMAIN while refreshes fail, and replaces it with a positive answer', async () => {
     const denial = { rcode: rcode.NXDOMAIN, authority: [soa(30)] }
     const { world, ask, runDelayed } = setUp('cache 30 {\nserve_stale 1h\n}', denial)
     await ask()
@@ -180,7 +184,7 @@ describe('what a cache does ahead of time and after it', () => {
     expect(await ask()).toBe('NOERROR | a.example.org. 30 A 192.0.2.1')
   })
 
-  it('keeps an answer beside a denial where positive ones are preferred', async () => {
+  it('serves a stale positive answer instead of a new NXDOMAIN with prefer_positive', async () => {
     const { world, ask, runDelayed } = setUp(
       'cache 30 {\nserve_stale 1h\nserve_stale_policy prefer_positive\n}',
       address(30),
@@ -193,7 +197,7 @@ describe('what a cache does ahead of time and after it', () => {
     expect(await ask()).toBe('NOERROR | a.example.org. 0 A 192.0.2.1')
   })
 
-  it('verifies first when told so, and falls back to the stale answer', async () => {
+  it('queries the upstream first with verify, and serves the stale answer if that fails', async () => {
     const { world, ask } = setUp('cache 30 {\nserve_stale 1h verify\nservfail 0s\n}', address(30))
     await ask()
     world.nowMs += 60_000
@@ -204,8 +208,8 @@ describe('what a cache does ahead of time and after it', () => {
   })
 })
 
-describe('entries of a cluster', () => {
-  it('leave the moment their object changes, others stay', async () => {
+describe('cached cluster records', () => {
+  it('are evicted as soon as their Service changes, and others are kept', async () => {
     const dropped: number[] = []
     const objects = [
       namespace('shop'),
@@ -239,7 +243,7 @@ describe('entries of a cluster', () => {
   })
 })
 
-it('gives RD back as asked, once the reply comes from the cache or is none', async () => {
+it("ignores a later plugin's change to RD in cached replies and failures", async () => {
   const server = testServer(
     '.:53 {\ncache\nheader {\n query clear rd\n}\nhosts /dev/null {\n 192.0.2.1 a.example\n}\n}',
   )

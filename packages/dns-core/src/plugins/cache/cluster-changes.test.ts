@@ -1,4 +1,4 @@
-// A cached answer leaves with each kind of object that it was made from.
+// A cached answer must be evicted when any kind of object that it depends on changes.
 
 import { namespace, pod, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
@@ -41,7 +41,7 @@ function setUp(objects, onForward = () => {}) {
 it.each([
   ['10-244-0-11.shop.pod.cluster.local. A', '10.244.0.11'],
   ['fd00--b.shop.pod.cluster.local. AAAA', 'fd00::b'],
-])('%s comes and goes with its Pod', async (question, address) => {
+])('updates the cached answer to %s when its Pod is added or deleted', async (question, address) => {
   const { ask, put } = setUp([])
   expect(await ask(question)).toMatch('NXDOMAIN')
   put('Pod', 'a', pod('shop/a', [address]))
@@ -54,7 +54,7 @@ it.each([
   ['edge.shop.ext.test. A', '203.0.113.2'],
   ['1.113.0.203.in-addr.arpa. PTR', 'NXDOMAIN'],
   ['2.113.0.203.in-addr.arpa. PTR', 'edge.shop.ext.test.'],
-])("%s follows a load balancer's address", async (question, expected) => {
+])("updates the cached answer to %s when a load balancer's address changes", async (question, expected) => {
   const { ask, put } = setUp([balancer('203.0.113.1')])
   expect(await ask(question)).not.toMatch(expected)
   put('Service', 'edge', balancer('203.0.113.2'))

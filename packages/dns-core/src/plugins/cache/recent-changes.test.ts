@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { RecentChanges } from './recent-changes.ts'
 
-it('tells a later change from an earlier one, and from that of another subject', () => {
+it('reports only the subjects that changed after the given count', () => {
   const changes = new RecentChanges()
   changes.add('early')
   const since = changes.count
@@ -9,7 +9,7 @@ it('tells a later change from an earlier one, and from that of another subject',
   expect(['early', 'late', 'never'].map((subject) => changes.hasChanged(subject, since))).toEqual([false, true, false])
 })
 
-it('misses no change when there are more than it can remember', () => {
+it('reports every changed subject after its capacity is exceeded', () => {
   const changes = new RecentChanges()
   const subjects = Array.from({ length: 10_000 }, (_, index) => `shop/${index}`)
   for (const subject of subjects) changes.add(subject)

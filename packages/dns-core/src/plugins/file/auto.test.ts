@@ -1,4 +1,4 @@
-// Zones that come and go with the files of a directory.
+// Tests that zones are added and removed with the files of a directory.
 
 import { describe, expect, it } from 'vitest'
 import { askServer, problemsOf, testServer } from '../../testing/ask-corefile.ts'
@@ -43,19 +43,19 @@ describe('auto', () => {
     expect(await world.ask('a.three.example. A')).toBe('REFUSED')
   })
 
-  it('names zones by a pattern and a template', async () => {
+  it('derives zone names from a custom pattern and template', async () => {
     const world = start('auto {\ndirectory zones (.*)[.]zone$ {1}.example\n}', { 'one.zone': zone('192.0.2.1') })
     expect(await world.ask('a.one.example. A')).toBe('NOERROR aa | a.one.example. 60 A 192.0.2.1')
   })
 
-  it('does not serve zones outside of its own', async () => {
+  it('does not serve a file whose zone is outside the zones of the plugin', async () => {
     const world = start('auto one.example {\ndirectory zones\n}', { 'db.two.example': zone('192.0.2.2') })
-    // With nobody behind it: names of others fail, names of its own without a zone are refused.
+    // With no next plugin, names outside its zones get SERVFAIL, and names inside them without a zone file get REFUSED.
     expect(await world.ask('a.two.example. A')).toBe('SERVFAIL')
     expect(await world.ask('a.one.example. A')).toBe('REFUSED')
   })
 
-  it('follows files that come, change, break and go', async () => {
+  it('applies added, changed and deleted files, and keeps the zone when its file becomes invalid', async () => {
     const world = start(plain, {})
     expect(await world.ask('a.one.example. A')).toBe('REFUSED')
     for (const [text, expected] of [
@@ -72,7 +72,7 @@ describe('auto', () => {
     expect(await world.ask('a.one.example. A')).toBe('REFUSED')
   })
 
-  it('refuses a pattern without a template', () => {
+  it('rejects a pattern without a template', () => {
     expect(problemsOf('.:53 {\nauto {\ndirectory zones (.*)\n}\n}').join()).toContain('Wrong argument count')
   })
 })

@@ -1,4 +1,4 @@
-// When a zone file keeps the server from starting, and what a later change of the file does.
+// Tests when a zone file prevents startup, and how changes to it are reloaded.
 
 import { describe, expect, it } from 'vitest'
 import { askServer, testServer } from '../../testing/ask-corefile.ts'
@@ -7,7 +7,7 @@ const soa = '@ 60 IN SOA ns admin 1 2 3 4 5\n'
 const startErrors = (lines: string, files: { readonly [path: string]: string }): readonly (string | undefined)[] =>
   testServer(`.:53 {\n${lines}\n}`, { files }).blocks.flatMap(({ plugins }) => plugins.map((p) => p.plugin.startError))
 
-describe('the start of a server with a zone file', () => {
+describe('starting a server with a zone file', () => {
   it.each([
     ['succeeds with a zone', 'file db example.org', soa, undefined],
     [
@@ -30,7 +30,7 @@ describe('the start of a server with a zone file', () => {
     ],
     ['succeeds without the file, which may still come', 'file nodb example.org', soa, undefined],
     [
-      'fails without the file when nobody looks for it again',
+      'fails without the file if reloading is disabled',
       'file nodb example.org {\nreload 0\n}',
       soa,
       'plugin/file: open /etc/nodb: no such file or directory',
@@ -40,8 +40,8 @@ describe('the start of a server with a zone file', () => {
   })
 })
 
-describe('a zone file that changes', () => {
-  it('keeps its zone when the new text does not parse or has the same serial, and takes the next one', async () => {
+describe('reloading a zone file', () => {
+  it('keeps the old zone if the new text is invalid or has the same serial, and loads a new serial', async () => {
     const world = { text: `${soa}a A 192.0.2.1\n`, stamp: '1' }
     const polls: (() => void)[] = []
     const logged: string[] = []

@@ -1,4 +1,4 @@
-// Which queries share an exchange, and what happens when there is no room for more.
+// Tests which queries share an upstream exchange, and what happens at the memory limit.
 
 import { expect, it, vi } from 'vitest'
 import type { Ports } from '../../chain/plugin.ts'
@@ -19,7 +19,7 @@ it.each<[string, Partial<Query>, Partial<Query>, number]>([
   ['different DO bits', { edns }, { edns: { ...edns, dnssecOk: true } }, 2],
   ['a query with a cookie', { edns }, { edns: { ...edns, options: [{ code: 10, data: new Uint8Array(8) }] } }, 2],
   ['loop probes', { type: 13 }, { type: 13 }, 2],
-])('exchanges for %s in flight together', async (_name, first, second, count) => {
+])('shares an exchange between concurrent queries only if it is safe: %s', async (_name, first, second, count) => {
   const exchange = vi.fn(answering)
   const server = testServer(corefile, { ports: { exchange } })
   expect(await Promise.all([first, second].map((extra) => askServer(server, 'a.test.', extra)))).toEqual([
@@ -31,7 +31,7 @@ it.each<[string, Partial<Query>, Partial<Query>, number]>([
   expect(exchange).toHaveBeenCalledTimes(count + 1)
 })
 
-it('sheds queries beyond its memory, and has room again after a failure', async () => {
+it('answers REFUSED beyond the memory budget, and frees the memory of a failed exchange', async () => {
   const exchange = vi.fn(answering).mockRejectedValueOnce(new Error('boom'))
   const server = testServer(corefile, { ports: { exchange, pendingQueries: new ByteBudget(10_000) } })
   expect(await Promise.all([askServer(server, 'a.test.'), askServer(server, 'b.test.')])).toEqual([

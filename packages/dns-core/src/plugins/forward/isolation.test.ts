@@ -1,4 +1,4 @@
-// Whatever one upstream does, other upstreams and cluster names are answered as fast as without it. Time is virtual.
+// A faulty upstream must not slow down other upstreams or cluster names. These tests use fake timers.
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
@@ -12,7 +12,7 @@ afterEach(() => void vi.useRealTimers())
 const goodMs = 10
 const range = (length: number) => Array.from({ length }, (_, i) => i)
 
-/** 192.0.2.1 answers after `goodMs`; 192.0.2.2 after the delay that `bad` gives for its nth packet. */
+/** 192.0.2.1 answers after `goodMs`. 192.0.2.2 answers its nth packet as `bad(n)` says. */
 function start(corefile: string, bad: (packet: number) => number | 'lost' | 'refused') {
   const sent = { bad: 0 }
   const abandoned = []
@@ -55,7 +55,7 @@ it.each([
   ['slow', () => 1900],
   ['lossy', (packet) => (packet % 2 === 0 ? 'lost' : goodMs)],
   ['refusing', () => 'refused'],
-])('a %s stub zone leaves other names alone', async (_name, bad) => {
+])('a %s stub zone does not delay other names', async (_name, bad) => {
   const { timed } = start(stubZone, bad)
   const others = []
   for (const round of range(20)) {
@@ -71,7 +71,7 @@ const stubZones = (count) =>
     .map((i) => `z${i}.test {\nforward . 192.0.2.2\n}\n`)
     .join('')}`
 
-it.each([0, 1, 100])('gives one directive all the memory while %i others are idle', async (count) => {
+it.each([0, 1, 100])('lets one directive use all the memory while %i others are idle', async (count) => {
   const { timed } = start(stubZones(count), () => 'lost')
   expect(new Set(await settled(range(195).map((i) => timed(`n${i}.test.`))))).toEqual(new Set([`NOERROR ${goodMs}`]))
 })
@@ -89,7 +89,7 @@ it.each([
   expect(new Set(await settled(others))).toEqual(new Set([`NOERROR ${goodMs}`]))
 })
 
-it('refuses the query whose memory was taken, and frees its socket', async () => {
+it('answers REFUSED to a query whose reservation is evicted, and frees its socket', async () => {
   const { timed, abandoned } = start(stubZone, () => 'lost')
   const [oldest] = range(200).map((i) => timed(`n${i}.corp.test.`))
   expect(await settled([timed('a.test.'), oldest])).toEqual([`NOERROR ${goodMs}`, 'REFUSED 0'])
@@ -102,7 +102,7 @@ it('uses the second upstream at once when the silent first has filled the memory
   expect(new Set(await settled(range(40).map((i) => timed(`n${i}.test.`))))).toEqual(new Set([`NOERROR ${goodMs}`]))
 })
 
-it('sends the queries that joined a lost packet again, and lets later ones go out by themselves', async () => {
+it('resends the queries that joined a lost packet, and sends later ones separately', async () => {
   const { timed, sent } = start('. {\nforward . 192.0.2.2 {\nmax_fails 0\n}\n}', (packet) =>
     packet === 0 ? 'lost' : goodMs,
   )
@@ -118,7 +118,7 @@ it('waits for the whole read_timeout', async () => {
   expect(await settled([timed('a.test.')])).toEqual(['NOERROR 6000'])
 })
 
-it('returns the guarantee of a closed share to the others', () => {
+it('returns the guaranteed memory of a closed budget share to the other shares', () => {
   const budget = new ByteBudget(100)
   const [kept, closed] = [budget.share(1), budget.share(1)]
   expect([kept.take(76), kept.take(75)]).toEqual([false, true])

@@ -63,7 +63,7 @@ describe.each([
   ['cache\nrewrite ttl www.example.test 3', false],
   ['loadbalance {\nprefer 192.0.2.1/32\n}', false],
 ])('with %j', (directives, isRelayed) => {
-  it.each(Object.entries(samples))('%s', async (_name, sample) => {
+  it.each(Object.entries(samples))('sends the same response whether relayed or decoded: %s', async (_name, sample) => {
     const decoded = await serve(directives, sample, false)
     expect(decoded.isRelayed).toBe(false)
     expect(await serve(directives, sample, true, isRelayed ? 0 : 0.999)).toEqual({ ...decoded, isRelayed })
@@ -83,12 +83,12 @@ it('loadbalance rotates the addresses after the CNAME chain', async () => {
 it.each([
   ['WWW.example.test.', 0],
   ['ftp.example.test.', 1],
-])('a response for another spelling or name than %s is not relayed', async (asked, rcode) => {
+])('does not relay the bytes of a response whose question differs from %s', async (asked, rcode) => {
   const { isRelayed, messages } = await serve(stock, { ...samples.addresses, query: queryOf(asked, 1) }, true)
   expect([isRelayed, messages[0].questions[0].name, messages[0].flags & 15]).toEqual([false, asked, rcode])
 })
 
-it('a corrupted response is relayed only if that changes nothing', async () => {
+it('relays a corrupted response only if decoding it gives the same result', async () => {
   const edit = fc.tuple(fc.nat(130), fc.oneof(fc.nat(255), fc.nat(60), fc.constant(0xc0)))
   const property = fc.asyncProperty(
     fc.constantFrom(...Object.values(samples)),

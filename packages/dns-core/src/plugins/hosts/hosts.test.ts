@@ -16,16 +16,20 @@ const server = testServer(corefile, { files: { '/etc/hostsfile': file } })
 describe('hosts', () => {
   it.each([
     [
-      'a line that stands twice is answered twice, the file first',
+      'answers a duplicate line twice, after the entry of the file',
       'a.star.example. A',
       /192\.0\.2\.8.*192\.0\.2\.1.*192\.0\.2\.1/s,
     ],
-    ['a wildcard of the Corefile steps in beside one of the file', 'x.star.example. A', /192\.0\.2\.9.*192\.0\.2\.2/s],
-    ['a wildcard steps in for the family that the name lacks', 'six.star.example. A', /192\.0\.2\.9/],
-    ['a wildcard covers one label', 'y.x.star.example. A', /SERVFAIL/],
-    ['a name has its reverse name', '8.2.0.192.in-addr.arpa. PTR', /a\.star\.example/],
-    ['a wildcard has none', '2.2.0.192.in-addr.arpa. PTR', /^SERVFAIL/],
-    ['a comment ends the line', 'c.example. A', /SERVFAIL/],
+    [
+      'answers with the wildcards of both the file and the Corefile',
+      'x.star.example. A',
+      /192\.0\.2\.9.*192\.0\.2\.2/s,
+    ],
+    ['uses a wildcard for an IP family that the name has no entry in', 'six.star.example. A', /192\.0\.2\.9/],
+    ['does not match a wildcard to two labels', 'y.x.star.example. A', /SERVFAIL/],
+    ['answers PTR for the address of a name', '8.2.0.192.in-addr.arpa. PTR', /a\.star\.example/],
+    ['does not answer PTR for the address of a wildcard', '2.2.0.192.in-addr.arpa. PTR', /^SERVFAIL/],
+    ['ignores names after a #', 'c.example. A', /SERVFAIL/],
   ])('%s', async (_, question, wanted) => {
     expect(await askServer(server, question)).toMatch(wanted)
   })

@@ -160,7 +160,7 @@ it.each([
   expect(brief(await askServer(server, query))).toBe(expected)
 })
 
-// Version 1.8.2 was seen to give an address in each of these cases, from the system's resolver.
+// Version 1.8.2 was observed to return an address from the system's resolver in each of these cases.
 describe.each(['forward', "the system's resolver"])('a hostname that is resolved through %s', (way) => {
   const exchange = async (_upstream, question) => ({
     ...pluginKit.reply({ answer: [pluginKit.addressRecord(question.name, 60, '198.51.100.1')] }),
@@ -183,7 +183,7 @@ describe.each(['forward', "the system's resolver"])('a hostname that is resolved
     expect(brief(await askServer(testServer(corefile(lines, others), { objects, ports }), query))).toBe(expected)
   })
 
-  it('changes no other answer', async () => {
+  it('does not change NXDOMAIN, NODATA or the addresses of other names', async () => {
     const server = testServer(corefile('', others), { objects, ports })
     const answers = []
     for (const query of ['via A', 'via A', 'public A', 'elb AAAA', 'alias A'])
@@ -206,7 +206,7 @@ it('rejects two clusters in one server block', () => {
   expect([problems('a'), problems('b')]).toEqual([[], [expect.stringContaining('one cluster')]])
 })
 
-describe('its watches', () => {
+describe('the watches of k8s_gateway', () => {
   const named = (name) => structuredClone(objects.find(({ metadata }) => metadata.name === name))
   function start(lines = '') {
     const open = {}
@@ -220,7 +220,7 @@ describe('its watches', () => {
     return { open, sync, isReady, db: async () => brief(await askServer(server, 'db.shop.example.org. A')) }
   }
 
-  it('include EndpointSlices only while a Service asks for them', async () => {
+  it('include EndpointSlices only while a Service has the resolve-endpoints annotation', async () => {
     const { open, sync, isReady, db } = start()
     open.Service.apply('shop/lb', named('lb'))
     sync()
@@ -244,14 +244,14 @@ describe('its watches', () => {
     expect(isReady()).toBe(true)
   })
 
-  it('hold readiness while Services are denied', () => {
+  it('keep the plugin unready while listing Services fails', () => {
     const { open, isReady } = start()
     open.Ingress.markSynced()
     open.Service.markFailed()
     expect(isReady()).toBe(false)
   })
 
-  it('keep no ClusterIP Service but the controller, and no field that is not read', () => {
+  it('drop all ClusterIP Services except controllerService, and all unused fields', () => {
     const { trim } = start('resources Ingress\ncontrollerService shop/tea').open.Service
     expect(trim(service('shop/other'))).toBeUndefined()
     const kept = JSON.stringify(
@@ -262,7 +262,7 @@ describe('its watches', () => {
   })
 })
 
-it('cannot take a cluster name, even with the root as its zone', async () => {
+it('cannot shadow a cluster name, even with the root as its zone', async () => {
   const text = '. {\nk8s_gateway\nkubernetes cluster.local\n}'
   expect(await ask(text, 'tea.shop.svc.cluster.local. A')).toContain('10.96.4.4')
   expect(await ask(text, 'bank.example.net. A')).toContain('192.0.2.6')
@@ -282,12 +282,12 @@ it.each([
   expect(problemsOf(corefile(lines))).toEqual([expect.stringContaining(message)])
 })
 
-it('answers in dnsOf', async () => {
+it('answers an Ingress hostname through dnsOf', async () => {
   const reply = await dnsOf([objects[1]], { corefile: corefile('') }).ask('web.example.org. A')
   expect(reply.answer.map(({ data }) => data)).toMatchObject([{ address: '192.0.2.1' }])
 })
 
-it('gives way to an extension of its name', async () => {
+it('is replaced by a custom plugin named k8s_gateway', async () => {
   const plugins = [definePlugin({ name: 'k8s_gateway', create: () => ({ handle: () => pluginKit.drop }) })]
   expect((await queryDns({ corefile: corefile('own'), name: 'example.org', plugins })).rcode).toBe('DROPPED')
 })

@@ -1,6 +1,9 @@
 // Answers of k8s_gateway 1.8.2, recorded with dig from its plugin in CoreDNS 1.15.0. It read these objects from
-// mini-apiserver, which denied EndpointSlices, and was ready. A mock with `publicNames` was its upstream and system resolver.
-// A row has the query, the recorded answer, and ours where docs/dns-ingress-hostnames.md lists a difference.
+// mini-apiserver, which denied EndpointSlices, and it was ready. A mock that served `publicNames` was its upstream and
+// system resolver.
+//
+// Each row has the query, the recorded answer, and Kubewire's answer where docs/dns-ingress-hostnames.md lists a
+// difference.
 
 import { describe, expect, it } from 'vitest'
 import { pluginKit as dns } from '../../extension/plugin-kit.ts'

@@ -1,4 +1,4 @@
-// What the fields of a log line say about questions that a later plugin changed, and about those of the server itself.
+// Tests the logged fields of queries that a later plugin rewrote, and of internal lookups.
 
 import { describe, expect, it } from 'vitest'
 import { queryOf } from '../../message/query.ts'
@@ -25,44 +25,40 @@ const address = { address: '192.0.2.1', port: 53 }
 
 describe('a log line', () => {
   it.each([
+    ['has the rewritten type', { name: 'a.example.', type: rrType.MX }, ['TXT IN a.example. 27 false 512 27 NOERROR']],
     [
-      'has the type that a rule made of it',
-      { name: 'a.example.', type: rrType.MX },
-      ['TXT IN a.example. 27 false 512 27 NOERROR'],
-    ],
-    [
-      'has the class that a rule made of it',
+      'has the rewritten class',
       { name: 'a.example.', type: rrType.A, class: 3 },
       ['A IN a.example. 27 false 512 52 NOERROR'],
     ],
     [
-      'has its own name, and the length of the other',
+      'has the original name, but the size of the rewritten query',
       { name: 'renamed.example.', type: rrType.A },
       ['A IN renamed.example. 27 false 512 64 NOERROR'],
     ],
     [
-      'has the OPT record that a rule added',
+      'counts the OPT record that a rewrite rule added',
       { name: 'a.example.', type: rrType.A },
       ['A IN a.example. 46 false 4096 52 NOERROR'],
     ],
     [
-      'loses the options that do not come back',
+      'does not count EDNS options that are not echoed',
       { name: 'a.example.', type: rrType.MX, edns: opt },
       ['TXT IN a.example. 38 true 1232 27 NOERROR'],
     ],
     [
-      'has the OPT record of a failure that became a reply',
+      'counts the OPT record of a failure that rewrite turned into a reply',
       { name: 'b.example.', type: rrType.MX, edns: opt },
       ['TXT IN b.example. 38 true 1232 38 SERVFAIL'],
     ],
     [
-      'keeps all options where no plugin made a reply',
+      'counts all EDNS options if no plugin produced a reply',
       { name: 'b.example.', type: rrType.A, edns: opt },
       ['A IN b.example. 58 true 1232 27 SERVFAIL'],
     ],
-    ['has a word for type 0', { name: 'a.example.', type: 0 }, ['None IN a.example. 46 false 4096 27 NOERROR']],
+    ['prints type 0 as None', { name: 'a.example.', type: 0 }, ['None IN a.example. 46 false 4096 27 NOERROR']],
     [
-      'counts the SOA of an incremental transfer in full',
+      'counts the uncompressed SOA of an IXFR query',
       { name: 'a.example.', type: rrType.IXFR, ixfrSerial: 1 },
       ['IXFR IN a.example. 89 false 4096 27 NOERROR'],
     ],
@@ -79,7 +75,7 @@ describe('a log line', () => {
   })
 })
 
-it('has the length of the question that an alias led to', async () => {
+it('logs the internal lookup of a CNAME target with its own size', async () => {
   const lines: string[] = []
   const server = testServer(
     '.:53 {\nlog . "{name} {size}"\ntemplate IN A alias.example {\n answer "{{ .Name }} 60 IN CNAME a.example."\n}\nhosts /dev/null {\n 192.0.2.1 a.example\n}\n}',

@@ -1,4 +1,4 @@
-// Options that rewrite rules put into questions, as the next plugin sees them.
+// Tests the EDNS options that rewrite rules put into queries, as the next plugin sees them.
 
 import { describe, expect, it } from 'vitest'
 import { type Query, queryOf } from '../../message/query.ts'
@@ -29,32 +29,32 @@ const withOption = (code: number, hex: string): Partial<Query> => ({
   edns: { udpSize: 1232, version: 0, dnssecOk: false, options: [{ code, data: Buffer.from(hex, 'hex') }] },
 })
 
-describe('an option of the question', () => {
+describe('rewrite edns0', () => {
   it.each([
-    ['holds the subnet of an IPv4 client', 'subnet set 20 56', { client: client4 }, '8:00011400c00000'],
-    ['holds the subnet of an IPv6 client', 'subnet set 24 52', { client: client6 }, '8:0002340020010db8123450'],
-    ['holds no address with a length of zero', 'subnet set 0 0', { client: client4 }, '8:00010000'],
+    ['sets the subnet of an IPv4 client', 'subnet set 20 56', { client: client4 }, '8:00011400c00000'],
+    ['sets the subnet of an IPv6 client', 'subnet set 24 52', { client: client6 }, '8:0002340020010db8123450'],
+    ['sets a subnet without an address for prefix length 0', 'subnet set 0 0', { client: client4 }, '8:00010000'],
     [
-      'replaces the subnet of the client',
+      'replaces the subnet option that the client sent',
       'subnet replace 24 56',
       { client: client4, ...withOption(8, '00011800c63364') },
       '8:00011800c00002',
     ],
-    ['is not added by replace', 'subnet replace 24 56', { client: client4 }, ''],
+    ['does not add a missing option with replace', 'subnet replace 24 56', { client: client4 }, ''],
     [
-      'is left alone by append where it is there',
+      'keeps an existing subnet option with append',
       'subnet append 24 56',
       { client: client4, ...withOption(8, '00010000') },
       '8:00010000',
     ],
-    ['is taken out by unset', 'subnet unset', withOption(8, '00010000'), ''],
-    ['asks for the name of the server', 'nsid set', {}, '3:'],
-    ['holds bytes', 'local set 0xffee 0x616263', {}, '65518:616263'],
-    ['holds text', 'local set 65001 abc', {}, '65001:616263'],
-    ['holds the address of the client', 'local set 65001 {client_ip}', { client: client4 }, '65001:c000024d'],
-    ['holds the port of the client', 'local set 65001 {client_port}', { client: client4 }, '65001:1234'],
-    ['holds the type', 'local set 65001 {qtype}', {}, '65001:0001'],
-    ['is left out where a label has no value', 'local set 65001 {kubernetes/none}', {}, ''],
+    ['removes the option with unset', 'subnet unset', withOption(8, '00010000'), ''],
+    ['adds an empty NSID option', 'nsid set', {}, '3:'],
+    ['sets a local option from hex', 'local set 0xffee 0x616263', {}, '65518:616263'],
+    ['sets a local option from text', 'local set 65001 abc', {}, '65001:616263'],
+    ['sets a local option from {client_ip}', 'local set 65001 {client_ip}', { client: client4 }, '65001:c000024d'],
+    ['sets a local option from {client_port}', 'local set 65001 {client_port}', { client: client4 }, '65001:1234'],
+    ['sets a local option from {qtype}', 'local set 65001 {qtype}', {}, '65001:0001'],
+    ['adds no option if the metadata label is empty', 'local set 65001 {kubernetes/none}', {}, ''],
   ] as const)('%s', async (_name, rule, extra, expected) => {
     expect(await optionsSeen(rule, extra)).toBe(expected)
   })
@@ -67,18 +67,22 @@ describe('an option of the question', () => {
     ['local set abc abc', 'strconv.ParseUint: parsing "abc": invalid syntax'],
     ['cookie set 1', 'invalid rule type "cookie"'],
     ['nsid drop', 'invalid action: "drop"'],
-  ])('is refused: %s', (rule, message) => {
+  ])('rejects the rule %s', (rule, message) => {
     expect(problemsOf(`.:53 {\nrewrite edns0 ${rule}\n}`).join()).toContain(message)
   })
 })
 
-describe('an asker without EDNS', () => {
+describe('a client without EDNS', () => {
   const addresses = Array.from({ length: 40 }, (_, i) => `192.0.2.${i + 1} many.example`).join('\n')
   const query = queryOf('many.example.', rrType.A, { transport: 'udp' })
 
   it.each([
     ['gets at most 512 bytes', 'errors', [449, 512]],
-    ['gets what the OPT record that a rule made would take', 'rewrite continue edns0 subnet set 24 56', [640, 4096]],
+    [
+      'gets up to 4096 bytes if a rewrite rule added an OPT record',
+      'rewrite continue edns0 subnet set 24 56',
+      [640, 4096],
+    ],
   ] as const)('%s', async (_name, rule, [least, most]) => {
     const answer = await testServer(`.:53 {\n${rule}\nhosts /none {\n${addresses}\n}\n}`).listeners[0]?.answer(query)
     if (answer?.kind !== 'reply') throw new Error('expected a reply')

@@ -1,4 +1,4 @@
-// Words that only the original's tables know, and words that look like some.
+// Tests names that only CoreDNS's tables contain, and similar strings that must be rejected.
 
 import { expect, it } from 'vitest'
 import { classWord, rcodeWord, typeWord } from './known-words.ts'
@@ -23,6 +23,6 @@ it.each([
   [rcodeWord, 'BADSIG', 16],
   [rcodeWord, 'BADVERS', undefined],
   [rcodeWord, 'toString', undefined],
-] as const)('%o of %s is %s', (read, word, number) => {
+] as const)('%o parses %s as %s', (read, word, number) => {
   expect(read(word)).toBe(number)
 })
