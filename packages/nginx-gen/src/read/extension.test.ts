@@ -12,24 +12,28 @@ const named = (name: string) =>
 
 describe('An extension', () => {
   it.each([
-    { name: 'that is no function', made: {}, error: 'expected a function of the kit' },
-    { name: 'that makes nothing', made: () => undefined, error: 'expected an object' },
-    { name: 'whose families are no list', made: () => ({ families: 1 }), error: 'expected a list of families' },
-    { name: 'with a family of nothing', made: () => ({ families: [{}] }), error: 'expected families with name' },
+    { name: 'that is not a function', made: {}, error: 'expected a function of the kit' },
+    { name: 'that returns nothing', made: () => undefined, error: 'expected an object' },
+    { name: 'whose families are not a list', made: () => ({ families: 1 }), error: 'expected a list of families' },
+    { name: 'with an empty family', made: () => ({ families: [{}] }), error: 'expected families with name' },
     {
-      name: 'whose transform is no function',
+      name: 'whose transform is not a function',
       made: () => ({ transform: 1 }),
       error: 'expected a function as transform',
     },
-    { name: 'that takes a name of ours', made: () => ({ families: [named('cors')] }), error: 'cors exists already' },
     {
-      name: 'that takes a name of its own twice',
+      name: 'that reuses the name of a built-in family',
+      made: () => ({ families: [named('cors')] }),
+      error: 'cors exists already',
+    },
+    {
+      name: 'with two families of the same name',
       made: () => ({ families: [named('team'), named('team')] }),
       error: 'team exists already',
     },
-  ])('$name is refused', ({ made, error }) => expect(() => createExtension(made)).toThrow(error))
+  ])('$name is rejected', ({ made, error }) => expect(() => createExtension(made)).toThrow(error))
 
-  it('adds an annotation whose text cannot leave its argument', () => {
+  it('adds an annotation whose value is escaped in nginx.conf', () => {
     const { families = [] } = createExtension(
       ({ at, defineAnnotation, defineFamily, directive, literal, values }: ExtensionKit) => {
         const team = defineAnnotation({

@@ -29,7 +29,7 @@ function generate(objects, settings = {}) {
   return { files, text, codes: problems.map(({ code }) => code), statusOf }
 }
 
-it('needs one file and no HTTPS port for a plain Ingress', () => {
+it('generates one file and no HTTPS listener for a plain Ingress', () => {
   const { files, text, codes, statusOf } = generate([])
   expect([files.length, codes, statusOf('other')]).toEqual([1, [], 'proxied'])
   expect(text).not.toContain('listen 443')
@@ -64,16 +64,20 @@ it.each([
     { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', metadata: { name: 'a' } },
     'NGX_NEEDS_MODULE',
   ],
-  ['a name in auth-url', site('a', { 'auth-url': 'http://auth.example.org/' }), 'NGX_NEEDS_OPTION'],
+  [
+    'a host name in auth-url without resolvers',
+    site('a', { 'auth-url': 'http://auth.example.org/' }),
+    'NGX_NEEDS_OPTION',
+  ],
   ['a missing certificate', site('a', {}, { tls: [{ hosts: ['a.test'], secretName: 'a' }] }), 'NGX_NEEDS_OPTION'],
   [
     'a redirect of the catch-all host',
     site('a', {}, { tls: [{ secretName: 'a' }], rules: [{ http: { paths } }] }),
     'NGX_NEEDS_MODULE',
   ],
-  ['no class', site('a', {}, { ingressClassName: undefined }), 'NGX_INGRESS_NOT_SELECTED'],
+  ['an Ingress without a class', site('a', {}, { ingressClassName: undefined }), 'NGX_INGRESS_NOT_SELECTED'],
   ['an unknown class', site('a', {}, { ingressClassName: 'public' }), 'NGX_INGRESS_NOT_SELECTED'],
-])('names %s', (_, object, code) => {
+])('reports a problem for %s', (_, object, code) => {
   expect(generate(object).codes).toContain(code)
 })
 
@@ -81,11 +85,11 @@ it.each([Number.NaN, 0, 65_536, 80.5, '80'])('rejects the port %j', (httpPort) =
   expect(() => generateNginx([], { httpPort })).toThrow('httpPort')
 })
 
-it('takes the first and the last port', () => {
+it('accepts the ports 1 and 65535', () => {
   expect(generateNginx([], { httpPort: 1, httpsPort: 65_535 }).files[0].content).toContain('listen 1 ')
 })
 
-it('names no path outside its directory, and lets the workers read only the password hashes', () => {
+it('refers to no path outside its directory, and makes only password files readable by the workers', () => {
   const ticketKey = Uint8Array.from({ length: 48 }, (_, at) => 200 + at)
   const objects = [
     site('a', { 'auth-type': 'basic', 'auth-secret': 'keys' }),
@@ -106,7 +110,7 @@ it('names no path outside its directory, and lets the workers read only the pass
   expect(files.filter(({ name }) => name.includes('/'))).toEqual([])
 })
 
-it('takes out each Ingress that needs a module, and no other', () => {
+it('denies each Ingress whose snippet needs a module, and serves the others', () => {
   const needing = { 'configuration-snippet': 'js_content a; deny all;' }
   const foreign = site('c', { 'upstream-vhost': 'js_a' })
   foreign.metadata.annotations['example.org/server-snippet'] = 'js_content a;'
@@ -114,7 +118,7 @@ it('takes out each Ingress that needs a module, and no other', () => {
   expect(['a', 'b', 'c'].map(statusOf)).toEqual([503, 503, 'proxied'])
 })
 
-it('translateIngresses names what it leaves out, unless it belongs to another controller', () => {
+it('translateIngresses reports each Ingress that it skips, unless it belongs to another controller', () => {
   const ofClass = (controller) => ({ kind: 'IngressClass', metadata: { name: 'nginx' }, spec: { controller } })
   const paths = (objects, options) => translateIngresses(snapshotOf(objects), options).problems.map(({ path }) => path)
   expect(paths([site('a'), { metadata: { name: 'b' } }])).toEqual(['kind', 'spec.ingressClassName'])

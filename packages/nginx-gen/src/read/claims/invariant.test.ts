@@ -1,4 +1,5 @@
-// The invariant of docs/threat-model.md: a victim alone, and beside a generated tenant, is served in the same way.
+// Tests the invariant of docs/threat-model.md: adding a randomly generated tenant does not change how a victim is
+// served.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { extensionRef } from '@kubewire/kube-model/testing'
@@ -91,7 +92,7 @@ const texts = [
   ['/$1', 'http://$host/auth', '192.0.2.0/24', 'X-Token', 'route'],
   variables.map((name) => `$${name}`),
 )
-/** These claim names, so they have generators of their own. */
+/** These annotations claim host names, so they have their own generators. */
 const claiming = /^(?:server-alias|from-to-www-redirect)$/
 const anyAnnotation = fc
   .constantFrom(...annotations.filter(({ names }) => !claiming.test(names[0])))
@@ -134,7 +135,7 @@ const access = [
   { 'auth-type': 'basic', 'auth-secret': 'missing' },
 ]
 
-/** Routes with filters, and a Gateway with parameters that passes one name through. */
+/** Generates routes with filters, and a Gateway with parameters and a TLS passthrough listener. */
 function gatewayObjects(names) {
   const choices = fc.record({
     hostnames: fc.subarray(names, { maxLength: 2 }),
@@ -162,7 +163,7 @@ function gatewayObjects(names) {
   })
 }
 
-/** Only with `--host-ownership` may the tenant name the victim's hosts in its rules and routes. */
+/** Generates a tenant. Its rules and routes use the victim's hosts only under `--host-ownership`. */
 function aTenant(hostOwnership) {
   const names = [
     '',
@@ -195,11 +196,11 @@ function aTenant(hostOwnership) {
 const lineOf = ({ name, args, children }) => `${name} ${args.join(' ')} {${children.map(lineOf)}}`
 const named = (nodes, pattern) => nodes.filter(({ name }) => pattern.test(name))
 const handshake = /^ssl_(?:ciphers|prefer|verify|client_certificate$|crl)/
-/** They say which server it is, or define something that only a reader notices. */
+/** Directives to ignore: they only identify a server, or define something that has no effect until it is referenced. */
 const identifying =
   /^(?:listen|server_name|server|location|map|geo|upstream|ssl_certificate.*|ssl_client_hello.*|limit_\w+_zone|proxy_cache_path|server_names_hash.*)$/
 
-/** The names that regexes define as variables. A plain location and a `set` only hold the text of a path. */
+/** Returns the variables that named groups define. A non-regex location and a `set` contain a path only as text. */
 function groupsIn(nodes) {
   return nodes.flatMap(({ name, args, children }) => {
     const isText = name === 'set' || (name === 'location' && !args[0].startsWith('~'))
@@ -207,7 +208,7 @@ function groupsIn(nodes) {
   })
 }
 
-/** What a client and a backend see of one request. */
+/** Returns what the client and the backend can observe of one request. */
 function observe(nodes, trace) {
   const http = httpLevel(nodes)
   const isDefault = ({ children }) =>
@@ -267,7 +268,7 @@ const situations = [false, true].flatMap((hostOwnership) =>
   [true, false].map((validatesAnnotations) => ({ hostOwnership, validatesAnnotations })),
 )
 
-it.each(situations)('a tenant changes nothing for the victim, with %o', (options) => {
+it.each(situations)('a random tenant does not change how the victim is served, with %o', (options) => {
   const configMaps = [{}, { 'use-forwarded-headers': 'true', 'custom-http-errors': '404' }].map(settings)
   const alone = configMaps.map((configMap) => served([...victim, configMap], options))
   expect(alone[0].answers.flat().filter((one) => one.outcome?.kind === 'proxy').length).toBeGreaterThan(20)

@@ -1,4 +1,4 @@
-// Ownership through the history of a cluster.
+// Tests host ownership across sequences of changes to a cluster.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import fc from 'fast-check'
@@ -56,14 +56,14 @@ it.each([
   ['the owner reinstalls', [owner, guest, gone(owner), stranger, owner], ['c/c']],
   ['both reinstall, the guest first', [owner, guest, gone(owner), gone(guest), guest, owner], []],
   ['the owner stops sharing', [owner, guest, at('a/a', 'x.test', 5)], ['b/b']],
-  ['another namespace takes a name that nobody uses', [owner, gone(owner), stranger, owner], ['a/a']],
+  ['another namespace takes a name that its owner has released', [owner, gone(owner), stranger, owner], ['a/a']],
   [
-    'two teams list the company certificate',
+    'two teams list the same wildcard in spec.tls',
     [withWildcard(at('a/a', 'a.corp.test')), withWildcard(at('b/b', 'b.corp.test'))],
     [],
   ],
   [
-    "solvers in the Gateway's namespace",
+    "ACME solvers are created in the Gateway's namespace",
     [
       routeAt('shop/solver', ['x.test'], solving),
       at('shop/ingress', 'x.test', 0, '', token),
@@ -72,12 +72,12 @@ it.each([
     [],
   ],
   [
-    "a neighbour's solvers",
+    'ACME solvers are created in an unrelated namespace',
     [routeAt('b/solver', ['x.test'], solving), at('b/ingress', 'x.test', 0, '', token), routeAt('a/a', ['x.test'])],
     ['b/ingress', 'b/solver'],
   ],
   [
-    "the platform's own site on a team's host",
+    "the platform adds its own site on a team's host",
     [
       routeAt('a/a', ['x.test']),
       routeAt('shop/site', ['x.test']),
@@ -85,9 +85,13 @@ it.each([
     ],
     ['shop/root', 'shop/site'],
   ],
-  ["the platform's redirect to HTTPS", [routeAt('shop/https', [], redirecting()), routeAt('a/a', ['a.apps.test'])], []],
   [
-    'other redirects',
+    'the platform adds a redirect to HTTPS',
+    [routeAt('shop/https', [], redirecting()), routeAt('a/a', ['a.apps.test'])],
+    [],
+  ],
+  [
+    'other namespaces add other redirects for an owned host',
     [
       routeAt('a/a', ['x.test']),
       routeAt('b/b', ['x.test'], redirecting()),
@@ -96,38 +100,61 @@ it.each([
     ['b/b', 'shop/away'],
   ],
   [
-    "a neighbour's listeners",
+    'other namespaces add listeners for an owned host',
     [routeAt('a/a', ['x.test']), listenerSet('b/set', 'x.test'), listenerSet('c/set', '*.test')],
     ['b/set', 'c/set'],
   ],
-  ["a neighbour's own Gateway", [owner, gateway('c/own', [{ hostname: 'x.test', allowedRoutes: {} }])], ['c/own']],
-  ['a wildcard listener beside Ingresses', [owner, listenerSet('c/set', '*.test'), at('b/b', 'y.test')], []],
   [
-    'a listener that came first',
+    'another namespace adds its own Gateway for an owned host',
+    [owner, gateway('c/own', [{ hostname: 'x.test', allowedRoutes: {} }])],
+    ['c/own'],
+  ],
+  [
+    'a wildcard listener is added alongside Ingresses',
+    [owner, listenerSet('c/set', '*.test'), at('b/b', 'y.test')],
+    [],
+  ],
+  [
+    'a wildcard listener is created before the routes',
     [listenerSet('b/set', '*.test'), routeAt('a/a', ['x.test'], onSet('b')), routeAt('c/c', ['y.test'])],
     ['c/c'],
   ],
   [
-    'a listener that the owner moves to',
+    'the owner attaches a route to a listener of another namespace',
     [routeAt('a/a', ['x.test']), listenerSet('b/set', 'x.test'), routeAt('a/b', ['x.test'], onSet('b'))],
     [],
   ],
-])('every replica rejects the same after %s', (_, history, rejected) => {
+])('a running and a new controller reject the same objects after %s', (_, history, rejected) => {
   const cluster = after(history)
   expect([cluster.pipeline, cluster.newPipeline()].map(rejectedBy)).toEqual([rejected, rejected])
 })
 
 it.each([
-  ['a rejected listener takes no request', listenerSet('b/set', 'x.test'), 'x.test/own', 'a'],
+  ['a rejected listener receives no requests', listenerSet('b/set', 'x.test'), 'x.test/own', 'a'],
   [
-    'a route without hostnames gets no path of an owned host',
+    "another namespace's route without hostnames gets no requests for an owned host",
     routeAt('b/rest', [], onListener('l0')),
     'x.test/',
     undefined,
   ],
-  ['but other hosts', routeAt('b/rest', [], onListener('l0')), 'y.test/', 'b'],
-  ["the owner's does", routeAt('a/rest', [], onListener('l0')), 'x.test/', 'a'],
-  ["and the platform's", routeAt('shop/rest', [], onListener('l0')), 'x.test/', 'shop'],
+  [
+    "another namespace's route without hostnames gets the requests for unowned hosts",
+    routeAt('b/rest', [], onListener('l0')),
+    'y.test/',
+    'b',
+  ],
+  [
+    "the owner's route without hostnames gets the requests for its host",
+    routeAt('a/rest', [], onListener('l0')),
+    'x.test/',
+    'a',
+  ],
+  [
+    "the platform's route without hostnames gets the requests for an owned host",
+    routeAt('shop/rest', [], onListener('l0')),
+    'x.test/',
+    'shop',
+  ],
 ])('%s', (_, object, url, namespace) => {
   const cluster = after([routeAt('a/a', ['x.test'], { rules: [{ matches: [{ path: { value: '/own' } }] }] }), object])
   const [host, path] = url.split('/')
@@ -137,7 +164,7 @@ it.each([
   expect(matchGateway(whole.data.routes, 'http', request).matches[0]?.source[1]).toBe(namespace)
 })
 
-it('after any history, a new controller answers like the running one, and the record settles', () => {
+it('after random changes, a new controller agrees with the running one, and the record stops changing', () => {
   const change = fc
     .tuple(
       fc.constantFrom('a/one', 'a/two', 'b/one', 'c/one'),
@@ -169,12 +196,12 @@ it('after any history, a new controller answers like the running one, and the re
   fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 3 })
 })
 
-describe('the record', () => {
+describe('the ConfigMap of host owners', () => {
   const options = { hostOwnersConfigMap: 'edge/leader-host-owners' }
   const line = (name, namespace, guests = []) => ({ name, kind: 'exact', namespace, guests })
   const stored = (owners) => snapshotOf([planOwnerRecord(owners, snapshotOf([]), options).object])
 
-  it('is found by offline tools beside the main ConfigMap, and nowhere else', () => {
+  it('is found by offline tools only in the namespace of the main ConfigMap', () => {
     const owners = [line('x.test', 'a', ['b', 'c'])]
     expect(['edge/main', 'other/main'].map((name) => recordedOwners(stored(owners), { configMap: name }))).toEqual([
       owners,
@@ -182,21 +209,21 @@ describe('the record', () => {
     ])
   })
 
-  it('skips lines that it cannot read', () => {
+  it('skips malformed lines', () => {
     const snapshot = snapshotOf([
       configMap(options.hostOwnersConfigMap, { owners: 'x.test a\ny.test exact\n z.test  exact c' }),
     ])
     expect(recordedOwners(snapshot, options)).toEqual([line('z.test', 'c')])
   })
 
-  it("takes no line from a tenant's text", () => {
+  it('cannot be injected into through a line break in a name or guest', () => {
     const text = 'a\nx.test exact b\n'
     expect(recordedOwners(stored([line(text, 'b'), line('b.test', 'b', [text])]), options)).toEqual([
       line('b.test', 'b'),
     ])
   })
 
-  it('has room for others beside a namespace that would fill it', () => {
+  it('keeps the entries of other namespaces if one namespace exceeds the size limit', () => {
     const many = Array.from({ length: 5000 }, (_, number) => line(`${'x'.repeat(240)}.${number}`, 'b'))
     const owners = recordedOwners(stored([...many, line('x.test', 'a')]), options)
     expect(owners.length).toBeLessThan(4100)

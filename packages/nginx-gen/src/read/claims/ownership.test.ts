@@ -21,46 +21,50 @@ const translated = (objects, flags = options) => translateCluster(snapshot(objec
 const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
 const withDefault = (one, rules = one.spec.rules) => ({ ...one, spec: { rules, defaultBackend } })
 
-describe('with --host-ownership, of objects from oldest to newest', () => {
+describe('with --host-ownership, given objects from oldest to newest,', () => {
   it.each([
     [
-      'a host of another namespace',
+      'a host that another namespace owns',
       [at('a/a', 'x.example'), at('b/b', 'X.example'), at('a/c', 'x.example')],
       ['b/b x.example'],
     ],
-    ['a host under a wildcard', [at('a/a', '*.example'), at('b/b', ['x.example', 'x.y.example'])], ['b/b x.example']],
     [
-      'a wildcard over a host',
+      'a host under a wildcard of another namespace',
+      [at('a/a', '*.example'), at('b/b', ['x.example', 'x.y.example'])],
+      ['b/b x.example'],
+    ],
+    [
+      'a wildcard that covers a host of another namespace',
       [at('a/a', 'x.example'), at('a/b', 'y.example'), at('b/b', ['*.example', '*.x.example'])],
       ['b/b *.example'],
     ],
     [
-      'but not what only a rejected claim covers',
+      'a wildcard, but not a later host that only the rejected wildcard covers',
       [at('a/a', 'x.example'), at('b/b', '*.example'), at('c/c', 'y.example')],
       ['b/b *.example'],
     ],
     [
-      'a host under the wider of two equal wildcards',
+      'a host two labels below the wildcard of a route, which an Ingress wildcard would not cover',
       [at('a/a', '*.example'), routeAt('a/r', '*.example'), at('b/b', 'x.y.example')],
       ['b/b x.y.example'],
     ],
     [
-      'a second Ingress without a host',
+      'catch-all Ingresses and routes after the first namespace',
       [at('a/a', ''), withDefault(site('b/b'), []), routeAt('c/r'), at('d/d', 'x.example')],
       ['b/b _', 'c/r _'],
     ],
     [
-      'an alias',
+      'an alias that overlaps a host of another namespace',
       [at('a/a', 'x.example'), at('b/b', 'b.test', { 'server-alias': '.x.example,*.example' })],
       ['b/b x.example', 'b/b *.example'],
     ],
     [
-      'a host under an alias',
+      'a host under a wildcard alias of another namespace',
       [at('a/a', 'a.test', { 'server-alias': '*.example' }), at('b/b', 'x.y.example')],
       ['b/b x.y.example'],
     ],
     [
-      'a regex or prefix alias only for its own text',
+      'a regex or prefix alias only if another namespace has the identical alias',
       [
         at('a/a', 'a.test', { 'server-alias': '~.+.example,x.*' }),
         at('b/b', ['x.example', '*.example'], { 'server-alias': '~.+.example,x.*,~.' }),
@@ -68,32 +72,32 @@ describe('with --host-ownership, of objects from oldest to newest', () => {
       ['b/b ~.+.example', 'b/b x.*'],
     ],
     [
-      'a redirect',
+      'a www redirect from a host of another namespace',
       [at('a/a', 'x.example'), at('b/b', 'www.x.example', { 'from-to-www-redirect': 'true' })],
       ['b/b x.example'],
     ],
     [
-      'a canary, also an older one',
+      'a canary for a host of another namespace, even if the canary is older',
       [at('b/b', 'x.example', { canary: 'true' }), at('a/a', 'x.example')],
       ['b/b x.example'],
     ],
     [
-      'a TLS name, also an older one',
+      'a spec.tls entry for a host of another namespace, even if the entry is older',
       [{ ...site('b/b'), spec: { tls: [{ hosts: ['x.example'] }] } }, at('a/a', 'x.example')],
       ['b/b x.example'],
     ],
     [
-      'nothing among canaries alone',
+      'nothing if only canaries claim a host',
       [at('a/a', 'x.example', { canary: 'true' }), at('b/b', 'x.example', { canary: 'true' })],
       [],
     ],
     [
-      'a route and an Ingress',
+      'an Ingress for the host of a route, and a route for the host of an Ingress',
       [routeAt('a/r', 'x.example'), at('b/b', ['x.example', 'y.example']), routeAt('a/s', 'y.example')],
       ['b/b x.example', 'a/s y.example'],
     ],
     [
-      'what is not shared',
+      'hosts and namespaces that the owner has not shared',
       [
         at('a/a', 'x.example'),
         at('a/s', 'x.example', share('b, c')),
@@ -104,7 +108,7 @@ describe('with --host-ownership, of objects from oldest to newest', () => {
       ['c/c y.example', 'd/d x.example'],
     ],
     [
-      'what a guest shares',
+      'a namespace with which only a guest shares the host',
       [
         at('a/a', 'x.example', share('b')),
         at('b/b', 'x.example', share('c')),
@@ -114,7 +118,7 @@ describe('with --host-ownership, of objects from oldest to newest', () => {
       ['c/c x.example'],
     ],
     [
-      'nothing that is shared with all',
+      'nothing under a wildcard that is shared with all namespaces',
       [at('a/a', '*.example', share('*')), at('b/b', 'x.example'), at('c/c', 'y.example')],
       [],
     ],
@@ -125,7 +129,7 @@ describe('with --host-ownership, of objects from oldest to newest', () => {
     )
   })
 
-  it('the order of the input does not matter, and an object without an age is the newest', () => {
+  it('ignores the order of the input, and treats an object without a creation time as the newest', () => {
     const [a, b, c] = ['a/a', 'b/b', 'c/c'].map((key) => at(key, 'x.example'))
     delete c.metadata.creationTimestamp
     for (const objects of [
@@ -161,7 +165,7 @@ describe('a rejected claim has no effect', () => {
     ],
     ['an alias', at('b/b', 'b.test', { 'server-alias': '*.example,c.test' }), ['b.test', 'c.test']],
     ['the only alias', at('b/b', 'b.test', { 'server-alias': '*.example' }), ['b.test']],
-    ['the last rule, whose default backend gets nothing', withDefault(at('b/b', 'x.example')), []],
+    ['the only rule, along with the default backend', withDefault(at('b/b', 'x.example')), []],
     ['a default backend', withDefault(site('b/b'), []), []],
   ])('for %s', (_, object, names) => {
     const { value, problems, accepted } = translated([owner, object])
@@ -172,7 +176,7 @@ describe('a rejected claim has no effect', () => {
     ])
   })
 
-  it('for a redirect from a name of a route', () => {
+  it('for a www redirect from the hostname of a route', () => {
     const redirecting = at('b/b', 'www.x.example', { 'from-to-www-redirect': 'true' })
     expect(servedBy(translated([routeAt('a/r', 'x.example'), redirecting]).value)).toEqual(['www.x.example'])
   })
@@ -185,7 +189,7 @@ describe('a rejected claim has no effect', () => {
     ])
   })
 
-  it('and leaves the default backend of the other hosts', () => {
+  it('for a catch-all rule, and the default backend still serves the other hosts of its Ingress', () => {
     const { servers } = translated([owner, withDefault(at('b/b', ['', 'b.example'], {}, { path: '/b' }))]).value
     expect(servers.find(({ host }) => host === 'b.example').locations.at(-1).route.backend).toBe('b-tea-80')
   })
@@ -194,7 +198,7 @@ describe('a rejected claim has no effect', () => {
     [['x.example', 'b.example'], ['b.example'], ['Accepted True', 'ResolvedRefs False', 'kubewire/HostnameOwned True']],
     [['*.example', 'x.example'], [], ['Accepted False', 'ResolvedRefs False']],
     [[], [], ['Accepted False', 'ResolvedRefs False']],
-  ])('for a route with %j', (hostnames, kept, conditions) => {
+  ])('for a route with the hostnames %j', (hostnames, kept, conditions) => {
     const [route] = translated([owner, routeAt('b/r', ...hostnames)]).value.gateway.resolution.routes
     expect([route.hostnames, route.parents[0].conditions.map(({ type, status }) => `${type} ${status}`)]).toEqual([
       kept,
@@ -203,7 +207,7 @@ describe('a rejected claim has no effect', () => {
     expect(route.parents[0].conditions.map(({ reason }) => reason)).toContain('HostnameOwned')
   })
 
-  it('for a route that gets the name from its listener', () => {
+  it('for a route that inherits the hostname from its listener', () => {
     const route = httpRoute('b/r', { hostnames: ['*.example', 'b.test'], parentRefs: [{ name: 'edge' }] })
     const { routes } = translated([
       owner,
@@ -214,14 +218,14 @@ describe('a rejected claim has no effect', () => {
   })
 })
 
-it('a namespace keeps its rank for a name, whatever a guest claims in between', () => {
+it('a recorded owner keeps its name, even if it recreates its Ingress after a guest', () => {
   const [guest, ...owned] = [at('b/b', 'x.example'), at('a/a', 'x.example', share('b')), at('a/c', 'x.example')]
   const { owners } = decideOwnership(claimantsOf(snapshot([owned[0], guest, owned[1]]), options))
   const later = claimantsOf(snapshot([guest, at('a/a', 'x.example')]), options)
   expect([...decideOwnership(later, owners).rejected.keys()]).toEqual(['Ingress b/b'])
 })
 
-describe('without the flag', () => {
+describe('without --host-ownership', () => {
   const aliased = (key, host) => at(key, host, { 'server-alias': 'x.example' })
   const aliases = (objects) =>
     translated(objects, simulatedOptions).value.servers.flatMap(({ host, aliases }) =>
@@ -230,28 +234,32 @@ describe('without the flag', () => {
 
   it.each([
     [
-      'an older alias of another namespace',
+      'loses to an older alias of another namespace',
       [aliased('a/a', 'z.test'), aliased('b/b', 'b.test')],
       ['x.example of z.test'],
     ],
-    ['an older route of another namespace', [routeAt('a/r', 'x.example'), aliased('b/b', 'b.test')], []],
+    ['loses to an older route of another namespace', [routeAt('a/r', 'x.example'), aliased('b/b', 'b.test')], []],
     [
-      'no TLS name',
+      'does not lose to an older spec.tls entry',
       [{ ...site('a/a'), spec: { tls: [{ hosts: ['x.example'] }] } }, aliased('b/b', 'b.test')],
       ['x.example of b.test'],
     ],
-    ['any host', [aliased('b/b', 'b.test'), at('a/a', 'x.example')], []],
-    ['no newer route', [aliased('b/b', 'b.test'), routeAt('a/r', 'x.example')], ['x.example of b.test']],
+    ['loses to a host, even a newer one', [aliased('b/b', 'b.test'), at('a/a', 'x.example')], []],
     [
-      'no wildcard, which is less specific',
+      'does not lose to a newer route',
+      [aliased('b/b', 'b.test'), routeAt('a/r', 'x.example')],
+      ['x.example of b.test'],
+    ],
+    [
+      'does not lose to an older wildcard, which is less specific',
       [at('a/a', '*.example'), routeAt('a/r', '*.example'), aliased('b/b', 'b.test')],
       ['x.example of b.test'],
     ],
-  ])('an alias gives way to %s', (_, objects, kept) => {
+  ])('an alias %s', (_, objects, kept) => {
     expect(aliases(objects)).toEqual(kept)
   })
 
-  it('hosts and routes give way to nothing', () => {
+  it('hosts and routes are never rejected', () => {
     const { value, accepted } = translated(
       [aliased('a/a', 'a.test'), routeAt('b/r', 'x.example'), at('c/c', 'x.example')],
       simulatedOptions,
@@ -271,11 +279,11 @@ describe('the webhook', () => {
   ])
 
   it.each([
-    ['a claim of another namespace', at('c/c', 'x.example', {}, { path: '/c', uid }), false],
-    ['an older Ingress that adds the host', at('old/old', 'x.example', {}, { path: '/c', uid }), false],
-    ['the owner, beside a guest and a rejected claim', owner, true],
-    ['a guest', at('guest/h', 'x.example', {}, { path: '/h', uid }), true],
-  ])('answers %s', (_, object, isAllowed) => {
+    ['rejects a new Ingress for the host of another namespace', at('c/c', 'x.example', {}, { path: '/c', uid }), false],
+    ['rejects an older Ingress that adds the host', at('old/old', 'x.example', {}, { path: '/c', uid }), false],
+    ['admits the owner, although a guest and a rejected claim exist', owner, true],
+    ['admits a guest', at('guest/h', 'x.example', {}, { path: '/h', uid }), true],
+  ])('%s', (_, object, isAllowed) => {
     expect(admitIngress(cluster, object, options)).toMatchObject({
       isAllowed,
       message: expect.stringMatching(isAllowed ? /^$/ : /^spec.rules\[0\].host: x.example/),
@@ -283,7 +291,7 @@ describe('the webhook', () => {
     expect(admitIngress(cluster, object, simulatedOptions).isAllowed).toBe(true)
   })
 
-  it('answers routes', () => {
+  it('rejects a route for an owned host, and admits one for a free host', () => {
     const whyForeign = (claimant) => whyNotAdmitted(claimant, claimantsOf(cluster, options))
     const answers = ['x.example', 'free.example'].map((name) =>
       admitRoute(cluster, routeAt('c/r', name), options, whyForeign),

@@ -9,7 +9,7 @@ const modules = {
 }
 
 describe('use-geoip2', () => {
-  it('gives each database its variables', () => {
+  it('renders the variables of each known database', () => {
     const { text } = shop({ configMap: { 'use-geoip2': 'true' }, options: { modules } })
     expect(text).toContain('load_module /usr/lib/nginx/modules/ngx_http_geoip2_module.so;')
     expect(text).toMatch(
@@ -20,22 +20,22 @@ describe('use-geoip2', () => {
     expect(text).not.toContain('auto_reload')
   })
 
-  it('reads changed databases again', () => {
+  it('renders auto_reload for geoip2-autoreload-in-minutes', () => {
     const data = { 'use-geoip2': 'true', 'geoip2-autoreload-in-minutes': '5' }
     expect(shop({ configMap: data, options: { modules } }).text).toContain('auto_reload 5m;')
   })
 
-  it('loads nothing while it is off', () => {
+  it('does not load the module by default', () => {
     expect(shop({ options: { modules } }).text).not.toContain('geoip2')
   })
 
-  it('is a problem and nothing else without the module or a database', () => {
+  it('is reported and has no effect without the module', () => {
     const { text, problems } = shop({ configMap: { 'use-geoip2': 'true' } })
     expect(text).not.toContain('geoip2')
     expect(problems.map(({ code, path }) => [code, path])).toEqual([['NGX_SETTING_UNAVAILABLE', 'data["use-geoip2"]']])
   })
 
-  it('lets headers name its variables, which nginx does not know otherwise', () => {
+  it('allows its variables in proxy-set-headers only while it is enabled', () => {
     const headers = configMap('ingress/headers', { 'X-Country': '$geoip2_city_country_code' })
     const data = { 'proxy-set-headers': 'ingress/headers' }
     const on = shop({ configMap: { ...data, 'use-geoip2': 'true' }, objects: [headers], options: { modules } })

@@ -5,7 +5,7 @@ import { defaultSettings, parseSettings } from './parse.ts'
 import { settings } from './registry.ts'
 
 describe('settings of the main ConfigMap', () => {
-  it('know all 194 keys of the original', () => {
+  it('include all 194 keys of ingress-nginx', () => {
     expect(Object.keys(settings).filter((key) => key !== 'end-refused-sessions')).toHaveLength(194)
   })
 
@@ -13,7 +13,7 @@ describe('settings of the main ConfigMap', () => {
     expect(parseSettings(undefined)).toEqual({ value: defaultSettings, problems: [] })
   })
 
-  it('change nothing for keys that nobody knows, also those of objects, and say which was meant', () => {
+  it('ignore unknown keys, including "constructor", and suggest the nearest key', () => {
     const { value, problems } = parseSettings({ nonsense: 'x', constructor: 'x', 'proxy-body-sise': '8m' })
     expect(value).toEqual(defaultSettings)
     expect(problems.map(({ code, message }) => [code, message])).toEqual([
@@ -24,32 +24,32 @@ describe('settings of the main ConfigMap', () => {
   })
 
   const bad: readonly (readonly [string, string, string])[] = [
-    ['use-gzip', 'yes', 'a flag that is none'],
+    ['not a boolean', 'yes', 'a flag that is none'],
     ['keep-alive', '75s', 'a number with a unit'],
     ['ssl-protocols', 'TLSv1.2; return 299', 'a directive in a list'],
-    ['worker-processes', 'many', 'a word for a number'],
-    ['http-redirect-code', '303', 'a status that is not admitted'],
-    ['global-auth-method', 'GETX', 'a method that is none'],
-    ['log-format-stream', 'a$', 'a dollar without a name'],
+    ['not a number', 'many', 'a word for a number'],
+    ['an unsupported status', '303', 'a status that is not admitted'],
+    ['not an HTTP method', 'GETX', 'a method that is none'],
+    ['a $ without a name', 'a$', 'a dollar without a name'],
   ]
-  it.each(bad)('%s: %s (%s) leaves the default with a warning', (key, value) => {
+  it.each(bad)('%s: %s (%s) keeps the default, with a warning', (key, value) => {
     const parsed = parseSettings({ [key]: value })
     expect(parsed.value).toEqual(defaultSettings)
     expect(parsed.problems).toHaveLength(1)
   })
 
-  it('keep an allow list closed of which nothing parses, and the good part of any list', () => {
+  it('allow no client if an allow list has no valid item, and keep the valid items of a list', () => {
     const { value } = parseSettings({ 'whitelist-source-range': 'bad', 'block-cidrs': '192.0.2.0/24, bad' })
     expect(value['whitelist-source-range']).toEqual(['0.0.0.0/32'])
     expect(value['block-cidrs']).toEqual(['192.0.2.0/24'])
   })
 
-  it('on and off of buffering may be written in either case', () => {
+  it('accept on and off in any letter case for buffering', () => {
     const { value, problems } = parseSettings({ 'proxy-buffering': 'On', 'proxy-request-buffering': 'OFF' })
     expect([value['proxy-buffering'], value['proxy-request-buffering'], problems]).toEqual(['on', 'off', []])
   })
 
-  it('an empty flag is false, also where true is the default', () => {
+  it('treat an empty boolean as false, even if the default is true', () => {
     const { value, problems } = parseSettings({ hsts: '', 'ssl-redirect': ' ' })
     expect([value.hsts, value['ssl-redirect'], problems]).toEqual([false, false, []])
   })
@@ -67,13 +67,13 @@ describe('settings of the main ConfigMap', () => {
       ],
     ],
     ['annotations-risk-level', 'Huge', 'Low'],
-  ] as const)('%s: %s holds in part, with a warning', (key, text, good) => {
+  ] as const)('%s: %s is partly applied or replaced, with a warning', (key, text, good) => {
     const { value, problems } = parseSettings({ [key]: text })
     expect(value[key]).toEqual(good)
     expect(problems.map(({ code }) => code)).toEqual(['NGX_SETTING_VALUE'])
   })
 
-  it('report keys of modules that are not there', () => {
+  it('report a key whose module is not installed', () => {
     expect(parseSettings({ 'enable-brotli': 'true' }).problems[0]?.code).toBe('NGX_SETTING_UNAVAILABLE')
   })
 

@@ -1,4 +1,5 @@
-// The areas of settings: each adds its keys to the registry, reads good values, and keeps its default for bad ones.
+// Tests each group of ConfigMap keys: it is in the registry, parses valid values, and keeps its default for invalid
+// ones.
 
 import { describe, expect, it } from 'vitest'
 import { authSettings } from './auth.ts'
@@ -14,7 +15,7 @@ import { securitySettings } from './security.ts'
 import { tlsSettings } from './tls.ts'
 import { workerSettings } from './workers.ts'
 
-/** Area, its keys, one of them with a value that counts and what is read, and a value that does not count. */
+/** The group's name, its keys, a sample key, a valid value, its parsed form, and an invalid value. */
 const areas: readonly (readonly [string, object, keyof Settings, string, unknown, string])[] = [
   ['auth', authSettings, 'global-auth-method', 'HEAD', 'HEAD', 'HEAD; evil on'],
   ['compression', compressionSettings, 'gzip-level', ' 5 ', 5, 'five'],
@@ -27,8 +28,8 @@ const areas: readonly (readonly [string, object, keyof Settings, string, unknown
   ['workers', workerSettings, 'keep-alive', '33', 33, '33s'],
 ]
 
-describe.each(areas)('the area %s', (_, area, key, text, value, bad) => {
-  it('is in the registry with all its keys, each with a summary and what it expects', () => {
+describe.each(areas)('the %s settings', (_, area, key, text, value, bad) => {
+  it('are all in the registry, each with a summary and a description of valid values', () => {
     expect(Object.keys(area)).toContain(key)
     for (const [name, setting] of Object.entries(area) as [keyof Settings, Setting<unknown>][]) {
       expect(settings[name], name).toBe(setting)
@@ -37,11 +38,11 @@ describe.each(areas)('the area %s', (_, area, key, text, value, bad) => {
     }
   })
 
-  it(`reads ${key}: ${text}`, () => {
+  it(`parse ${key}: ${text}`, () => {
     expect(parseSettings({ [key]: text })).toEqual({ value: { ...defaultSettings, [key]: value }, problems: [] })
   })
 
-  it(`keeps the default of ${key} when it is ${bad}, and says so`, () => {
+  it(`keep the default of ${key} for the value ${bad}, with a warning`, () => {
     const { value: read, problems } = parseSettings({ [key]: bad })
     expect(read).toEqual(defaultSettings)
     expect(problems.map(({ code }) => code)).toEqual(['NGX_SETTING_VALUE'])

@@ -43,11 +43,21 @@ it.each([
 })
 
 it.each([
-  ['the passthrough port, once passthrough is on', 442, { sslPassthrough: true }, false],
-  ['another port then', 8080, { sslPassthrough: true }, true],
-  ['the ports of Gateways, when they have no Services of their own', 20000, { gateway: { controllerName: 'x' } }, true],
-  ['the same without Gateway API', 20000, { gateway: undefined }, true],
-  ['any port, where its addresses are not known', 10254, { host: undefined, allowedLocalPorts: undefined }, true],
+  ['the passthrough port is forbidden if passthrough is on', 442, { sslPassthrough: true }, false],
+  ['port 8080 is allowed if passthrough is on', 8080, { sslPassthrough: true }, true],
+  [
+    'the Gateway port range is allowed if Gateways have no Services of their own',
+    20000,
+    { gateway: { controllerName: 'x' } },
+    true,
+  ],
+  ['the Gateway port range is allowed without Gateway API', 20000, { gateway: undefined }, true],
+  [
+    "the health port is allowed if the controller's addresses are unknown",
+    10254,
+    { host: undefined, allowedLocalPorts: undefined },
+    true,
+  ],
 ])("on the controller's address, %s", (_, port, more, isAllowed) => {
   const reason = whyForbidden({ address: '10.1.0.5', port, use: 'endpoint' }, { ...options, ...more })
   expect(reason).toEqual(isAllowed ? undefined : expect.stringContaining('10.1.0.5'))

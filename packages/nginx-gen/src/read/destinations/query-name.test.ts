@@ -3,7 +3,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { destinationName, parseDestinationName, renderDestinationResolver } from './query-name.ts'
 
 it.each(['a.example', 'a.example.', '10.0.0.1', 'x_.1.auth.other.destination.invalid'])(
-  'the host %s survives a query',
+  'encodes and decodes the host %s unchanged',
   (host) => {
     const query = { host, port: 8080, use: 'mirror', namespace: 'shop' }
     expect(parseDestinationName(destinationName(host, 8080, 'mirror', 'shop').toUpperCase())).toEqual(query)
@@ -15,11 +15,11 @@ it.each([
   'a.example_.80.other.shop.destination.invalid',
   'a.example_.123456.auth.shop.destination.invalid',
   'a.example_.80.auth.shop.destination.invalid.example',
-])('%s is no query of nginx', (name) => expect(parseDestinationName(name)).toBeUndefined())
+])('does not decode %s as a destination', (name) => expect(parseDestinationName(name)).toBeUndefined())
 
 it.each([
   [true, 'resolver 127.0.0.1:10246;'],
   [false, 'resolver 127.0.0.1:10246 ipv6=off;'],
-])('nginx asks the controller (IPv6: %s)', (ipv6, text) => {
+])('points the resolver directive at the controller (IPv6: %s)', (ipv6, text) => {
   expect(printConfig([renderDestinationResolver({ statusPort: 10246, ipv6 })]).trim()).toBe(text)
 })

@@ -6,7 +6,7 @@ it.each([
   ['search  shop.svc  svc.\noptions edns0 ndots:15\n', ['shop.svc', 'svc'], 15],
   ['search old\n\tdomain new # comment\noptions ndots:2\n options ndots:3', ['new'], 3],
   ['# search a\n; options ndots:5\nsearch .', [], 1],
-])('reads %j', (text, domains, ndots) => expect(parseSearchList(text)).toEqual({ domains, ndots }))
+])('parses the resolv.conf %j', (text, domains, ndots) => expect(parseSearchList(text)).toEqual({ domains, ndots }))
 
 it.each([
   ['api', ['api.shop.svc', 'api.svc', 'api']],

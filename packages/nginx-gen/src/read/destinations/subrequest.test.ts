@@ -36,7 +36,7 @@ it.each([
   ['http://1.example/', false],
   ['http://sso1/', false],
   ['http://$host/', false],
-])('%s is forbidden by its text: %s', (url, isForbidden) => {
+])('forbids %s without resolving it: %s', (url, isForbidden) => {
   expect(whyForbiddenUrl(url, 'auth', options) !== undefined).toBe(isForbidden)
 })
 
@@ -49,7 +49,7 @@ function render(subrequest, more = {}, snippet = '') {
   const argumentsOf = (name) => directives.find((one) => one.name === name)?.args
   const [map] = plainTree([http])
   expect(map.args).toEqual(['$auth_target', argumentsOf('proxy_pass')[0]])
-  /** What `proxy_pass` gets for an expanded URL, as nginx evaluates the map. */
+  /** Evaluates the map as nginx does, and returns what `proxy_pass` receives for an expanded URL. */
   const passes = (url) => {
     for (const { name, args } of map.children.filter(({ name }) => name.startsWith('~*'))) {
       const groups = new RegExp(name.slice(2).replace('\\z', '$'), 'i').exec(url)
@@ -68,7 +68,7 @@ describe("a tenant's URL", () => {
     ['https://10.0.0.1:8443?a', 'https://10.0.0.1_.8443.auth.shop.destination.invalid:8443?a'],
   ])('%s is resolved by the controller', (url, target) => expect(render().passes(url)).toBe(target))
 
-  it('keeps its own name for SNI', () => {
+  it('keeps its original host name for SNI', () => {
     expect(render().argumentsOf('resolver')).toContain('127.0.0.1:10246')
     expect(render().argumentsOf('proxy_ssl_name')).toEqual(['sso.example'])
   })
@@ -77,7 +77,7 @@ describe("a tenant's URL", () => {
     expect(render().map.children.map(({ name }) => name)).toContain('volatile')
   })
 
-  it('is not exempt because of another upstream, or another block of its name', () => {
+  it('is still checked if http-snippet has another upstream, or a geo block of the same name', () => {
     const { passes } = render({}, {}, 'upstream other { server 192.0.2.1; } geo sso.example { default 0; }')
     expect(passes('http://sso.example/')).toContain('destination.invalid')
   })
@@ -85,10 +85,15 @@ describe("a tenant's URL", () => {
 
 it.each([
   ["an administrator's URL", { isTrusted: true }],
-  ['an address, which the policy has already seen', { url: 'http://192.0.2.1/' }],
-  ['an upstream of http-snippet', {}, {}, 'upstream other { server a; } upstream sso.example { server 192.0.2.1; }'],
-  ['any URL where the controller does not resolve', {}, { host: undefined }],
-])('%s is used as it is', (_, subrequest, more, snippet) => {
+  ['an IP address, which the policy has already checked,', { url: 'http://192.0.2.1/' }],
+  [
+    'an upstream defined in http-snippet',
+    {},
+    {},
+    'upstream other { server a; } upstream sso.example { server 192.0.2.1; }',
+  ],
+  ['any URL, if the controller has no resolver,', {}, { host: undefined }],
+])('%s is passed on unchanged', (_, subrequest, more, snippet) => {
   const { passes, directives } = render(subrequest, more, snippet)
   expect(passes('https://sso.example/a')).toBe('https://sso.example/a')
   expect(directives.map(({ name }) => name)).not.toContain('resolver')
@@ -96,7 +101,7 @@ it.each([
 
 describe.each([true, false])('after variables are expanded (trusted: %s)', (isTrusted) => {
   it.each(['http://unix:/run/control.sock:/', 'http://a/ HTTP/1.0', 'http://a/\r\nX: y', 'http://a/\n', 'file:///a'])(
-    '%j goes nowhere',
+    '%j does not reach proxy_pass',
     (url) => expect(render({ isTrusted }).passes(url)).toBe(''),
   )
 })
@@ -108,7 +113,7 @@ it.each([
   ],
   [['$hostname $my_host'], ['$hostname', '$my_host']],
   [['$host$request_uri', '$http_x_user', '$cookie_session', 'text'], []],
-])('in the headers %j, a line break in %j answers 400', (headers, variables) => {
+])('for the headers %j, returns 400 if one of %j has a line break', (headers, variables) => {
   const checks = render({ headers }).directives.filter(({ name }) => name === 'if')
   expect(checks.map(({ args }) => args[0])).toEqual(variables)
   for (const { args, children } of checks) {

@@ -7,6 +7,6 @@ it.each([
   ['routed', { balancing: 'dynamic' }, 'data'],
   ['routed', { balancing: 'dynamic', routeData: true, extraFamilies: [{}] }, 'data'],
   ['route-data', { balancing: 'dynamic', routeData: true }, 'data'],
-])('%s is the form of %j with %s routes', (form, options, routes) => {
+])('chooses the form %s for %j with %s routes', (form, options, routes) => {
   expect(chooseForm(options, routes)).toBe(form)
 })

@@ -17,7 +17,7 @@ it.each([
 it.each([
   ['1.26.3', false],
   ['1.27.1', true],
-])('nginx %s sends a late GOAWAY without our help: %s', (nginxVersion, isLeftToNginx) => {
+])('nginx %s sends a late GOAWAY without help from Lua: %s', (nginxVersion, isLeftToNginx) => {
   expect(shop({ options: { nginxVersion } }).text.includes('leave_to_nginx')).toBe(isLeftToNginx)
 })
 
@@ -35,7 +35,7 @@ it.each(
     [balancing, '1.29.7', 'keepalive 0;'],
   ]),
 )(
-  'with %s balancing, nginx %s gives no other name a connection that was verified for one',
+  'with %s balancing on nginx %s, a backend TLS connection is not reused for another server name',
   (balancing, nginxVersion, line) => {
     const annotations = { 'backend-protocol': 'HTTPS', 'configuration-snippet': 'proxy_ssl_name $host;' }
     const { text } = shop({ annotations, configMap: withSnippets, options: { balancing, nginxVersion } })
@@ -46,7 +46,7 @@ it.each(
   },
 )
 
-it('a newer nginx keeps no connections with upstream-keepalive-connections: 0', () => {
+it('upstream-keepalive-connections: 0 renders keepalive 0 on nginx 1.30', () => {
   const configMap = { 'upstream-keepalive-connections': '0' }
   expect(shop({ configMap, options: { nginxVersion: '1.30.0' } }).text).toContain('keepalive 0;')
 })

@@ -44,7 +44,7 @@ it.each([
   [{ 'configuration-snippet': 'add_header a b;' }, {}, '/admin', 200, 200],
   [{ 'auth-type': 'basic', canary: 'true' }, {}, '/admin', 200, 200],
 ])(
-  'a rejected Ingress with %j under %j leaves %s with %i, and the rest of the host with %i',
+  'a rejected Ingress with %j, the settings %j and the path %s gives %i there, and %i on the rest of the host',
   (annotations, data, path, ...statuses) => {
     const rejected = site('admin', { ...annotations, 'limit-rps': 'many' }, { host: 'a.example.org', path })
     const translation = translated([site('a', { 'enable-global-auth': 'false' }), rejected, settings(data)])
@@ -62,7 +62,7 @@ it('a denial omits the hosts and paths that got its Ingress rejected', () => {
   ])
 })
 
-describe('an Ingress with access rules that is above a budget denies its paths, and no others', () => {
+describe('an Ingress with access rules that exceeds a limit returns 503 on its own paths only', () => {
   const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
   const long = (at) => `/${at}${'x'.repeat(1000)}`
   const addPaths = (paths) => (spec) => {
@@ -91,7 +91,7 @@ describe('an Ingress with access rules that is above a budget denies its paths, 
     expect(translation.refused).toMatchObject([{ name: 'admin' }])
   })
 
-  it('no server block for a named capture group', () => {
+  it('a named capture group with no server block left', () => {
     const annotations = { 'auth-url': 'http://auth.example/', 'use-regex': 'true' }
     const late = site('admin', annotations, { host: 'a.example.org', path: '/admin/(?<rest>.*)', minute: 5 })
     const translation = translated([site('a'), late], { maxServerBlocks: 0 })
@@ -99,7 +99,7 @@ describe('an Ingress with access rules that is above a budget denies its paths, 
   })
 })
 
-describe('the budget of server blocks', () => {
+describe('--max-server-blocks', () => {
   const ca = secret('shop/ca', { 'ca.crt': pem.certificate })
   const blocks = ({ value }) => renderRouted(value).hosts.filter(({ kind }) => kind === 'static').length
 
@@ -118,7 +118,7 @@ describe('the budget of server blocks', () => {
     ]).toEqual([1, 0])
   })
 
-  it('goes to the older Ingresses of each namespace, and one over it denies', () => {
+  it('favours the older Ingresses of each namespace, and denies a protected one over the limit', () => {
     const tls = { 'auth-tls-secret': 'shop/ca' }
     const objects = [
       site('a', tls, { minute: 2 }),

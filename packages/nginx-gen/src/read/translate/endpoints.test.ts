@@ -16,7 +16,7 @@ function endpoints(one: Service, slices: readonly EndpointSlice[], port = '80', 
 describe('endpoints of a Service port', () => {
   const tea = service('shop/tea')
 
-  it('are those that are ready, or do not say', () => {
+  it('include those that are ready or have no ready condition', () => {
     const slice = endpointSlice('shop/tea', [
       '10.0.0.1',
       { addresses: ['10.0.0.2'], conditions: { ready: false } },
@@ -29,12 +29,12 @@ describe('endpoints of a Service port', () => {
     expect(endpoints(tea, [endpointSlice('shop/tea', ['10.0.0.1'])], port)).toEqual(['10.0.0.1:8080'])
   })
 
-  it('are listed once, also where two slices have them', () => {
+  it('are listed once, even if two slices have them', () => {
     const slices = ['a', 'b'].map((suffix) => endpointSlice('shop/tea', ['10.0.0.1'], { suffix }))
     expect(endpoints(tea, slices)).toEqual(['10.0.0.1:8080'])
   })
 
-  it('never are addresses of the controller itself', () => {
+  it('exclude loopback addresses', () => {
     expect(endpoints(tea, [endpointSlice('shop/tea', ['127.0.0.1', '10.0.0.1'])])).toEqual(['10.0.0.1:8080'])
   })
 
@@ -52,7 +52,7 @@ describe('endpoints of a Service port', () => {
     expect(endpoints(service('shop/tea', { type: 'ExternalName', externalName }), [])).toEqual(expected)
   })
 
-  it('are those of the zone where all have hints', () => {
+  it('are those hinted for the zone with PreferClose, or all if the zone has none', () => {
     const hinted = (address: string, zone: string) => ({ addresses: [address], hints: { forZones: [{ name: zone }] } })
     const near = service('shop/tea', { trafficDistribution: 'PreferClose' })
     const slice = endpointSlice('shop/tea', [hinted('10.0.0.1', 'a'), hinted('10.0.0.2', 'b')])

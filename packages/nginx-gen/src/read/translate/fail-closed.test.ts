@@ -1,5 +1,5 @@
-// One property for every annotation and ConfigMap key that the registries mark as protective: a value that cannot be
-// applied is reported, and never lets in more than a valid one would.
+// A property test for every annotation and ConfigMap key that is marked `protective`: an invalid value is reported, and
+// never admits more clients than a valid one would.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import fc from 'fast-check'
@@ -32,7 +32,7 @@ const base = {
 }
 const modules = { brotli: false, geoip2: undefined, modsecurity: { rules: '/rules', coreRules: '/core' } }
 
-/** Those that keep serving, at their strictest. All others must deny. */
+/** The keys that keep serving with their strictest setting, each with a check for that. All others must deny. */
 const strictest = {
   satisfy: (text) => !text.includes('satisfy any'),
   'enable-global-auth': (text) => text.includes('auth_request /'),
@@ -77,12 +77,12 @@ function isDenied({ translation }) {
   return server === undefined || server.locations.every(({ denied }) => denied !== undefined)
 }
 
-it('the Ingress of these tests is served while every value is valid', () => {
+it('the base Ingress of these tests is served if every value is valid', () => {
   const built = shop({ ...base, options: { modules } })
   expect([isDenied(built), built.problems]).toEqual([false, []])
 })
 
-it('an annotation about access is protective, unless it only adjusts another one', () => {
+it('every annotation in the access group is protective, unless it only adjusts another one', () => {
   const adjusting = [
     /^auth-(signin|cache|keepalive)\b/,
     /^auth-(proxy-set-headers|request-redirect|always-set-cookie|realm)$/,
@@ -104,7 +104,7 @@ it.each(subjects)('an invalid $name fails closed', ({ name, isInvalid, input }) 
   )
 })
 
-it('a running controller keeps the last good value', () => {
+it('a running controller keeps the last good global-auth-url if the new one is invalid', () => {
   const good = { 'global-auth-url': 'http://gate.example/' }
   const { value, problems } = withLastGoodSettings(
     snapshotOf([configMap('a/b', { 'global-auth-url': 'gate' })]),
@@ -118,7 +118,7 @@ it('a running controller keeps the last good value', () => {
 it.each([
   ['deny 10.0.0.0/33;', true],
   ['expires never;', false],
-])('when nginx rejects the server-snippet %s, denied is %s', (text, denied) => {
+])('if nginx rejects the server-snippet %s, Ingresses are denied: %s', (text, denied) => {
   const data = { 'server-snippet': text }
   const snapshot = withoutLeftOut(snapshotOf([configMap('a/b', data)]), 'a/b', new Map(Object.entries(data)))
   expect(isDenied(shop({ configMap: mainConfigMap(snapshot, 'a/b').data }))).toBe(denied)
@@ -127,7 +127,7 @@ it.each([
 it.each([
   ['On', true],
   ['DetectionOnly', false],
-])('without the module, SecRuleEngine %s denies: %s', (mode, denied) => {
+])('without the ModSecurity module, SecRuleEngine %s denies the Ingress: %s', (mode, denied) => {
   const rules = { 'enable-modsecurity': 'true', 'modsecurity-snippet': `SecRuleEngine ${mode}` }
   expect(isDenied(shop({ configMap: rules }))).toBe(denied)
   expect(isDenied(shop({ configMap: base.configMap, annotations: rules }))).toBe(denied)

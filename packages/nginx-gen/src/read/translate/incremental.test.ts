@@ -1,4 +1,4 @@
-// What `createTranslator` and `createRenderer` keep from one snapshot to the next never changes what they say.
+// Tests that the caches of `createTranslator` and `createRenderer` never change their output.
 
 import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { ingress, service, endpointSlice as slice } from '@kubewire/kube-model/testing'
@@ -15,7 +15,7 @@ const prefix = 'nginx.ingress.kubernetes.io/'
 const hosts = ['tea.example', 'b.example.org', '*.tea.example', ''] as const
 const options = { watchWithoutClass: true, configMap: 'shop/settings', sslPassthrough: true }
 
-/** Every kind of thing that one Ingress does to what others have made. */
+/** Annotations that cover every kind of effect that one Ingress can have on the results of others. */
 const annotations = fc.constantFrom<{ readonly [name: string]: string }>(
   {},
   { 'proxy-read-timeout': '70' },
@@ -88,8 +88,8 @@ const change = fc.oneof(
   { weight: 1, arbitrary: fc.oneof(anIngress, others).map((object) => ({ kind: 'drop' as const, object })) },
 )
 
-describe('A translator and a renderer with a memory', () => {
-  it('say after every change of any sequence what a fresh translation and rendering say', () => {
+describe('An incremental translator and renderer', () => {
+  it('give the same output as a fresh translation after every change of a random sequence', () => {
     fc.assert(
       fc.property(fc.array(change, { minLength: 2, maxLength: 14 }), (changes) => {
         const translator = createTranslator(options)
@@ -111,7 +111,7 @@ describe('A translator and a renderer with a memory', () => {
     )
   })
 
-  it('leave the servers of other hosts the same objects', () => {
+  it('reuse the server objects of unchanged hosts', () => {
     const hosted = (name: string, host: string, timeout: string): KubeObject =>
       ingress(
         `shop/${name}`,
@@ -130,7 +130,7 @@ describe('A translator and a renderer with a memory', () => {
   })
 })
 
-describe('A translator with a memory', () => {
+describe('An incremental translator', () => {
   const main = ingress('shop/main', { rules: [{ host: 'a.example.org', http: { paths: [rootTo('tea')] } }] })
   const canary = (weight: string): KubeObject =>
     ingress(
@@ -140,7 +140,7 @@ describe('A translator with a memory', () => {
     )
   const around = [service('shop/tea'), service('shop/milk'), slice('shop/tea', ['10.20.3.4'])]
 
-  it('gives another backend, not a changed one, when a canary comes, changes and goes', () => {
+  it('updates the main backend when a canary is added, changed and removed, without mutating earlier results', () => {
     const translator = createTranslator(options)
     const told = [[], [canary('0')], [canary('100')], []].map((more) => {
       const { value } = translator.translate(snapshotOf([main, ...around, ...more]))

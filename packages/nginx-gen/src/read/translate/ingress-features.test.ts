@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { translateCluster } from '../../generate/translate-cluster.ts'
 import { ingressFeatures } from './ingress-features.ts'
 
-test('an Ingress read by itself says what its locations in the model say', () => {
+test('ingressFeatures returns the same values as the locations of that Ingress in the model', () => {
   const backend = { service: { name: 'tea', port: { number: 80 } } }
   const paths = [{ path: '/', pathType: 'Prefix', backend }]
   const annotations = { 'nginx.ingress.kubernetes.io/proxy-read-timeout': '120' }

@@ -9,7 +9,7 @@ const classes: readonly KubeObject[] = [
   { kind: 'IngressClass', metadata: { name: 'other' }, spec: { controller: 'example.org/other' } } as KubeObject,
 ]
 
-/** Names of the selected Ingresses in order. */
+/** Returns the names of the selected Ingresses, in order. */
 function selected(objects: readonly KubeObject[], options: Partial<ControllerOptions> = {}): readonly string[] {
   const snapshot = snapshotOf([...classes, ...objects])
   return selectIngresses(snapshot, { ...defaultControllerOptions, ...options }).value.map(
@@ -23,39 +23,54 @@ const byAnnotation = (name: string, value: string) =>
 
 describe('the class of an Ingress', () => {
   const rows: readonly (readonly [string, KubeObject, Partial<ControllerOptions>, boolean])[] = [
-    ['our IngressClass is ours', byField('a', 'nginx'), {}, true],
-    ['another controller’s is not', byField('a', 'other'), {}, false],
-    ['an unknown one is not', byField('a', 'gone'), {}, false],
+    ['selects an IngressClass of this controller', byField('a', 'nginx'), {}, true],
+    ['ignores an IngressClass of another controller', byField('a', 'other'), {}, false],
+    ['ignores an unknown IngressClass', byField('a', 'gone'), {}, false],
     [
-      'by name, its controller does not count',
+      'selects an IngressClass of another controller with --ingress-class-by-name',
       byField('a', 'other'),
       { classByName: true, ingressClass: 'other' },
       true,
     ],
-    ['the annotation counts without a field', byAnnotation('a', 'nginx'), {}, true],
-    ['the annotation of another class does not', byAnnotation('a', 'x'), {}, false],
-    ['an empty annotation is a class of its own', byAnnotation('a', ''), { watchWithoutClass: true }, false],
-    ['none is not ours', ingress('shop/a', {}), {}, false],
-    ['none is ours where we watch for that', ingress('shop/a', {}), { watchWithoutClass: true }, true],
-    ['the field is ignored where classes cannot be read', byField('a', 'nginx'), { hasIngressClasses: false }, false],
+    ['selects by the class annotation if ingressClassName is absent', byAnnotation('a', 'nginx'), {}, true],
+    ['ignores a class annotation with another value', byAnnotation('a', 'x'), {}, false],
+    [
+      'ignores an empty class annotation, even with --watch-ingress-without-class',
+      byAnnotation('a', ''),
+      { watchWithoutClass: true },
+      false,
+    ],
+    ['ignores an Ingress without a class', ingress('shop/a', {}), {}, false],
+    [
+      'selects an Ingress without a class with --watch-ingress-without-class',
+      ingress('shop/a', {}),
+      { watchWithoutClass: true },
+      true,
+    ],
+    [
+      'does not select by ingressClassName if IngressClasses cannot be read',
+      byField('a', 'nginx'),
+      { hasIngressClasses: false },
+      false,
+    ],
   ]
   it.each(rows)('%s', (_, object, options, isOurs) => {
     expect(selected([object], options)).toEqual(isOurs ? ['a'] : [])
   })
 
-  it('the field beats the annotation, whatever that says', () => {
+  it('ingressClassName takes precedence over the class annotation', () => {
     const both = ingress('shop/a', { ingressClassName: 'other' }, { 'kubernetes.io/ingress.class': 'nginx' })
     expect(selected([both])).toEqual([])
   })
 })
 
-describe('which Ingresses are watched', () => {
-  it('only those of one namespace where that is wanted', () => {
+describe('selectIngresses', () => {
+  it('selects only the namespace of --watch-namespace', () => {
     const objects = [ingress('shop/a', {}), ingress('other/b', {})]
     expect(selected(objects, { watchWithoutClass: true, watchNamespace: 'other' })).toEqual(['b'])
   })
 
-  it('only those of namespaces with fitting labels', () => {
+  it('selects only the namespaces that match --watch-namespace-selector', () => {
     const objects = [
       ingress('shop/a', {}),
       ingress('other/b', {}),
@@ -65,7 +80,7 @@ describe('which Ingresses are watched', () => {
     expect(selected(objects, { watchWithoutClass: true, watchNamespaceSelector: 'team=tea' })).toEqual(['a'])
   })
 
-  it('no catch-all where that is switched off', () => {
+  it('rejects an Ingress with a default backend under --disable-catch-all', () => {
     const objects = [ingress('shop/a', { defaultBackend: { service: { name: 'x', port: { number: 1 } } } })]
     expect(selected(objects, { watchWithoutClass: true, disableCatchAll: true })).toEqual([])
   })
@@ -76,16 +91,16 @@ describe('which Ingresses are watched', () => {
     ['a path with a line break', { rules: [{ http: { paths: [{ path: '/a\n/b' }] } }] }],
     ['a host with a brace', { rules: [{ host: 'a{b' }] }],
     ['a TLS host with Lua', { tls: [{ hosts: ['x_by_lua_block'] }] }],
-    ['a Secret in the token folder', { tls: [{ secretName: '/var/run/secrets/token' }] }],
-    ['a path longer than any honest one', { rules: [{ http: { paths: [{ path: `/${'a'.repeat(2000)}` }] } }] }],
+    ['a Secret name with the service account token directory', { tls: [{ secretName: '/var/run/secrets/token' }] }],
+    ['a path of 2,000 characters', { rules: [{ http: { paths: [{ path: `/${'a'.repeat(2000)}` }] } }] }],
   ]
-  it.each(hostile)('%s sets the Ingress aside', (_, spec) => {
+  it.each(hostile)('rejects an Ingress with %s', (_, spec) => {
     expect(selected([ingress('shop/a', spec)], { watchWithoutClass: true })).toEqual([])
   })
 })
 
 describe('the order of Ingresses', () => {
-  it('is by age, then by name from the end of the alphabet', () => {
+  it('is oldest first, then by descending name', () => {
     const at = (name: string, creationTimestamp: string) => {
       const one = ingress(`shop/${name}`, {})
       return { ...one, metadata: { ...one.metadata, creationTimestamp } }
