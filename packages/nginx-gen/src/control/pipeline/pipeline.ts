@@ -97,7 +97,7 @@ export class Pipeline {
     this.configure()
   }
 
-  /** The current settings. They and `frame` exist only after the first `update`. */
+  /** The current settings. They and `frame`, the base configuration, exist only after the first `update`. */
   get settings(): Settings {
     return this.#settings as Settings
   }

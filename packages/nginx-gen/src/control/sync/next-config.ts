@@ -13,8 +13,8 @@ import { wholeData } from './pending.ts'
 import { type AccessUpdate, pendingAccess } from './pending-access.ts'
 
 /**
- * What an nginx.conf was rendered from: its base configuration, and its settings classes (the named locations that
- * routes share).
+ * What an nginx.conf was rendered from: its base configuration (`frame`), and its settings classes (the named locations
+ * that routes share).
  */
 export interface RenderedConfig {
   readonly frame: WantedFrame

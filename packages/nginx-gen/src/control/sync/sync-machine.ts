@@ -35,8 +35,8 @@ export type SyncPhase =
   | 'reloading'
 
 /**
- * The configuration that nginx's workers have loaded: the ID of its base configuration, and the names of its settings
- * classes.
+ * The configuration that nginx's workers have loaded: the ID of its base configuration (`frame`), and the names of its
+ * settings classes.
  */
 export interface Loaded {
   readonly frame: string
