@@ -56,6 +56,20 @@ export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignor
  * use it in an extension file. The plugin runs in each server block that has a directive with its name.
  *
  * @throws Error if the name is invalid or `create` is missing
+ * @example
+ * ```ts
+ * import { definePlugin, pluginKit as dns } from '@kubewire/dns-core'
+ *
+ * const mail = definePlugin({
+ *   name: 'mail',
+ *   create: () => ({
+ *     handle({ name, type }) {
+ *       if (type !== dns.rrType.MX) return dns.next
+ *       return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
+ *     },
+ *   }),
+ * })
+ * ```
  */
 export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefinition<C> {
   if (typeof spec !== 'object' || spec === null)
