@@ -1,4 +1,4 @@
-// One case for each way in which a protection could be dropped. The seeded law is in test/libraries.
+// One case for each way in which an access rule could be lost. The corresponding property test is in test/libraries.
 
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
@@ -24,7 +24,10 @@ const main = (data) => ({ kind: 'ConfigMap', metadata: { name: 'main', namespace
 const ingressClass = (name, controller) => ({ kind: 'IngressClass', metadata: { name }, spec: { controller } })
 const snippetsOn = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
-/** `statuses` are those of a.test/admin, the rest of a.test, another host of its namespace, and another namespace. */
+/**
+ * Runs `generateNginx`. `statuses` lists the responses for a.test/admin, the rest of a.test, another host of the same
+ * namespace, and a host of another namespace.
+ */
 function generate(objects, options = {}, openHost = 'a.test') {
   const open = [
     site('shop/open', {}, { rules: [rule(openHost, '/'), rule('b.test', '/')] }),
@@ -64,15 +67,15 @@ describe('an Ingress that cannot be used', () => {
     ['an unquoted annotation', admin(unquoted), pathDenied],
     ['a list as an annotation', admin({ 'whitelist-source-range': ['10.0.0.0/8'] }), pathDenied],
     ['an allow list that is undefined', admin({ 'whitelist-source-range': undefined }), pathDenied],
-    ['a login that is undefined', admin({ 'auth-url': undefined }), pathDenied],
-    ['a protection beside its annotations', withMetadata({ annotations: null, ...misplaced }), hostClosed],
-    ['a protection among its labels', withMetadata({ annotations: {}, labels: misplaced }), hostClosed],
-    ['a removed API', { ...admin(), apiVersion: 'extensions/v1beta1' }, pathDenied],
+    ['an auth-url that is undefined', admin({ 'auth-url': undefined }), pathDenied],
+    ['an allow list next to its annotations', withMetadata({ annotations: null, ...misplaced }), hostClosed],
+    ['an allow list among its labels', withMetadata({ annotations: {}, labels: misplaced }), hostClosed],
+    ['a removed API version', { ...admin(), apiVersion: 'extensions/v1beta1' }, pathDenied],
     ['a misspelt kind', { ...admin(), kind: 'ingress' }, pathDenied],
     ['no kind', { ...admin(), kind: undefined }, pathDenied],
     ['no name', withMetadata({ name: undefined }), pathDenied],
-    ['a name like that of another Ingress', withMetadata({ name: ['open'] }), pathDenied],
-    ['a forgotten dash', admin(office, { rules: rule('a.test', '/admin') }), pathDenied],
+    ['a malformed name that resembles another Ingress', withMetadata({ name: ['open'] }), pathDenied],
+    ['rules that are not a list', admin(office, { rules: rule('a.test', '/admin') }), pathDenied],
     ['a list of hosts', withRule(rule(['a.test'], '/admin')), pathDenied],
     ['a URL as host', withRule(rule('https://a.test/\n', '/admin')), pathDenied],
     ['a path without a backend', withRule({ host: 'a.test', http: { paths: [{ path: '/admin' }] } }), pathDenied],
@@ -98,34 +101,34 @@ describe('an Ingress that cannot be used', () => {
       admin({}, { rules: [{ ...rule('a.test', '/admin'), annotations: misplaced }] }),
       hostClosed,
     ],
-    ['a space in the name of a protection', admin({ 'auth-url ': 'http://10.0.0.1/' }), hostClosed],
+    ['a space in the name of an auth annotation', admin({ 'auth-url ': 'http://10.0.0.1/' }), hostClosed],
     ['hosts in place of host', withRule({ ...rule(undefined, '/admin'), hosts: ['a.test'] }), hostClosed],
-    ['a path that no request has', withRule(rule('a.test', '//admin')), hostClosed],
-    ['a class that is no string', admin(office, { ingressClassName: 5 }), pathDenied],
-    ['a host that cannot be told', withRule(rule(5, '/admin')), '503 200 503 200'],
+    ['a path that can match no request', withRule(rule('a.test', '//admin')), hostClosed],
+    ['a class that is not a string', admin(office, { ingressClassName: 5 }), pathDenied],
+    ['a host that is a number', withRule(rule(5, '/admin')), '503 200 503 200'],
     ['a path without its slash', withRule(rule('a.test', 'admin')), hostClosed],
     ['a path with a line break', withRule(rule('a.test', '/admin\n')), hostClosed],
-    ['a path that is no string', withRule(rule('a.test', 5)), hostClosed],
+    ['a path that is not a string', withRule(rule('a.test', 5)), hostClosed],
     ['paths that are text', withRule({ host: 'a.test', http: { paths: '/admin' } }), hostClosed],
     ['http that is text', withRule({ host: 'a.test', http: '/admin' }), hostClosed],
     ['annotations that are text', withMetadata({ annotations: 'a=b' }), hostClosed],
     ['metadata that is text', { ...admin(), metadata: 'admin' }, hostClosed],
-    ['a snippet that is no string', admin({ 'server-snippet': 5 }), hostClosed],
+    ['a snippet that is not a string', admin({ 'server-snippet': 5 }), hostClosed],
     ['broken YAML', 'kind: Ingress\nspec:\n  rules:\n  - host: a.test\n   http: [', hostClosed],
     ['broken JSON', JSON.stringify(admin()).slice(0, -1), hostClosed],
     [
-      'one path of two that is no string',
+      'one of two paths that is not a string',
       withRule({ host: 'a.test', http: { paths: [{ path: '/x', backend }, { path: 5 }] } }),
       hostClosed,
     ],
     [
-      'one rule of two with such a path',
+      'one of two rules whose path is not a string',
       admin(office, { rules: [rule('a.test', '/x'), rule('a.test', 5)] }),
       hostClosed,
     ],
     ['a path that looks like configuration', withRule(rule('a.test', '/admin root x;')), hostClosed],
     [
-      'one snippet among its annotations that is no string',
+      'a snippet that is not a string, next to a valid annotation',
       admin({ 'app-root': '/a', 'server-snippet': 5 }),
       hostClosed,
     ],
@@ -153,18 +156,18 @@ describe('an Ingress that cannot be used', () => {
     ['is a canary', admin({ ...office, canary: true })],
     ['belongs to another controller', [admin(unquoted, { ingressClassName: 'b' }), ingressClass('b', 'example.org/b')]],
     [
-      'may be the internal twin of a served one',
+      'has a mistyped class and the same path as a served Ingress',
       admin(office, { ingressClassName: 'ngnix', rules: [rule('a.test', '/')] }),
     ],
     [
-      'may belong to another controller, as does its host',
+      'has a mistyped class and a host that is not served',
       admin(office, { ingressClassName: 'ngnix', rules: [rule('d.test', '/')] }),
     ],
     ['is a broken document of another kind', 'kind: Role\nrules: [\nhost: a.test'],
-    ['is a broken document that only mentions one', 'kind: Ingress\nhost: a.test\na: ['],
+    ['is a broken document without rules', 'kind: Ingress\nhost: a.test\na: ['],
     ['is another kind with rules', { ...admin(), kind: 'Secret', data: 5 }],
     [
-      'is a twin that would win its path',
+      'has a mistyped class and would win the path of a served Ingress',
       site('shop/twin', office, { ingressClassName: 'ngnix', rules: [rule('a.test', '/')] }),
     ],
     [
@@ -181,7 +184,7 @@ describe('an Ingress that cannot be used', () => {
     ['*.test', '503 503 200 200'],
     ['', '503 503 200 200'],
     ['*.example', '404 404 200 200'],
-  ])('of an unknown class is not replaced by the host %s', (openHost, statuses) => {
+  ])('with a mistyped class does not fall through to an Ingress for the host "%s"', (openHost, statuses) => {
     expect(generate(admin(office, { ingressClassName: 'ngnix' }), {}, openHost).statuses).toBe(statuses)
   })
 
@@ -189,32 +192,32 @@ describe('an Ingress that cannot be used', () => {
     ['Exact', 200, 200],
     ['Prefix', 503, 200],
     ['exact', 503, 200],
-  ])('denies as much as the pathType %s matches', (pathType, ...statuses) => {
+  ])('denies exactly the requests that the pathType %s matches', (pathType, ...statuses) => {
     const { statusOf } = generate(admin(unquoted, { rules: [rule('a.test', '/admin', pathType)] }))
     expect([statusOf('a.test', '/admin/x'), statusOf('a.test', '/admins')]).toEqual(statuses)
   })
 
-  it('denies on the catch-all host, and on a host that it has alone', () => {
+  it('denies its paths on the catch-all host, and on a host that no other Ingress has', () => {
     const { statusOf } = generate(admin(unquoted, { rules: [rule(undefined, '/admin'), rule('localhost', '/')] }))
     expect([statusOf('d.test', '/admin'), statusOf('localhost', '/')]).toEqual([503, 503])
   })
 
-  it('of an unknown class is denied a path that only another host has', () => {
+  it('with a mistyped class denies its path, even if another host has the same path', () => {
     const other = site('blog/more', {}, { rules: [rule('c.test', '/admin'), { host: 'a.test' }] })
     expect(generate([admin(office, { ingressClassName: 'ngnix' }), other]).statuses).toBe(pathDenied)
   })
 
-  it('of an unknown class is not replaced by a default backend', () => {
+  it('with a mistyped class does not fall through to a default backend', () => {
     const rest = site('blog/rest', {}, { defaultBackend: backend })
     const unknown = admin(office, { ingressClassName: 'ngnix', rules: [rule('d.test', '/admin')] })
     expect(generate([unknown, rest]).statusOf('d.test', '/admin')).toBe(503)
   })
 
-  it('in a broken document without a host closes the catch-all host', () => {
+  it('in a broken document without a host gives 403 on the catch-all host', () => {
     expect(generate('kind: Ingress\nrules: [', {}, '').statusOf('d.test', '/')).toBe(403)
   })
 
-  it('is denied where it is the only Ingress', () => {
+  it('is denied even if it is the only Ingress', () => {
     const tree = parseConfig(generateNginx(admin(unquoted)).files[0].content).value
     expect(simulateRequest(tree, { host: 'a.test', path: '/admin' }).outcome.status).toBe(503)
   })
@@ -228,7 +231,7 @@ describe('an Ingress that cannot be used', () => {
     ])
   })
 
-  it('keeps its age, and so its path', () => {
+  it('keeps its creation time, so it wins its path only against newer Ingresses', () => {
     const aged = (one, year) => ({
       ...one,
       metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` },
@@ -238,7 +241,7 @@ describe('an Ingress that cannot be used', () => {
     expect(generate([aged(admin(unquoted), 2021), rival]).statuses).toBe(untouched)
   })
 
-  it('keeps its host on HTTPS', () => {
+  it('keeps the certificate and HTTPS redirect of its host', () => {
     const tls = [{ hosts: ['tea.example'], secretName: 'pair' }]
     const pair = secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
     const { statusOf, text } = generate(
@@ -262,7 +265,7 @@ describe('an Ingress that cannot be used', () => {
     [{ 'server-snippet': 'dney all;' }, '503 503 200 200', 'hosts get 503'],
     [{ 'configuration-snippet': 'dney all;' }, pathDenied, 'paths get 503'],
     [{ 'configuration-snippet': 'more_set_input_headers "A: b";' }, untouched, /not served$/],
-  ])('with the snippets %j', (annotations, statuses, effect) => {
+  ])('because of the snippets %j denies only what they may have protected', (annotations, statuses, effect) => {
     const result = generate([admin(annotations), main(snippetsOn)], { configMap: 'edge/main' })
     expect(result).toMatchObject({ statuses, problems: [{ fallback: expect.stringMatching(effect) }] })
   })
@@ -275,7 +278,7 @@ describe('the main ConfigMap', () => {
   }
 
   it.each(['edge/mian', 'egde/main', 'main', 'edge/main/', '/edge/main', 5])(
-    'named %s denies everything',
+    'denies every request if the option configMap is the wrong name %s',
     (configMap) => {
       expect(generate(main(office), { configMap })).toMatchObject(allDenied)
     },
@@ -293,7 +296,7 @@ describe('the main ConfigMap', () => {
     ...['allow-snippet-annotations', 'enable-modsecurity', 'enable-real-ip', 'use-forwarded-headers'].map((key) => ({
       [key]: 'ture',
     })),
-  ])('with %j denies everything', (data) => {
+  ])('denies every request if its data is %j', (data) => {
     expect(generate(main(data), { configMap: 'edge/main' })).toMatchObject(allDenied)
   })
 
@@ -301,12 +304,12 @@ describe('the main ConfigMap', () => {
     [{ 'use-gzip': true, 'keep-alive': 7 }, true],
     [{ 'use-gzip': ['true'] }, false],
     [{ 'use-gzip': 'ture' }, false],
-  ])('with %j keeps its other keys', (data, isCompressed) => {
+  ])('still applies its other keys if it has %j', (data, isCompressed) => {
     const { statuses, problems, text } = generate(main({ ...office, ...data }), { configMap: 'edge/main' })
     expect([statuses, problems.length, text.includes('gzip on')]).toEqual(['403 403 403 403', 1, isCompressed])
   })
 
-  it('is not taken for a Secret of its name, and may be in the default namespace', () => {
+  it('is not confused with a Secret of the same name, and may be in the default namespace', () => {
     const objects = [
       { ...main({}), kind: 'Secret', metadata: { name: 'main' } },
       { ...main({ ...office, a: 1 }), metadata: { name: 'main' } },
@@ -314,7 +317,7 @@ describe('the main ConfigMap', () => {
     expect(generate(objects, { configMap: 'default/main' }).statuses).toBe('403 403 403 403')
   })
 
-  it('is not taken for another object that cannot be read', () => {
+  it('is reported as missing if only other objects are malformed', () => {
     const other = { ...main({ a: 1 }), metadata: { name: 'other', namespace: 'edge' } }
     const { statuses, problems } = generate([other, 'a: [', { kind: 'ConfigMap' }], { configMap: 'edge/main' })
     expect([statuses, problems.at(-1)]).toMatchObject([
@@ -323,7 +326,7 @@ describe('the main ConfigMap', () => {
     ])
   })
 
-  it('is optional', () => {
+  it('is not read if the option configMap is empty', () => {
     expect(generate(main(office), { configMap: '' })).toMatchObject({ statuses: '200 200 200 200', problems: [] })
   })
 })
@@ -349,14 +352,14 @@ it.each([
   [[], { defaultCertificate: 'pair' }, 'NGX_NEEDS_OPTION', 'namespace/name'],
   [[], { defaultBackendService: 'a/b/c' }, 'NGX_NEEDS_OPTION', 'namespace/name'],
   [ingressClass('b', 'example.org/b'), {}, 'MODEL_ASSUMED', 'not this one'],
-])('warns of %j with %j', (objects, options, code, text) => {
+])('warns about the objects %j with the options %j', (objects, options, code, text) => {
   const message = typeof text === 'string' ? expect.stringContaining(text) : expect.stringMatching(text)
   expect(generate(objects, options).problems).toContainEqual(
     expect.objectContaining({ code, severity: 'warning', message }),
   )
 })
 
-it('says nothing of what other programs read', () => {
+it('does not warn about annotations of other controllers or unrelated options', () => {
   const annotations = {
     ...admin().metadata.annotations,
     'b.org/whitelist-source-range': 'a',
@@ -376,12 +379,12 @@ it('says nothing of what other programs read', () => {
   ).toEqual([])
 })
 
-it('does not name an assumed class that no Ingress uses', () => {
+it('does not warn about an assumed class that no Ingress uses', () => {
   expect(generateNginx([ingressClass('b', 'example.org/b'), admin({}, { ingressClassName: 'b' })]).problems).toEqual([])
 })
 
 it.each([
-  ['beside data', { ...main({ 'use-gzip': 'true' }), ...office }],
+  ['next to data', { ...main({ 'use-gzip': 'true' }), ...office }],
   ['under spec', { ...main(undefined), spec: office }],
 ])('denies every request if the main ConfigMap has an allow list %s', (_, configMap) => {
   const { statuses, problems } = generate([configMap], { configMap: 'edge/main' })
@@ -390,7 +393,7 @@ it.each([
 })
 
 it.each([{ 'auth-secret': 'users' }, { 'auth-secret': 'users', 'auth-type': '' }, { 'auth-url': '' }])(
-  'warns that %j asks nobody to log in',
+  'warns that %j does not enable authentication',
   (annotations) => {
     expect(generate([admin(annotations)]).problems).toMatchObject([{ fallback: 'it asks nobody to log in' }])
   },
@@ -398,16 +401,16 @@ it.each([{ 'auth-secret': 'users' }, { 'auth-secret': 'users', 'auth-type': '' }
 
 it.each([
   ['a blank annotation', admin({ ...office, 'limit-rps': null, 'proxy-body-size': undefined })],
-  ['a label like a setting', withMetadata({ labels: { 'enable-modsecurity': 'true' } })],
+  ['a label named like a setting', withMetadata({ labels: { 'enable-modsecurity': 'true' } })],
   ['a field of a newer Kubernetes', admin(office, { newer: { host: 'b.test' } })],
   ['a copy of its annotations', { ...admin(), annotations: admin().metadata.annotations }],
   [
-    'a former login in managedFields',
+    'a former auth-url in managedFields',
     withMetadata({ managedFields: [{ fieldsV1: { [`f:${prefix}/auth-url`]: {} } }] }),
   ],
   ['no pathType', withRule(rule('a.test', '/admin', null))],
   ['a later version that is rejected', [admin(), admin({ 'ssl-redirect': false })]],
-])('serves an Ingress with %s, with its allow list', (_, object) => {
+])('serves an Ingress with %s and enforces its allow list', (_, object) => {
   const settings = main({ 'http-snippet': null, 'block-cidrs': null, 'server-snippet': undefined })
   expect(generate([object, settings], { configMap: 'edge/main' }).statuses).toBe('403 200 200 200')
 })
@@ -419,7 +422,7 @@ it.each([
   [admin(office, { ingressClassName: null }), main({})],
   [[], main({ 'whitelist-source-range': null })],
   [[], main({ 'global-auth-url': '' })],
-])('admits as a cluster does, with a warning, in case %#', (...objects) => {
+])('admits all clients with a warning for a blank access rule or class, as a cluster does (case %#)', (...objects) => {
   expect(generate(objects, { configMap: 'edge/main' })).toMatchObject({
     statuses: '200 200 200 200',
     problems: [{ severity: 'warning' }],
@@ -437,10 +440,13 @@ it.each([
 it.each([
   ['nginx-b', 200],
   ['ngix-a', 503],
-])('with the class nginx-a, a protected Ingress of %s leaves %i', (ingressClassName, status) => {
-  const objects = [ingressClass('nginx', 'k8s.io/ingress-nginx'), admin(office, { ingressClassName })]
-  expect(generate(objects, { ingressClass: 'nginx-a' }).statusOf('a.test', '/admin')).toBe(status)
-})
+])(
+  'if the served class is nginx-a, the path of a protected Ingress of class %s gives %i',
+  (ingressClassName, status) => {
+    const objects = [ingressClass('nginx', 'k8s.io/ingress-nginx'), admin(office, { ingressClassName })]
+    expect(generate(objects, { ingressClass: 'nginx-a' }).statusOf('a.test', '/admin')).toBe(status)
+  },
+)
 
 it('gives the line of an invalid annotation in a text', () => {
   const text = JSON.stringify(admin({ 'proxy-body-size': 'big' }), null, 1)

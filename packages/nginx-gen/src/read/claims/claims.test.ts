@@ -24,13 +24,13 @@ it.each([
   ],
   ['only a default backend', ingress('shop/a', { defaultBackend }), ['rule unclaimed _']],
   ['a default backend of its hosts', withDefault(site('a')), ['rule exact a.example.org']],
-  ['nothing', {}, []],
+  ['no spec', {}, []],
   [
     'a canary',
     withDefault(site('a', { canary: 'true', 'server-alias': 'b.example', ...redirect })),
     ['canary exact a.example.org', 'canary unclaimed _'],
   ],
-  ['no canary', site('a', { canary: 'false' }), ['rule exact a.example.org']],
+  ['canary: "false"', site('a', { canary: 'false' }), ['rule exact a.example.org']],
   [
     'redirects',
     site('a', redirect, { host: ['www.a.example', 'b.example', '*.c.example'] }),
@@ -59,11 +59,11 @@ it.each([
     ingress('shop/a', { tls: [{ hosts: ['*.a.example', ''] }, { secretName: 'any' }] }),
     ['tls one-label *.a.example'],
   ],
-])('an Ingress with %s claims', (_, one, claims) => {
+])('lists the claimed names of an Ingress with %s', (_, one, claims) => {
   expect(claimsOf(one).map(({ source, match, name }) => `${source} ${match} ${name}`)).toEqual(claims)
 })
 
-it('a claim names its field, with the prefix of the controller', () => {
+it('each claim names its field, using the configured annotation prefix', () => {
   const annotations = {
     'example.org/server-alias': 'b.example',
     'example.org/from-to-www-redirect': 'true',
@@ -77,7 +77,7 @@ it('a claim names its field, with the prefix of the controller', () => {
   ])
 })
 
-/** `rule`, `route` or `alias`, and a name. */
+/** Builds a pattern from `rule NAME`, `route NAME` or `alias NAME`. */
 function pattern(text) {
   const [kind, name] = text.split(' ')
   return kind === 'rule' ? hostPattern(name) : kind === 'route' ? hostnamePattern(name) : aliasPatterns(name)[0]
@@ -92,14 +92,14 @@ describe('a pattern', () => {
     ['alias ~^[A-C]\\.example$', ['b.example'], ['d.example']],
     ['alias ~(?R)', [], ['a.example']],
     ['route *', ['a.example'], []],
-  ])('%s matches', (text, hosts, others) => {
+  ])('for %s matches exactly the hosts that it covers', (text, hosts, others) => {
     const one = pattern(text)
     expect([...hosts, ...others].filter((host) => matchesHost(one, host))).toEqual(hosts)
     if (/^(?:one-label|subdomains|prefix)$/.test(one.match))
       expect([...hosts, ...others].filter((host) => new RegExp(patternRegex(one).slice(1)).test(host))).toEqual(hosts)
   })
 
-  it('keeps a regex, and gives the wildcard of a rule its $subdomain', () => {
+  it('as a server_name regex keeps a regex alias, and captures a wildcard label as $subdomain', () => {
     expect(patternRegex(pattern('alias ~^a$'))).toBe('~^a$')
     expect(new RegExp(patternRegex(pattern('rule *.example')).slice(1)).exec('a-b.example').groups.subdomain).toBe(
       'a-b',

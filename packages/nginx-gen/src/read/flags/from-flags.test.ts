@@ -10,4 +10,6 @@ it.each([
     { sslPassthrough: true, validatesAnnotations: false },
   ],
   [['--dynamic=false', '-v=5'], { balancing: 'static', debugLog: true }],
-])('%j', (args, options) => expect(controllerOptionsOfArgs(args)).toEqual(options))
+])('controllerOptionsOfArgs converts %j to options', (args, options) =>
+  expect(controllerOptionsOfArgs(args)).toEqual(options),
+)

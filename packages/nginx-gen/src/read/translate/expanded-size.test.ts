@@ -32,19 +32,22 @@ it.each([
   [1000, { 'allowlist-source-range': times(2000, (at) => `10.0.${at >> 8}.${at & 255}`).join() }, false],
   [1, { 'server-alias': '~^(.|.)*x$' }, false],
   [1, { 'mirror-target': 'http://UNIX:/run/a.sock:/' }, false],
-])('the webhook decides on an Ingress of %d paths (%#)', (count, annotations, isAllowed) => {
-  const backend = { service: { name: 'web', port: { number: 80 } } }
-  const paths = times(count, (at) => ({ path: `/p${at}`, pathType: 'Exact', backend }))
-  const named = Object.entries(annotations).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value])
-  const one = ingress('shop/a', { rules: [{ host: 'a.test', http: { paths } }] }, Object.fromEntries(named))
-  const metadata = { ...one.metadata, uid: '00000000-0000-4000-8000-000000000001' }
-  expect(admitIngress(snapshotOf(base), { ...one, metadata }, options).isAllowed).toBe(isAllowed)
-})
+])(
+  'the webhook admits an Ingress of %d paths only if it is within the limits (case %#)',
+  (count, annotations, isAllowed) => {
+    const backend = { service: { name: 'web', port: { number: 80 } } }
+    const paths = times(count, (at) => ({ path: `/p${at}`, pathType: 'Exact', backend }))
+    const named = Object.entries(annotations).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value])
+    const one = ingress('shop/a', { rules: [{ host: 'a.test', http: { paths } }] }, Object.fromEntries(named))
+    const metadata = { ...one.metadata, uid: '00000000-0000-4000-8000-000000000001' }
+    expect(admitIngress(snapshotOf(base), { ...one, metadata }, options).isAllowed).toBe(isAllowed)
+  },
+)
 
 it.each([
   [2, true],
   [64, false],
-])('the webhook decides on a full route on %d listeners', (count, isAllowed) => {
+])('the webhook admits a large route on %d listeners only if it is within the size limit', (count, isAllowed) => {
   const matches = times(64, (at) => ({ path: { type: 'Exact', value: `/${at}` } }))
   const rules = times(2, () => ({ matches, backendRefs: times(16, () => ({ name: 'web', port: 80 })) }))
   const spec = { parentRefs: [{ name: 'edge' }], hostnames: times(16, (at) => `h${at}.test`), rules }
@@ -69,7 +72,7 @@ it.each(['forged', 'tenant-own'])('a Service with the owner %s reserves no ports
   expect(recordedSockets(gateway('tenant', 'own', 1), forged)).toContain('victim/edge:80')
 })
 
-it("a Service is a Gateway's only with that Gateway's UID", () => {
+it("a Service belongs to a Gateway only if its owner reference has the Gateway's UID", () => {
   const isOwned = (uid) => {
     const metadata = {
       ...{ namespace: 'tenant', name: gatewayServiceName('own'), annotations: { 'kubewire/gateway-controller': 'x' } },
@@ -80,7 +83,7 @@ it("a Service is a Gateway's only with that Gateway's UID", () => {
   expect(['tenant-own', 'forged'].map(isOwned)).toEqual([true, false])
 })
 
-it('one namespace cannot use up the ports', () => {
+it('one namespace gets at most 256 Gateway ports', () => {
   const sockets = recordedSockets(...times(160, (at) => gateway('tenant', `g${at}`, 64)))
   expect(sockets).toContain('victim/edge:80')
   expect(sockets.filter((socket) => socket.startsWith('tenant/'))).toHaveLength(256)
