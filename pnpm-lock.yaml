@@ -214,9 +214,6 @@ importers:
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
-      selfsigned:
-        specifier: 'catalog:'
-        version: 5.5.0
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))

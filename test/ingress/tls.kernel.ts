@@ -2,7 +2,7 @@
 // that what only a context can say (client certificates, ciphers) holds for its host and for no other.
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
@@ -105,6 +105,25 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
     ['no name', ['-noservername'], 'Kubernetes Ingress Controller Fake Certificate'],
   ])('%s gets its certificate', async (_, words, name) => {
     expect(await subject(...words)).toBe(name)
+  })
+
+  it('openssl parses the default certificate, and verifies it for ingress.local only', async () => {
+    const file = join(dir, 'default.crt')
+    writeFileSync(file, await handshake('-noservername'))
+    const words = ['x509', '-in', file, '-noout', '-ext', 'keyUsage,extendedKeyUsage,basicConstraints,subjectAltName']
+    expect(
+      execFileSync('openssl', words, { encoding: 'utf8' })
+        .trim()
+        .split(/\s*\n\s*/),
+    ).toEqual([
+      ...['X509v3 Key Usage: critical', 'Digital Signature, Key Encipherment'],
+      ...['X509v3 Extended Key Usage:', 'TLS Web Server Authentication'],
+      ...['X509v3 Basic Constraints: critical', 'CA:FALSE'],
+      ...['X509v3 Subject Alternative Name:', 'DNS:ingress.local'],
+    ])
+    const verify = ['-noservername', '-CAfile', file, '-check_ss_sig', '-x509_strict', '-verify_hostname']
+    expect(await handshake(...verify, 'ingress.local')).toContain('Verification: OK')
+    expect(await handshake(...verify, 'other.local')).toMatch(/Verification error: hostname mismatch/i)
   })
 
   it('HTTP/2 is spoken, and a session is taken up again', async () => {

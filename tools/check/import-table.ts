@@ -105,12 +105,11 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   },
   'apps/ingress-ts': {
     ours: ['kube-model', 'nginx-gen', 'informer', 'daemon-kit'],
-    thirdParty: ['rxjs', 'dns-packet', 'selfsigned'],
+    thirdParty: ['rxjs', 'dns-packet'],
     only: ['api', 'exporter-trace-otlp-grpc', 'resources'].map((name) => ({
       module: `@opentelemetry/${name}`,
       below: ['src/tracing/'],
     })),
-    lazy: ['selfsigned'],
     node: true,
   },
   'apps/kubewire': {

@@ -1,30 +1,68 @@
-// Makes self-signed server certificates.
+// Makes self-signed server certificates. The structure and the object identifiers are those of RFC 5280, section 4.
 
-type Selfsigned = Pick<typeof import('selfsigned'), 'generate'>
+import { generateKeyPair, randomBytes, sign, X509Certificate } from 'node:crypto'
+import { promisify } from 'node:util'
+import * as der from './der.ts'
 
 /** What a certificate says. Times are Unix times. */
 export interface CertificateRequest {
-  readonly subject: { readonly name: string; readonly value: string }[]
+  readonly subject: readonly { readonly name: 'commonName' | 'organizationName'; readonly value: string }[]
   readonly host: string
   readonly notBeforeMs: number
   readonly notAfterMs: number
 }
 
+const oids = {
+  commonName: '2.5.4.3',
+  organizationName: '2.5.4.10',
+  keyUsage: '2.5.29.15',
+  subjectAltName: '2.5.29.17',
+  basicConstraints: '2.5.29.19',
+  extKeyUsage: '2.5.29.37',
+  serverAuth: '1.3.6.1.5.5.7.3.1',
+  // RFC 4055, section 5
+  sha256WithRsa: '1.2.840.113549.1.1.11',
+}
+
+const oid = (name: keyof typeof oids): Buffer => der.objectIdentifier(oids[name])
+
 /** A certificate and its new RSA key, in PEM. */
 export async function createSelfSigned(request: CertificateRequest): Promise<{ cert: string; key: string }> {
-  // A bundle exposes a CommonJS module only as `default`.
-  const loaded: Selfsigned & { readonly default?: Selfsigned } = await import('selfsigned')
-  const pair = await (loaded.default ?? loaded).generate(request.subject, {
-    keySize: 2048,
-    algorithm: 'sha256',
-    notBeforeDate: new Date(request.notBeforeMs),
-    notAfterDate: new Date(request.notAfterMs),
-    extensions: [
-      { name: 'keyUsage', digitalSignature: true, keyEncipherment: true, critical: true },
-      { name: 'extKeyUsage', serverAuth: true },
-      { name: 'basicConstraints', cA: false, critical: true },
-      { name: 'subjectAltName', altNames: [{ type: 2, value: request.host }] },
-    ],
-  })
-  return { cert: `${pair.cert.trim()}\n`, key: `${pair.private.trim()}\n` }
+  const { publicKey, privateKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 })
+  const version3 = der.explicit(0, der.integer(Buffer.of(2)))
+  // The fixed first byte keeps the number positive and its encoding minimal.
+  const serialNumber = der.integer(Buffer.concat([Buffer.of(1), randomBytes(15)]))
+  const algorithm = der.sequence(oid('sha256WithRsa'), der.nullValue)
+  const subject = der.sequence(
+    ...request.subject.map(({ name, value }) => der.setOfOne(der.sequence(oid(name), der.utf8String(value)))),
+  )
+  const issuer = subject
+  const toBeSigned = der.sequence(
+    version3,
+    serialNumber,
+    algorithm,
+    issuer,
+    der.sequence(der.time(request.notBeforeMs), der.time(request.notAfterMs)),
+    subject,
+    publicKey.export({ type: 'spki', format: 'der' }),
+    der.explicit(3, serverExtensions(request.host)),
+  )
+  const certificate = der.sequence(toBeSigned, algorithm, der.bitString(sign('sha256', toBeSigned, privateKey)))
+  return {
+    cert: new X509Certificate(certificate).toString(),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+  }
+}
+
+function serverExtensions(host: string): Buffer {
+  const digitalSignatureAndKeyEncipherment = der.bitString(Buffer.of(0b1010_0000), 5)
+  const notCa = der.sequence()
+  const dnsName = der.implicit(2, Buffer.from(host))
+  const critical = der.booleanTrue
+  return der.sequence(
+    der.sequence(oid('keyUsage'), critical, der.octetString(digitalSignatureAndKeyEncipherment)),
+    der.sequence(oid('extKeyUsage'), der.octetString(der.sequence(oid('serverAuth')))),
+    der.sequence(oid('basicConstraints'), critical, der.octetString(notCa)),
+    der.sequence(oid('subjectAltName'), der.octetString(der.sequence(dnsName))),
+  )
 }

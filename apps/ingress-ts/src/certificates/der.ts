@@ -1,0 +1,45 @@
+// The DER encodings (ITU-T X.690) that a certificate needs.
+
+export const sequence = (...items: readonly Buffer[]): Buffer => encode(0x30, ...items)
+export const setOfOne = (item: Buffer): Buffer => encode(0x31, item)
+export const booleanTrue: Buffer = encode(0x01, Buffer.of(0xff))
+export const nullValue: Buffer = encode(0x05)
+export const octetString = (bytes: Buffer): Buffer => encode(0x04, bytes)
+export const utf8String = (text: string): Buffer => encode(0x0c, Buffer.from(text))
+export const explicit = (tag: number, value: Buffer): Buffer => encode(0xa0 | tag, value)
+export const implicit = (tag: number, bytes: Buffer): Buffer => encode(0x80 | tag, bytes)
+
+/** @param bytes - big-endian two's complement, without a redundant first byte */
+export const integer = (bytes: Buffer): Buffer => encode(0x02, bytes)
+
+export function bitString(bytes: Buffer, unusedBits = 0): Buffer {
+  return encode(0x03, Buffer.of(unusedBits), bytes)
+}
+
+/** @param dotted - such as `2.5.4.3` */
+export function objectIdentifier(dotted: string): Buffer {
+  const [first = 0, second = 0, ...rest] = dotted.split('.').map(Number)
+  const bytes = [40 * first + second, ...rest].flatMap((arc) =>
+    digits(arc, 128).map((digit, index, all) => (index < all.length - 1 ? 0x80 | digit : digit)),
+  )
+  return encode(0x06, Buffer.from(bytes))
+}
+
+/** UTCTime through 2049, and GeneralizedTime from 2050 (RFC 5280, section 4.1.2.5). */
+export function time(unixMs: number): Buffer {
+  const date = new Date(unixMs)
+  const text = `${date.toISOString().replaceAll(/\D/g, '').slice(0, 14)}Z`
+  return date.getUTCFullYear() < 2050 ? encode(0x17, Buffer.from(text.slice(2))) : encode(0x18, Buffer.from(text))
+}
+
+function encode(tag: number, ...parts: readonly Buffer[]): Buffer {
+  const content = Buffer.concat(parts)
+  const length = digits(content.length, 256)
+  const header = content.length < 128 ? [tag, ...length] : [tag, 0x80 | length.length, ...length]
+  return Buffer.concat([Buffer.from(header), content])
+}
+
+/** Most significant first. */
+function digits(value: number, base: number): readonly number[] {
+  return value < base ? [value] : [...digits(Math.floor(value / base), base), value % base]
+}
