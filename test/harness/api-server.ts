@@ -118,8 +118,8 @@ export async function startRealApiServer(netns: Netns, flags: readonly string[] 
 /** Tokens, the key that service account tokens would be signed with, and a kubeconfig. */
 function writeCredentials(dir: string): void {
   writeFileSync(join(dir, 'tokens.csv'), 'admin,admin,admin,"system:masters"\nplain,plain,plain\n')
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  writeFileSync(join(dir, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }))
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  writeFileSync(join(dir, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }))
   const kubeconfig = {
     apiVersion: 'v1',
     kind: 'Config',

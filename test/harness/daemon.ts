@@ -2,8 +2,8 @@
 // Bundles lie under node_modules/.cache; those of processes that are gone are removed. Each test process has its own.
 // Where KUBEWIRE_BUNDLES names a directory, a whole run builds each bundle once, there.
 
-import { randomUUID } from 'node:crypto'
-import { cpSync, existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { generateKeyPairSync, randomUUID } from 'node:crypto'
+import { cpSync, existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleEntry, bundlePage, executables } from '../../tools/build/bundle-entry.mjs'
@@ -32,7 +32,7 @@ export interface NodeRuntime {
   readonly env?: ProgramOptions['env']
 }
 
-const ownNode: NodeRuntime = { command: [process.execPath, '--enable-source-maps'] }
+const ownNode: NodeRuntime = { command: [process.execPath] }
 let node = ownNode
 
 /** Chooses the Node for every later `startDaemon`; `undefined` goes back to that of this process. */
@@ -42,6 +42,8 @@ export function useNode(runtime: NodeRuntime | undefined): void {
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const cacheDir = join(root, 'node_modules/.cache/test-bundles')
+/** Benchmarks and the `timed` stage run ingress-ts unchanged. See ingress-main.ts. */
+const reusesKey = process.env['VITEST'] !== undefined && process.env['KUBEWIRE_STAGE_NAME'] !== 'timed'
 const bundles = new Map<string, Promise<string>>()
 
 /**
@@ -81,7 +83,7 @@ export function bundleDaemon(daemon: DaemonName): Promise<string> {
 
 /** A copy, because a test may change its bundle. */
 async function copyShared(daemon: DaemonName, shared: string, outDir: string): Promise<string> {
-  const kept = join(shared, daemon.replaceAll('/', '-'))
+  const kept = join(shared, entryOf(daemon).replaceAll('/', '-'))
   if (!existsSync(kept)) {
     const partial = `${kept}.${randomUUID()}`
     await bundleOne(daemon, partial)
@@ -96,14 +98,20 @@ async function copyShared(daemon: DaemonName, shared: string, outDir: string): P
   return join(outDir, 'main.js')
 }
 
+function entryOf(daemon: DaemonName): string {
+  if (daemon === 'ingress-ts' && reusesKey) return 'test/harness/ingress-main.ts'
+  return daemon in executables ? executables[daemon as keyof typeof executables].entry : daemon
+}
+
 async function bundleOne(daemon: DaemonName, outDir: string): Promise<string> {
-  if (daemon in executables) {
-    const { entry, lua, page } = executables[daemon as keyof typeof executables]
-    const file = await bundleEntry(entry, outDir, lua)
-    if (page !== undefined) await bundlePage(page, join(dirname(file), 'ui'))
-    return file
+  const { lua, page } = executables[daemon as keyof typeof executables] ?? {}
+  const file = await bundleEntry(entryOf(daemon), outDir, lua)
+  if (page !== undefined) await bundlePage(page, join(outDir, 'ui'))
+  if (daemon === 'ingress-ts' && reusesKey) {
+    const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+    writeFileSync(join(outDir, 'rsa-key.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }))
   }
-  return bundleEntry(isAbsolute(daemon) ? daemon : join(root, daemon), outDir)
+  return file
 }
 
 function prepareCache(): void {

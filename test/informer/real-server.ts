@@ -36,8 +36,8 @@ export async function startRealServer(flags: readonly string[] = []): Promise<Re
   const [etcdPort, peerPort, apiPort] = await Promise.all([freePort(), freePort(), freePort()])
   const etcdUrl = `http://127.0.0.1:${etcdPort}`
   const peerUrl = `http://127.0.0.1:${peerPort}`
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  writeFileSync(join(directory, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }))
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  writeFileSync(join(directory, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }))
   writeFileSync(join(directory, 'tokens.csv'), `${token},admin,1,"system:masters"\n`)
   let etcd: ChildProcess | undefined
   let api: ChildProcess | undefined
