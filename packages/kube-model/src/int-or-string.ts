@@ -1,7 +1,7 @@
-/** apimachinery `intstr.IntOrString`: a port by number or by name. */
+/** A port given by number or by name (apimachinery's `intstr.IntOrString`). */
 export type IntOrString = number | string
 
-/** The number, when the value is one or is the decimal text of one. */
+/** Returns a port as a number if it is one or a string of digits, and `undefined` for a named port. */
 export function asPortNumber(value: IntOrString | undefined): number | undefined {
   if (typeof value === 'number') return value
   return value !== undefined && /^[0-9]{1,5}$/.test(value) ? Number(value) : undefined

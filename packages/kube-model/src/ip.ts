@@ -1,19 +1,23 @@
-// Canonical addresses and prefixes over ip-address. The wrapper is the one place that decides which spellings
-// count: those that the API server accepts for new objects (no leading zeros, no zone, no IPv4-mapped IPv6).
+// Parses IP addresses and CIDRs into a canonical form, for all packages. It wraps the `ip-address` library, and accepts
+// only what the API server accepts for new objects: no leading zeros, no zone and no IPv4-mapped IPv6. The `Sloppy`
+// variants follow Go's lenient parsers.
 
 import { Address4, Address6 } from 'ip-address'
 
-/** An address family, as the number in its name. */
+/** An IP version: 4 or 6. */
 export type IpFamily = 4 | 6
 
-/** One address; `text` is its canonical spelling (dotted quad, RFC 5952), `value` its bits. */
+/** An IP address. `text` is its canonical form (dotted quad or RFC 5952), and `value` is the address as an integer. */
 export interface Ip {
   readonly family: IpFamily
   readonly text: string
   readonly value: bigint
 }
 
-/** One prefix. `text` has the host bits cleared; `address` keeps them as given. */
+/**
+ * An IP range in CIDR notation. `text` has the host bits cleared, and `address` keeps them as given. `bits` is the
+ * prefix length.
+ */
 export interface Cidr {
   readonly family: IpFamily
   readonly text: string
@@ -23,20 +27,26 @@ export interface Cidr {
   readonly last: bigint
 }
 
-/** Number of address bits in a family. */
+/** Returns the length of an address in bits. */
 export function familyBits(family: IpFamily): 32 | 128 {
   return family === 4 ? 32 : 128
 }
 
-/** Parses an IP address; `undefined` for anything that the API server rejects (the strict rules of KEP-4858). */
+/**
+ * Parses an IP address. Returns `undefined` for anything that the API server rejects under the strict rules of
+ * KEP-4858.
+ */
 export function parseIp(text: string): Ip | undefined {
   if (text.includes('/') || text.includes('%')) return undefined
   return text.includes(':') ? parseIp6(text) : parseIp4(text)
 }
 
-/** Go's lenient `ParseIPSloppy`: leading zeros are dropped, an IPv4-mapped address is its IPv4 address. */
+/**
+ * Parses an IP address leniently, like Go's `ParseIPSloppy`: leading zeros are ignored, and an IPv4-mapped address
+ * becomes IPv4.
+ */
 export function parseIpSloppy(text: string): Ip | undefined {
-  // Most are as they should be, and asking three times what stands in a text takes longer than reading it.
+  // Try a plain IPv4 address first. It is the common case, and parsing it is faster than the three searches below.
   const plain = parseIp4(text)
   if (plain !== undefined || text.includes('/') || text.includes('%')) return plain
   if (!text.includes(':')) return parseIp4(text.replaceAll(/(^|\.)0+(?=[0-9])/g, '$1'))
@@ -45,7 +55,7 @@ export function parseIpSloppy(text: string): Ip | undefined {
   return Address6.isValid(text) ? mappedIp4(new Address6(text)) : undefined
 }
 
-/** Parses a CIDR; `undefined` if it is invalid. Host bits may be set, and are cleared in `text`. */
+/** Parses a CIDR, or returns `undefined` if it is invalid. Host bits may be set, and are cleared in `text`. */
 export function parseCidr(text: string): Cidr | undefined {
   const slash = text.indexOf('/')
   const length = text.slice(slash + 1)
@@ -56,7 +66,10 @@ export function parseCidr(text: string): Cidr | undefined {
   return cidrOf(address, bits)
 }
 
-/** Go's lenient `ParseCIDRSloppy`: leading zeros are dropped in IPv4 addresses and in the length. */
+/**
+ * Parses a CIDR leniently, like Go's `ParseCIDRSloppy`: for IPv4, leading zeros in the address and the length are
+ * ignored.
+ */
 export function parseCidrSloppy(text: string): Cidr | undefined {
   const slash = text.indexOf('/')
   if (slash < 0 || text.includes(':')) return parseCidr(text)
@@ -64,7 +77,7 @@ export function parseCidrSloppy(text: string): Cidr | undefined {
   return address && parseCidr(`${address.text}/${text.slice(slash + 1).replace(/^0+(?=[0-9])/, '')}`)
 }
 
-/** The prefix of `bits` bits that holds `address`. */
+/** Returns the CIDR with prefix length `bits` that contains `address`. */
 export function cidrOf(address: Ip, bits: number): Cidr {
   const host = BigInt(familyBits(address.family) - bits)
   const first = (address.value >> host) << host
@@ -72,34 +85,34 @@ export function cidrOf(address: Ip, bits: number): Cidr {
   return { family: address.family, text: `${ipOf(address.family, first).text}/${bits}`, bits, address, first, last }
 }
 
-/** The address with these bits. */
+/** Builds an address from its integer value. */
 export function ipOf(family: IpFamily, value: bigint): Ip {
   const text = family === 4 ? Address4.fromBigInt(value).correctForm() : Address6.fromBigInt(value).correctForm()
   return { family, text, value }
 }
 
-/** Whether the prefix holds the address; never across families. */
+/** Reports whether a CIDR contains an address. It is false if their families differ. */
 export function contains(cidr: Cidr, ip: Ip): boolean {
   return cidr.family === ip.family && ip.value >= cidr.first && ip.value <= cidr.last
 }
 
-/** Order of addresses: IPv4 first, then by bits. */
+/** Compares addresses for sorting: IPv4 first, then numerically. */
 export function compareIp(a: Ip, b: Ip): number {
   if (a.family !== b.family) return a.family - b.family
   return a.value < b.value ? -1 : a.value > b.value ? 1 : 0
 }
 
-/** The family that a spelling belongs to, without checking the rest of it. */
+/** Returns 6 if the text contains a colon, and otherwise 4. It does not validate the address. */
 export function familyOf(text: string): IpFamily {
   return text.includes(':') ? 6 : 4
 }
 
-/** `address:port`, with brackets around IPv6 (Go `net.JoinHostPort`). */
+/** Returns `address:port`, with brackets around an IPv6 address, like Go's `net.JoinHostPort`. */
 export function joinHostPort(address: string, port: number | string): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
 }
 
-// Walks over the characters once: a proxy reads a hundred thousand of these at its start.
+// A single-pass parser, because kube-proxy-ts parses up to a hundred thousand addresses at startup.
 function parseIp4(text: string): Ip | undefined {
   let value = 0
   let part = 0
@@ -114,7 +127,7 @@ function parseIp4(text: string): Ip | undefined {
       digits = 0
       continue
     }
-    // A digit after a leading zero would be octal to some readers.
+    // Leading zeros are rejected, because some parsers treat them as octal.
     if (code < 48 || code > 57 || digits === 3 || (digits > 0 && part === 0)) return undefined
     part = part * 10 + code - 48
     digits += 1
@@ -127,7 +140,8 @@ function parseIp6(text: string): Ip | undefined {
   if (!Address6.isValid(text)) return undefined
   const address = new Address6(text)
   const value = address.bigInt()
-  // ::ffff:0:0/96 is refused by the API server since 1.36 for new objects and confuses every reader.
+  // Reject ::ffff:0:0/96. Programs disagree on its meaning, and the API server has rejected it for new objects since
+  // 1.36.
   if (value >> 32n === 0xffffn) return undefined
   return { family: 6, text: address.correctForm(), value }
 }

@@ -1,19 +1,20 @@
-// Label selectors in the API's text form: parse, print, match (apimachinery `labels.Parse`).
+// Parses, prints and evaluates Kubernetes label selectors, in both the string form (apimachinery's `labels.Parse`) and
+// the `LabelSelector` form. Also validates label keys and values.
 
-/** One requirement of a selector; all of them must hold. */
+/** One requirement of a selector. A selector matches if all its requirements do. */
 export interface Requirement {
   readonly key: string
   readonly operator: 'in' | 'notin' | 'exists' | 'absent' | 'gt' | 'lt'
   readonly values: readonly string[]
 }
 
-/** A parsed selector; the empty one matches everything. */
+/** A parsed label selector. The empty selector matches everything. */
 export type Selector = readonly Requirement[]
 
-/** Labels of an object. */
+/** An object's labels, by key. */
 export type Labels = { readonly [key: string]: string }
 
-/** apimachinery `metav1.LabelSelector`. */
+/** A selector as it appears in API objects (`metav1.LabelSelector`). Convert it with `selectorOf`. */
 export interface LabelSelector {
   readonly matchLabels?: Labels
   readonly matchExpressions?: readonly {
@@ -26,20 +27,20 @@ export interface LabelSelector {
 const namePattern = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/
 const prefixPattern = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/
 
-/** Whether the text is a legal label key (`[prefix/]name`). */
+/** Reports whether text is a valid label key (`[prefix/]name`). */
 export function isLabelKey(text: string): boolean {
   const slash = text.indexOf('/')
   if (slash < 0) return namePattern.test(text)
   return prefixPattern.test(text.slice(0, slash)) && namePattern.test(text.slice(slash + 1))
 }
 
-/** Whether the text is a legal label value (empty allowed). */
+/** Reports whether text is a valid label value, which may be empty. */
 export function isLabelValue(text: string): boolean {
   return text === '' || namePattern.test(text)
 }
 
 /**
- * The selector of a text such as `app=web,tier in (a,b),!canary`; `undefined` when it does not parse.
+ * Parses a selector such as `app=web,tier in (a,b),!canary`. Returns `undefined` if it is invalid.
  *
  * @see apimachinery `pkg/labels/selector.go`, grammar in its doc comment
  */
@@ -53,7 +54,7 @@ export function parseSelector(text: string): Selector | undefined {
   return requirements
 }
 
-/** The selector of a `LabelSelector` object; `undefined` when an operator or value is not legal. */
+/** Converts a `LabelSelector` object. Returns `undefined` if an operator, key or value is invalid. */
 export function selectorOf(selector: LabelSelector): Selector | undefined {
   const operators = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: 'absent' } as const
   const requirements: Requirement[] = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => ({
@@ -75,12 +76,12 @@ export function printSelector(selector: Selector): string {
   return selector.map(printRequirement).join(',')
 }
 
-/** Whether labels meet every requirement. */
+/** Reports whether the labels meet every requirement of the selector. */
 export function matchesSelector(selector: Selector, labels: Labels | undefined): boolean {
   return selector.every((requirement) => holds(requirement, labelValue(labels, requirement.key)))
 }
 
-// A key such as `constructor` must not find what every object is born with.
+// Ignores inherited properties, so that a key such as `constructor` is not found on every object.
 function labelValue(labels: Labels | undefined, key: string): string | undefined {
   return labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined
 }
@@ -141,6 +142,7 @@ function printRequirement({ key, operator, values }: Requirement): string {
   }
 }
 
+/** Splits text at the commas that are outside parentheses. */
 function splitTopLevel(text: string): string[] {
   if (text.trim() === '') return []
   const parts: string[] = []

@@ -1,4 +1,4 @@
-// For functions that return no problems, such as the simulators.
+// An error for functions that do not return a list of problems, such as the simulators.
 
-/** The input is beyond a stated limit of depth, size or steps. */
+/** Thrown when input exceeds a limit on depth, size or number of steps. */
 export class LimitError extends Error {}

@@ -1,23 +1,26 @@
-// A folder of manifests: which files belong to it, and what counts where two of them say something about one object.
-// Whoever follows a folder follows it by these rules.
+// The rules for reading a directory of manifests: which files count, and which declaration wins if an object is
+// declared twice. Every program that watches such a directory shares them.
 
 import type { Problem } from './problem.ts'
 
-/** Whether a path names a manifest: a YAML or JSON file that is neither hidden nor a kustomization. */
+/** Reports whether a path names a manifest: a YAML or JSON file that is neither hidden nor a kustomization. */
 export function isManifestName(path: string): boolean {
   const base = path.slice(path.lastIndexOf('/') + 1)
   return /\.(?:ya?ml|json)$/.test(base) && !base.startsWith('.') && !/^kustomization\.ya?ml$/.test(base)
 }
 
 /**
- * Whether a file was saved as a whole: every document of it parses. Of one that was not, what it declared before goes on
- * counting, so that an editor that saves in two steps removes nothing.
+ * Reports whether a file parsed without syntax errors, given its problems. If it did not, it may be half-written, and
+ * callers keep its previous objects, so that an editor that saves in two steps deletes nothing.
  */
 export function isWholeManifest(problems: readonly Problem[]): boolean {
   return problems.every(({ code }) => code !== 'MODEL_YAML')
 }
 
-/** What files declare, in their order: the first declaration of a key counts, the others are left over. */
+/**
+ * Indexes the declarations of several files by key. The first declaration of a key wins, and later ones are returned in
+ * `repeated`.
+ */
 export function firstDeclarations<T>(
   files: Iterable<readonly T[]>,
   keyOf: (declared: T) => string,

@@ -1,6 +1,9 @@
-// Typing errors: the word that a user meant.
+// Finds the word that a user probably meant, for "did you mean" hints and typo detection.
 
-/** The known word that is at most `maxEdits` edits away; the first of the nearest. */
+/**
+ * Returns the known word with the smallest edit distance to `word`, if that is at most `maxEdits`. The first one wins a
+ * tie.
+ */
 export function nearestWord(word: string, known: readonly string[], maxEdits = 2): string | undefined {
   let best: string | undefined
   let least = maxEdits + 1
@@ -15,11 +18,12 @@ export function nearestWord(word: string, known: readonly string[], maxEdits = 2
   return best
 }
 
-/** Whether two words differ by one letter that is added, dropped, changed or swapped with its neighbour. */
+/** Reports whether two words differ by one inserted, deleted or changed letter, or by one swap of adjacent letters. */
 export function isOneEditAway(one: string, other: string): boolean {
   return Math.abs(one.length - other.length) <= 1 && editDistance(one, other) === 1
 }
 
+/** Computes the Levenshtein distance, counting a swap of adjacent letters as one edit. */
 function editDistance(a: string, b: string): number {
   let above: readonly number[] = []
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)

@@ -1,14 +1,18 @@
-// The boundary at which a library reads the options of a call.
+// Helpers with which the generators read their options: dropping `undefined` values, copying, and warning about
+// misspelt names.
 
 import { nearestWord } from './nearest-word.ts'
 import type { Problem } from './problem.ts'
 
-/** The options without those that are `undefined`, which would replace their defaults in a spread. */
+/** Removes the options whose value is `undefined`, which would otherwise override their defaults in a spread. */
 export function definedOptions<T extends object>(options: T | undefined): T {
   return Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== undefined)) as T
 }
 
-/** The known ones as a deep copy, for a call that compares them with those of the next. The caller may change its own. */
+/**
+ * Returns a deep copy of the known options. A generator compares it with the options of the next call, even if the
+ * caller has mutated its object since.
+ */
 export function keptOptions<T extends object>(options: T, known: readonly string[]): T {
   return copyOf(Object.fromEntries(Object.entries(options).filter(([name]) => known.includes(name)))) as T
 }
@@ -19,7 +23,10 @@ function copyOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(definedOptions(value)).map(([name, part]) => [name, copyOf(part)]))
 }
 
-/** A warning for each name that is close to a known one. Other names may be the caller's own. */
+/**
+ * Returns a warning for each option name that looks like a typo of a known one. Other unknown names are ignored, since
+ * they may be the caller's own.
+ */
 export function misspeltOptions(options: object, known: readonly string[], code: string): readonly Problem[] {
   const folded = known.map(foldName)
   return Object.keys(definedOptions(options)).flatMap((name): Problem | [] => {

@@ -1,37 +1,44 @@
-// What is wrong with a user's input, as a value: collected and shown, never thrown.
+// `Problem`, the value with which all packages report errors and warnings about a user's input. Problems are collected
+// and returned instead of thrown, so that one invalid object does not stop the rest.
 
 import { escapeLine } from './escape-line.ts'
 import type { ObjectRef } from './objects/meta.ts'
 import { printRef } from './objects/meta.ts'
 
-/** Stable code of a problem, with its package's prefix (`DNS_`, `IPT_`, `NGX_`, `INF_`, `KIT_`, `MODEL_`). */
+/** The stable code of a problem, prefixed by its package (`DNS_`, `IPT_`, `NGX_`, `INF_`, `KIT_`, `MODEL_`). */
 export type ProblemCode = string
 
-/** One thing a user should know about their input, and what happens in spite of it. */
+/** An error or warning about the user's input, and what is done about it. */
 export interface Problem {
   readonly code: ProblemCode
   readonly severity: 'error' | 'warning'
   readonly object: ObjectRef
-  /** Where in the object: `spec.ports[0].nodePort`, or empty for the whole. */
+  /** The field path, such as `spec.ports[0].nodePort`, or empty for the whole object. */
   readonly path: string
-  /** What was expected and what was found, lower case, no full stop, values already quoted by `quoteFound`. */
+  /**
+   * What was expected and what was found. It starts in lower case, has no full stop, and quotes values with
+   * `quoteFound`.
+   */
   readonly message: string
-  /** What happens now: `the default of 60 s is used`. */
+  /** What happens as a result, such as `the default of 60 s is used`. */
   readonly fallback: string
   readonly position?: Position
-  /** What `fallback` says, where the object routes requests: the field is ignored, requests are denied, or the object is rejected. */
+  /**
+   * The machine-readable form of `fallback`, for objects that route requests: the field is ignored, requests are
+   * denied, or the object is rejected.
+   */
   readonly effect?: 'ignored' | 'denies' | 'rejects'
-  /** The object whose absence is the cause. */
+  /** The missing object that causes the problem. */
   readonly missing?: ObjectRef
-  /** The other object of a conflict. */
+  /** The other object in a conflict. */
   readonly related?: ObjectRef
-  /** The key of the controller's ConfigMap that would allow the value. */
+  /** The key in the controller's ConfigMap that would allow the value. */
   readonly needsSetting?: string
-  /** A stable word that tells causes with one code apart, such as `TooLarge`. */
+  /** A stable identifier that distinguishes causes with the same code, such as `TooLarge`. */
   readonly reason?: string
 }
 
-/** A place in a text file; both count from 1. */
+/** A position in a text file. Lines and columns start at 1. */
 export interface Position {
   readonly file: string
   readonly line: number
@@ -49,7 +56,7 @@ export function withProblems<T>(value: T, problems: readonly Problem[] = []): Wi
   return { value, problems }
 }
 
-/** One line for logs and terminals: position or object, path, message, fallback, code. */
+/** Prints a problem as one line for a log or terminal: `FILE:LINE: SEVERITY: OBJECT PATH: MESSAGE; FALLBACK (CODE)`. */
 export function printProblem(problem: Problem): string {
   const { position, object, path, message, fallback, code, severity } = problem
   const place = position
@@ -59,7 +66,10 @@ export function printProblem(problem: Problem): string {
   return escapeLine(`${place}${severity}: ${where}: ${message}${fallback === '' ? '' : `; ${fallback}`} (${code})`)
 }
 
-/** A user's text as problems quote it: JSON quoting, control characters escaped, cut to 80 characters. */
+/**
+ * Quotes a user-supplied value for a problem's message: as a JSON string with control characters escaped, truncated to
+ * 80 characters.
+ */
 export function quoteFound(found: unknown): string {
   const text = typeof found === 'string' ? found : (JSON.stringify(found) ?? String(found))
   const cut = text.length > 80 ? `${text.slice(0, 79)}…` : text

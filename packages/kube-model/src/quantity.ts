@@ -1,4 +1,4 @@
-// Kubernetes quantities (apimachinery `resource.Quantity`): `100m`, `1.5Gi`, `2e3`.
+// Parses Kubernetes quantities (apimachinery's `resource.Quantity`), such as `100m`, `1.5Gi` and `2e3`.
 
 const factors: { readonly [suffix: string]: number } = {
   n: 1e-9,

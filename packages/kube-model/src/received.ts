@@ -1,15 +1,16 @@
-// Objects as an API server or a client library hands them over, brought into the shape that the types describe.
+// Normalizes objects from an API server or a client library to match this package's types: it removes null fields and
+// restores a missing `kind`. Used when building snapshots and reading a generator's input.
 
 import { manifestLimits } from './decode/document.ts'
 import type { AnyObject, KubeObject } from './objects/meta.ts'
 import type { Problem } from './problem.ts'
 
 /**
- * The value without fields that are `null`, which the API server sends for empty lists and unset times. Parts without
- * one are shared, and a value without any is returned as it is.
+ * Removes `null` fields recursively, which the API server sends for empty lists and unset times. Only the parts that
+ * change are copied, so a value without nulls is returned as it is.
  */
 export function withoutNulls<T>(value: T, depth = 0): T {
-  // Nothing reads a field that lies deeper than a manifest may be.
+  // Stop at the manifest depth limit, because no code reads deeper fields.
   if (typeof value !== 'object' || value === null || depth > manifestLimits.maxDepth) return value
   if (Array.isArray(value)) {
     let items: unknown[] | undefined
@@ -35,7 +36,7 @@ export function withoutNulls<T>(value: T, depth = 0): T {
 
 const [maxDepth, maxValues] = [10_000, 20_000_000]
 
-/** Why a value in memory cannot be walked; `undefined` if it can. */
+/** Returns an error message if a value is circular, too deep or too large to traverse safely. */
 export function whyTooLarge(root: object): string | undefined {
   const open: { readonly value: object; readonly depth: number }[] = [{ value: root, depth: 0 }]
   const parents: object[] = []
@@ -43,7 +44,7 @@ export function whyTooLarge(root: object): string | undefined {
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
     const { value, depth } = next
     parents[depth] = value
-    // On a way that runs in a circle, some value equals the one at half its depth.
+    // Cycle detection: on a circular path, some value eventually equals the one at half its depth.
     if (depth > maxDepth || (depth > 0 && parents[depth >> 1] === value))
       return `it contains itself, or is nested more than ${maxDepth} levels deep`
     for (const part of Object.values(value)) {
@@ -54,20 +55,23 @@ export function whyTooLarge(root: object): string | undefined {
   return undefined
 }
 
-/** Whether an annotation or a key of ingress-nginx's ConfigMap is an allow list or a login. */
+/** Reports whether an ingress-nginx annotation or ConfigMap key configures an IP allow list or authentication. */
 export function isAccessRule(key: string): boolean {
   return /(?:^|\/)(?:(?:white|allow)list-source-range|auth-(?:type|secret|url|tls-secret|tls-match-cn)|global-auth-url)$/.test(
     key,
   )
 }
 
-/** An item of a client-node list has no `kind`, and gets that of its class. */
+/**
+ * Returns an object's kind. An item of a client-node list has no `kind`, so it is taken from the class name, such as
+ * `V1Service`.
+ */
 export function kindOf(object: AnyObject): string | undefined {
   const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
   return typeof kind === 'string' ? kind : undefined
 }
 
-/** The object with its kind, and without null fields. */
+/** Returns the object with its `kind` set and its null fields removed. */
 export function receivedObject(object: AnyObject): KubeObject {
   const kind = kindOf(object)
   const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
@@ -88,7 +92,10 @@ const textMaps = new Map<string | undefined, string[][]>([
   ['Service', [['spec', 'selector']]],
 ])
 
-/** In a map of texts, null is an empty text and `undefined` is absent. An access rule keeps an invalid value, which denies. */
+/**
+ * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. An access
+ * rule that is `undefined` gets an invalid value instead, so that it denies access.
+ */
 function withTexts(value: unknown, path: readonly string[]): unknown {
   if (typeof value !== 'object' || value === null) return value
   const name = path[0]
@@ -102,19 +109,22 @@ function withTexts(value: unknown, path: readonly string[]): unknown {
   return Object.fromEntries(kept.map(([key, text]) => [key, text === undefined ? '(undefined)' : (text ?? '')]))
 }
 
-/** client-node calls the field `from` of an ingress rule `_from`. */
+/** Renames `_from`, which is client-node's name for `from` in a NetworkPolicy ingress rule. */
 function withPlainFrom(policy: KubeObject): KubeObject {
   const { spec } = policy as { readonly spec?: { readonly ingress?: readonly { readonly _from?: unknown }[] } }
   if (!Array.isArray(spec?.ingress) || spec.ingress.every((rule) => rule?._from === undefined)) return policy
   const ingress = spec.ingress.map((given) => {
     const { _from: from, ...rule } = given ?? {}
-    // With both spellings, the unknown one stays to be reported.
+    // If a rule has both, keep `_from` so that it is reported as an unknown field.
     return from === undefined || rule.from !== undefined ? given : { ...rule, from }
   })
   return { ...policy, spec: { ...spec, ingress } } as KubeObject
 }
 
-/** The objects that have a kind, without null fields, and an error for each of the others, numbered from `first`. */
+/**
+ * Normalizes objects with `receivedObject`, and returns an error for each one that has no kind or is too large. An
+ * error identifies an unnamed object by its index, counted from `first`.
+ */
 export function receivedObjects(
   given: Iterable<AnyObject>,
   first = 0,

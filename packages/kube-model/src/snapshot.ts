@@ -1,5 +1,5 @@
-// A consistent set of objects at one moment: what every generator reads. A store of the informer fits
-// `ObjectCollection` as it is, so taking a snapshot in a daemon copies nothing.
+// The snapshot: a cluster's objects at one moment, indexed by kind and name, which every generator reads. An informer's
+// store implements `ObjectCollection`, so a daemon takes a snapshot without copying.
 
 import { isOtherGroup } from './api-groups.ts'
 import { compareText } from './deep-equal.ts'
@@ -27,7 +27,10 @@ import type { ServiceImport } from './objects/service-import.ts'
 import type { Problem } from './problem.ts'
 import { receivedObjects } from './received.ts'
 
-/** Objects of one kind by name; iteration order is not defined, use `sortedObjects` where output is text. */
+/**
+ * The objects of one kind, by name and namespace. The iteration order is undefined; use `sortedObjects` for
+ * deterministic output.
+ */
 export interface ObjectCollection<T extends KubeObject> extends Iterable<T> {
   readonly size: number
   get(name: string, namespace?: string): T | undefined
@@ -48,7 +51,7 @@ export interface ClusterSnapshot {
   readonly services: ObjectCollection<Service>
 }
 
-/** The collection of a snapshot that holds objects of this kind. */
+/** Maps each kind to its collection in a `ClusterSnapshot`. */
 export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } = {
   ConfigMap: 'configMaps',
   EndpointSlice: 'endpointSlices',
@@ -63,12 +66,15 @@ export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } =
   ServiceImport: 'serviceImports',
 }
 
-/** Whether a custom resource could be taken for an object of a snapshot. A custom StatefulSet is not: it does make Pods. */
+/**
+ * Reports whether a custom resource could be mistaken for a built-in object of a snapshot, such as a Knative Service.
+ * Custom workloads such as a third-party StatefulSet are excluded, because they do create Pods.
+ */
 export function isNamesake(object: KubeObject): boolean {
   return isOtherGroup(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
 }
 
-/** A snapshot that may have Gateway API objects. Every `ClusterSnapshot` is one. */
+/** A snapshot that may also have Gateway API objects. Any `ClusterSnapshot` is assignable to it. */
 export interface GatewaySnapshot extends ClusterSnapshot {
   readonly gatewayClasses?: ObjectCollection<GatewayClass>
   readonly gateways?: ObjectCollection<Gateway>
@@ -82,7 +88,10 @@ export interface GatewaySnapshot extends ClusterSnapshot {
   readonly backendTlsPolicies?: ObjectCollection<BackendTlsPolicy>
 }
 
-/** The collection of each Gateway API kind. In lower case it is the plural name of the resource. */
+/**
+ * Maps each Gateway API kind to its collection in a `GatewaySnapshot`. In lower case, the collection's name is the
+ * resource's plural name.
+ */
 export const gatewayKinds = {
   GatewayClass: 'gatewayClasses',
   Gateway: 'gateways',
@@ -96,31 +105,35 @@ export const gatewayKinds = {
   UDPRoute: 'udpRoutes',
 } as const
 
-/** A Gateway API kind that a snapshot holds. */
+/** A Gateway API kind that a snapshot can contain. */
 export type GatewayKind = keyof typeof gatewayKinds
 
-/** The kind of a Gateway API object; `undefined` for any other, such as a Gateway of Istio. */
+/** Returns the kind of a Gateway API object, or `undefined` for any other object, such as an Istio Gateway. */
 export function gatewayKindOf({ apiVersion, kind = '' }: KubeObject): GatewayKind | undefined {
   return Object.hasOwn(gatewayKinds, kind) && apiVersion?.startsWith(`${gatewayGroup}/`)
     ? (kind as GatewayKind)
     : undefined
 }
 
-/** The snapshot without Gateway API objects. */
+/** Returns a copy of the snapshot without its Gateway API collections. */
 export function withoutGatewayKinds(snapshot: GatewaySnapshot): ClusterSnapshot {
   return Object.fromEntries(
     Object.values(snapshotKinds).map((name) => [name, snapshot[name]]),
   ) as unknown as ClusterSnapshot
 }
 
-/** A symbol survives a copy of the snapshot, and is not among its keys. */
+/**
+ * The key under which a snapshot stores its skipped objects. A symbol survives a spread, but does not appear in
+ * `Object.keys`.
+ */
 const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
 
 /**
  * Indexes the objects of a running cluster by kind and name. Nothing is inferred: for manifest files, which lack
- * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`. Null fields are dropped. Of two
- * objects with one name the later counts. Other kinds and groups are ignored. An object without a `kind` is skipped, and named in
- * the `problems` of the generators.
+ * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`.
+ *
+ * Null fields are dropped, and the last of duplicate objects wins. Other kinds and API groups are ignored. An object
+ * without a `kind` is skipped, and the generators report it in their `problems`.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   const maps = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()
@@ -139,20 +152,22 @@ export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   return { ...Object.fromEntries(entries), ...(problems.length > 0 && { [skipped]: problems }) }
 }
 
-/** An error for each object that `snapshotOf` skipped for lack of a kind. */
+/** Returns an error for each object that `snapshotOf` skipped because it had no kind or was too large. */
 export function skippedObjects(snapshot: object): readonly Problem[] {
   return Reflect.get(snapshot, skipped) ?? []
 }
 
-/** A snapshot with no object at all. */
+/** A snapshot without any objects. */
 export const emptySnapshot: ClusterSnapshot = snapshotOf([])
 
-/** The objects of a collection ordered by namespace, then name: the order of everything we print. */
+/**
+ * Returns the objects of a collection sorted by namespace and then name, which is the order of all generated output.
+ */
 export function sortedObjects<T extends KubeObject>(collection: ObjectCollection<T>): T[] {
   return [...collection].sort(compareObjects)
 }
 
-/** Order of two objects by namespace, then name. */
+/** Compares two objects by namespace and then name, for sorting. */
 export function compareObjects(a: KubeObject, b: KubeObject): number {
   return (
     compareText(a.metadata?.namespace ?? '', b.metadata?.namespace ?? '') ||

@@ -1,5 +1,6 @@
-// What an API server fills in when it takes an object from a manifest, as far as names, rules and routes depend on it.
-// Source: Kubernetes pkg/apis/core/v1/defaults.go, pkg/apis/discovery/v1/defaults.go; Secret strategy (stringData).
+// Applies the API server's defaults to objects from manifests, limited to the fields that affect DNS, proxy rules and
+// routing. Source: Kubernetes pkg/apis/core/v1/defaults.go, pkg/apis/discovery/v1/defaults.go; Secret strategy
+// (stringData).
 
 import type { EndpointSlice } from '../objects/endpoint-slice.ts'
 import type { KubeObject } from '../objects/meta.ts'
@@ -7,7 +8,9 @@ import { clusterScopedKinds } from '../objects/scope.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 
-/** The object with its defaults; the same object when there are none to fill in. */
+/**
+ * Returns the object with the API server's defaults applied. The input is not modified, and may be returned as it is.
+ */
 export function withApiDefaults(object: KubeObject): KubeObject {
   switch (object.kind) {
     case 'Service':
@@ -23,7 +26,7 @@ export function withApiDefaults(object: KubeObject): KubeObject {
   }
 }
 
-/** Charts often give every object a namespace. */
+/** Removes the namespace from a cluster-scoped object. Helm charts often set one on every object. */
 function withoutNamespace(object: KubeObject): KubeObject {
   const { namespace, ...metadata } = object.metadata ?? {}
   return namespace === undefined ? object : { ...object, metadata }
@@ -37,7 +40,8 @@ function namespaceDefaults({ metadata, ...rest }: KubeObject): KubeObject {
 function serviceDefaults(service: Service): Service {
   const spec = withoutZeros(service.spec ?? {})
   const { type = 'ClusterIP', clusterIP, clusterIPs = clusterIP === undefined ? undefined : [clusterIP] } = spec
-  // Node 20 is slow to add fields to the result of a spread, and to read them afterwards.
+  // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread, and to read them
+  // afterwards.
   const ports = spec.ports?.map((port) =>
     Object.assign({}, withoutZeros(port), {
       port: port.port,
@@ -56,7 +60,7 @@ function serviceDefaults(service: Service): Service {
   return { ...service, spec: filled }
 }
 
-// The API server cannot tell an empty string, a zero or an empty list from an absent field.
+// Removes empty strings, zeros and empty lists, which the API server treats as absent fields.
 function withoutZeros<T extends object>(fields: T): T {
   const isZero = (value: unknown): boolean =>
     value == null || value === '' || value === 0 || (Array.isArray(value) && value.length === 0)

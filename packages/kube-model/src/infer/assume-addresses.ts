@@ -1,4 +1,5 @@
-// Cluster IPs and node ports for Services that have none, by their names, from the upper half of the usual ranges.
+// Assigns placeholder cluster IPs and NodePorts to Services from manifests that have none, for `assumeObjects`. The
+// values are derived from the Service's name, so they are stable, and come from the upper part of the usual ranges.
 
 import { type KubeObject, keyOf, refOf } from '../objects/meta.ts'
 import type { Service } from '../objects/service.ts'
@@ -6,7 +7,7 @@ import type { Problem } from '../problem.ts'
 import { compareObjects } from '../snapshot.ts'
 import { stableNumber } from './stable-number.ts'
 
-/** The objects with Services completed. */
+/** Returns the objects with addresses and NodePorts filled in, and a warning for each assumed cluster IP. */
 export function assumeAddresses(objects: readonly KubeObject[]): {
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
@@ -35,7 +36,7 @@ function withAddresses(service: Service, used: Set<string>): Service {
   return { ...service, spec: { ...spec, clusterIP: clusterIPs[0] ?? '', clusterIPs, ipFamilies: families } }
 }
 
-/** Families of a Service: as it says, both when it requires both, else IPv4. */
+/** Returns a Service's IP families: `ipFamilies` if set, both for `RequireDualStack`, and otherwise IPv4. */
 export function familiesOf(spec: NonNullable<Service['spec']>): readonly string[] {
   if (spec.ipFamilies !== undefined && spec.ipFamilies.length > 0) return spec.ipFamilies
   return spec.ipFamilyPolicy === 'RequireDualStack' ? ['IPv4', 'IPv6'] : ['IPv4']
@@ -44,7 +45,7 @@ export function familiesOf(spec: NonNullable<Service['spec']>): readonly string[
 const ipv4Of = (n: number): string => `10.96.${128 + Math.floor(n / 256)}.${n % 256}`
 const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 
-// The upper half of a /16 without its last addresses.
+// The size of the upper half of a /16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
 function addressOf(key: string, used: Set<string>, spell: (n: number) => string): string {
@@ -53,7 +54,7 @@ function addressOf(key: string, used: Set<string>, spell: (n: number) => string)
   return address
 }
 
-// The upper band, which the API server also prefers for ports it chooses (KEP-3668).
+// The start of the upper band of NodePorts, from which the API server also prefers to allocate (KEP-3668).
 const firstNodePort = 30_086
 const nodePortCount = 32_767 - firstNodePort
 

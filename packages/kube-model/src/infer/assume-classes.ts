@@ -1,17 +1,24 @@
-// The IngressClass that a controller's installation brings, and the default class that the API server fills in.
+// Supplies what a cluster would add about Ingress classes to manifests: the IngressClass that is installed with the
+// controller, and the default class that the API server sets on new Ingresses.
 
 import type { Ingress } from '../objects/ingress.ts'
 import type { IngressClass } from '../objects/ingress-class.ts'
 import { creationTimeMs, type KubeObject } from '../objects/meta.ts'
 import { compareObjects } from '../snapshot.ts'
 
-/** The controller's `--ingress-class` and `--controller-class`; the defaults are ingress-nginx's. */
+/**
+ * The controller's `--ingress-class` and `--controller-class`. The defaults are those of ingress-nginx, `nginx` and
+ * `k8s.io/ingress-nginx`.
+ */
 export interface ClassOptions {
   readonly ingressClass?: string
   readonly controllerClass?: string
 }
 
-/** The controller's class, unless the objects hold one of that name or for that controller. */
+/**
+ * Returns the controller's IngressClass if the objects include an Ingress but no such class. With the default name, any
+ * class of that controller counts.
+ */
 export function assumeClasses(objects: readonly KubeObject[], options: ClassOptions = {}): readonly IngressClass[] {
   const { ingressClass: name = 'nginx', controllerClass: controller = 'k8s.io/ingress-nginx' } = options
   const isThere = classesOf(objects).some(
@@ -21,14 +28,17 @@ export function assumeClasses(objects: readonly KubeObject[], options: ClassOpti
   return [{ apiVersion: 'networking.k8s.io/v1', kind: 'IngressClass', metadata: { name }, spec: { controller } }]
 }
 
-/** The class that an Ingress names, by field or by the older annotation. */
+/** Returns an Ingress's class, from `spec.ingressClassName` or else the deprecated annotation. */
 export function classOf({ metadata, spec }: Ingress): string | undefined {
   return spec?.ingressClassName ?? metadata?.annotations?.['kubernetes.io/ingress.class']
 }
 
-/** What the DefaultIngressClass admission plugin does to Ingresses that are not yet in a cluster. */
+/**
+ * Sets the default class on Ingresses that have no class and no UID, as the DefaultIngressClass admission plugin does
+ * on creation.
+ */
 export function withDefaultClass(objects: readonly KubeObject[]): readonly KubeObject[] {
-  // Of several, the newest counts, and then the first by name.
+  // If several classes are marked as default, the newest wins, and then the first by name.
   const ingressClassName = classesOf(objects)
     .filter(({ metadata }) => metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true')
     .sort((a, b) => (creationTimeMs(b) ?? 0) - (creationTimeMs(a) ?? 0) || compareObjects(a, b))[0]?.metadata?.name

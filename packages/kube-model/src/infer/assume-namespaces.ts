@@ -1,8 +1,9 @@
-// Namespaces that objects live in and nobody declares: the DNS server answers only for namespaces that exist.
+// Creates the Namespaces that manifests use but do not declare, for `assumeObjects`. The DNS server answers only for
+// namespaces that exist.
 
 import type { KubeObject } from '../objects/meta.ts'
 
-/** The missing Namespaces, by name. */
+/** Returns a Namespace object for each undeclared namespace, sorted by name. */
 export function assumeNamespaces(objects: readonly KubeObject[]): readonly KubeObject[] {
   const [declared, used] = [new Set<string | undefined>(), new Set<string>()]
   for (const { kind, metadata } of objects) {

@@ -1,5 +1,5 @@
-// Manifests of a repository are not yet a cluster: nobody has given Services addresses, made EndpointSlices from
-// selectors, created Namespaces or installed an ingress class. This fills in what a cluster would, always the same way, and says so.
+// Completes manifests with what a cluster would add: Service addresses, EndpointSlices for selectors, Namespaces and an
+// IngressClass. The result is deterministic. Used by `manifestSnapshot` and by the generators' option `isPreview`.
 
 import type { KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
@@ -8,7 +8,10 @@ import { assumeClasses, type ClassOptions, withDefaultClass } from './assume-cla
 import { assumeNamespaces } from './assume-namespaces.ts'
 import { assumeSlices } from './assume-slices.ts'
 
-/** Objects with the assumed ones, and a warning for each assumption that changes what is shown. */
+/**
+ * Returns the objects together with the assumed ones, and warnings about assumed addresses and endpoints. Most programs
+ * should call `manifestSnapshot`, which also applies API defaults.
+ */
 export function assumeObjects(
   objects: readonly KubeObject[],
   options: ClassOptions = {},

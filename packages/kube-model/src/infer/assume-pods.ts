@@ -1,4 +1,5 @@
-// The pods behind selectors: those of the files, and those that workloads of the files would make, with addresses.
+// Lists the Pods that manifests declare or that their workloads would create, and gives placeholder IPs to those
+// without one. Used to infer EndpointSlices, and to resolve names such as `deploy/shop/web`.
 
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Node } from '../objects/node.ts'
@@ -13,7 +14,7 @@ export interface AssumedPod {
   readonly namespace: string
   readonly name: string
   readonly labels: { readonly [key: string]: string }
-  /** Absent where the pod is known to have addresses of the other family only. */
+  /** Absent if the Pod is known to have only an address of the other family. */
   readonly ipv4?: string
   readonly ipv6?: string
   readonly isAddressAssumed: boolean
@@ -22,9 +23,9 @@ export interface AssumedPod {
   readonly nodeName: string | undefined
   readonly hostname: string | undefined
   readonly subdomain: string | undefined
-  /** `TCP http` → number. */
+  /** Container port numbers by protocol and name, such as `TCP http`. */
   readonly namedPorts: ReadonlyMap<string, number>
-  /** The object that it derives from, such as `Deployment shop/tea`. */
+  /** The Pod or workload that it comes from, such as `Deployment shop/tea`. */
   readonly origin: string
 }
 
@@ -37,7 +38,7 @@ interface Workload extends KubeObject {
   }
 }
 
-// A number of replicas is a wish, not a reason to print a thousand lines.
+// Limits the Pods per workload, so that a large replica count does not flood the output.
 const maxReplicas = 50
 
 /**
@@ -49,7 +50,7 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const pods: AssumedPod[] = []
   const used = new Set(objects.map((object) => (object as Pod).status?.podIP))
   const numberFor = (key: string): number => {
-    // Searching a nearly full range takes ever longer; a very large input goes on in the networks after it.
+    // Finding a free address in a nearly full range is slow, so very large inputs continue in the following networks.
     const number =
       used.size > addressCount * 0.75
         ? addressCount + used.size
@@ -77,7 +78,7 @@ interface Surroundings {
   readonly nodes: ReadonlyMap<string, Node>
 }
 
-// Only objects that a workload controller made stand for what it would make.
+// Returns the owners of a Pod or ReplicaSet. No Pods are assumed for them, because the input has their real ones.
 function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
   if (kind !== 'Pod' && kind !== 'ReplicaSet') return []
   return (metadata.ownerReferences ?? []).map((owner) =>
@@ -85,7 +86,7 @@ function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
   )
 }
 
-// The upper half of a /16 without its last addresses.
+// The size of the upper half of a /16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
 const ipv4Of = (n: number): string => `10.${(244 + ((n + 0x8000) >> 16)) % 256}.${(128 + (n >> 8)) % 256}.${n % 256}`
@@ -113,12 +114,12 @@ function workloadPods(workload: Workload, surroundings: Surroundings): AssumedPo
   })
 }
 
-// Pods in the network of their node never share one: their ports are the node's.
+// Places each `hostNetwork` replica on a different node, because their ports would conflict on one.
 function hostOf({ spec }: Pod, nodes: Surroundings['nodes'], at: number): string | undefined {
   return spec?.hostNetwork === true && spec.nodeName === undefined ? [...nodes.keys()].sort()[at] : undefined
 }
 
-// What the StatefulSet controller puts on each pod, so that a Service can select one of them.
+// Returns the labels that the StatefulSet controller adds to each Pod, with which a Service can select a single one.
 function memberLabels(podName: string, index: number): { readonly [key: string]: string } {
   return { 'statefulset.kubernetes.io/pod-name': podName, 'apps.kubernetes.io/pod-index': String(index) }
 }
@@ -153,7 +154,9 @@ function podOf(pod: Pod, origin: KubeObject, name: string, surroundings: Surroun
   }
 }
 
-/** Addresses that the pod has, or those of its node where it shares the node's network; none when nothing says. */
+/**
+ * Returns the Pod's IPs from its status or, for a `hostNetwork` Pod, its node's. The list is empty if they are unknown.
+ */
 function knownAddresses({ spec = {}, status = {} }: Pod, nodes: ReadonlyMap<string, Node>): readonly string[] {
   const { podIP, podIPs = [], hostIP } = status
   const own = [podIP, ...podIPs.map(({ ip }) => ip)].filter((ip) => ip !== undefined && ip !== '')

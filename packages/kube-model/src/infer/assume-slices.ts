@@ -1,5 +1,5 @@
-// EndpointSlices for Services that have none: from the Pods of the files, else from the pods that workloads
-// of the files would make, else from v1 Endpoints.
+// Infers EndpointSlices for Services that have none in the manifests, for `assumeObjects`. The endpoints are the
+// declared Pods and workload Pods that the Service selects. If there are none, they come from a v1 Endpoints object.
 
 import { groupBy } from '../group-by.ts'
 import { type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
@@ -12,13 +12,14 @@ import { type AssumedPod, assumedPods } from './assume-pods.ts'
 import { mirrorEndpoints } from './mirror-endpoints.ts'
 import { labelIndex, podTemplateOf } from './workloads.ts'
 
-/** The missing slices. */
+/** Returns the inferred slices, and a warning for each Service that got some or whose selector matches nothing. */
 export function assumeSlices(objects: readonly KubeObject[]): {
   readonly objects: readonly EndpointSlice[]
   readonly problems: readonly Problem[]
 } {
   const selectPods = labelIndex(assumedPods(objects))
-  // Workloads with no replicas and pods that have ended: the selector is right, and yet there is nothing.
+  // Also index workloads with no replicas and completed Pods, so that the warning can distinguish them from a wrong
+  // selector.
   const selectIdle = labelIndex(
     objects.map((object) => ({
       object,
@@ -55,7 +56,10 @@ function sliceOwner({ metadata }: KubeObject): string {
   return `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}`
 }
 
-/** One slice for each family and set of target ports: pods that name their ports differently do not share one. */
+/**
+ * Returns one slice for each IP family and set of target ports. Pods on which a named port resolves differently go into
+ * separate slices.
+ */
 function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[] {
   const { namespace, name } = service.metadata ?? {}
   const labels = {

@@ -1,4 +1,5 @@
-// What a cluster would add to manifests: defaults, addresses, EndpointSlices, Namespaces and an IngressClass.
+// The `/infer` entry point: completes manifests with what a cluster would add, namely defaults, addresses,
+// EndpointSlices, Namespaces and an IngressClass. Most programs need only `manifestSnapshot`.
 
 export { withApiDefaults } from './api-defaults.ts'
 export { assumeClasses, type ClassOptions, classOf } from './assume-classes.ts'

@@ -1,5 +1,5 @@
-// Objects as they were read → what the generators see: defaults that an API server would fill in, and what manifests
-// of a repository leave to the cluster. Pure: the commands and the browser page see the same.
+// Turns parsed manifests into the generators' input, by applying API defaults and inferring what a cluster would add.
+// It does no I/O, so the command line and the browser UI share it.
 
 import { identityOf } from '../api-groups.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
@@ -27,12 +27,15 @@ export function manifestSnapshot(
   return { snapshot: snapshotOf(assumed.objects), problems: [...received.problems, ...assumed.problems] }
 }
 
-/** The objects of manifests with defaults and assumptions. */
+/** Like `manifestSnapshot`, but returns a plain list of objects and no problems. */
 export function manifestObjects(objects: readonly AnyObject[], options: ClassOptions = {}): readonly KubeObject[] {
   return assumeObjects(appliedObjects(objects), options).objects
 }
 
-/** The objects with their defaults, each once: the last one wins. The likes of a Knative Service are dropped. */
+/**
+ * Returns the objects as `kubectl apply` would store them: with defaults, and with only the last of any duplicates.
+ * Custom resources that share a built-in kind's name, such as a Knative Service, are dropped.
+ */
 export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObject[] {
   return withDefaults(receivedObjects(objects).objects)
 }

@@ -1,6 +1,6 @@
-// v1 Endpoints of files as the EndpointSlices that a cluster makes of them. Whether they count is decided by
-// assume-slices.ts: slices of the files come first, then pods that the Service selects.
-// Source: Kubernetes pkg/controller/endpointslicemirroring (addressToEndpoint, epPortsToEpsPorts, shouldMirror).
+// Converts v1 Endpoints objects to EndpointSlices, as the mirroring controller does. assume-slices.ts uses the result
+// only if a Service has no EndpointSlices and selects no Pods. Source: Kubernetes pkg/controller/endpointslicemirroring
+// (addressToEndpoint, epPortsToEpsPorts, shouldMirror).
 
 import { type Endpoint, type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
 import { type KubeObject, keyOf } from '../objects/meta.ts'
@@ -17,13 +17,13 @@ interface EndpointSubset {
 
 type EndpointAddress = Pick<Endpoint, 'hostname' | 'nodeName' | 'targetRef'> & { readonly ip?: string }
 
-/** The mirrored slices by the key of their Service: one for each subset and family. */
+/** Returns the mirrored slices by the Service's `namespace/name`, with one slice for each subset and IP family. */
 export function mirrorEndpoints(objects: readonly KubeObject[]): ReadonlyMap<string, readonly EndpointSlice[]> {
   const mirrored = objects.filter((object): object is Endpoints => object.kind === 'Endpoints' && isMirrored(object))
   return new Map(mirrored.map((endpoints) => [keyOf(endpoints), slicesOf(endpoints)]))
 }
 
-// Leader locks of old are Endpoints that mean no endpoints.
+// Endpoints that serve as legacy leader election locks, or that have the skip-mirror label, are not mirrored.
 function isMirrored({ metadata = {} }: Endpoints): boolean {
   const isLock = Object.hasOwn(metadata.annotations ?? {}, 'control-plane.alpha.kubernetes.io/leader')
   return !isLock && metadata.labels?.['endpointslice.kubernetes.io/skip-mirror'] !== 'true'

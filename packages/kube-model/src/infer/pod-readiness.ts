@@ -1,10 +1,10 @@
-// Whether a pod of the files would be an endpoint, and a ready one. A Pod that was written by hand has no status and is
-// supposed to run; one that was taken from a cluster says itself.
+// Decides whether a Pod from a manifest would be an endpoint, and whether it would be ready. A handwritten Pod has no
+// status and is assumed to be running. For a Pod exported from a cluster, its status decides. Called by assume-pods.ts.
 // Source: k8s.io/endpointslice util (ShouldPodBeInEndpoints), kubelet status (readiness gates).
 
 import type { Pod } from '../objects/pod.ts'
 
-/** Whether the pod has ended, or has not got an address yet: it is no endpoint at all. */
+/** Reports whether a Pod cannot be an endpoint, because it has completed or is pending without an IP. */
 export function isPodGone({ status = {} }: Pod): boolean {
   if (status.phase === 'Succeeded' || status.phase === 'Failed') return true
   const hasAddress = (status.podIP ?? '') !== '' || (status.podIPs ?? []).length > 0
@@ -12,8 +12,9 @@ export function isPodGone({ status = {} }: Pod): boolean {
 }
 
 /**
- * Whether it serves: its condition Ready, which already heeds its readiness gates. Without that condition a gate that
- * is not met, or a phase other than Running, says no; a pod with no conditions at all is supposed to be ready.
+ * Reports whether a Pod is ready. The `Ready` condition decides if present, since it already reflects the readiness
+ * gates. Otherwise the Pod must be running and meet its gates. A running Pod without any conditions is assumed to be
+ * ready.
  */
 export function isPodReady({ spec = {}, status = {} }: Pod): boolean {
   const { phase = 'Running', conditions = [] } = status

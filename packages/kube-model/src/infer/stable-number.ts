@@ -1,10 +1,11 @@
-// Numbers that belong to names: what is assumed for one object stays the same when others come, go or grow. Otherwise one
-// more replica would give every other Service new addresses, and a diff would be about nothing else.
+// Derives numbers from names, for placeholder IPs, NodePorts and generated names. An object's value stays the same when
+// other objects are added, removed or scaled. With sequential numbers, one more replica would shift other addresses and
+// fill every diff with noise.
 
 /**
- * A number from 1 to `size` for a key (FNV-1a), the next free one where two keys meet.
+ * Hashes a key (FNV-1a) to a number from 1 to `size`. On a collision, returns the next free number.
  *
- * @param isTaken - whether a number is in use already
+ * @param isTaken - reports whether a number is already in use
  */
 export function stableNumber(key: string, size: number, isTaken: (n: number) => boolean): number {
   let hash = 0x811c9dc5

@@ -1,11 +1,12 @@
-// Objects that keep Pods running, and how a selector finds them.
+// Helpers for workloads (objects with a Pod template) and for finding Pods by label. Used when inferring Pods and
+// EndpointSlices from manifests.
 
 import { groupBy } from '../group-by.ts'
 import type { Labels } from '../labels.ts'
 import type { KubeObject } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
 
-/** Kinds with `spec.template`: Kubernetes' own, and those of Argo Rollouts, OpenShift and OpenKruise. */
+/** The workload kinds with `spec.template`: the built-in ones, and those of Argo Rollouts, OpenShift and OpenKruise. */
 export const workloadKinds: ReadonlySet<string> = new Set([
   'Deployment',
   'StatefulSet',
@@ -17,7 +18,7 @@ export const workloadKinds: ReadonlySet<string> = new Set([
   'CloneSet',
 ])
 
-/** A Pod itself, or the template of a workload. */
+/** Returns a workload's Pod template, a Pod itself, or `undefined` for any other kind. */
 export function podTemplateOf(object: KubeObject): Pod | undefined {
   if (object.kind === 'Pod') return object
   return workloadKinds.has(object.kind ?? '')
@@ -25,7 +26,10 @@ export function podTemplateOf(object: KubeObject): Pod | undefined {
     : undefined
 }
 
-/** Finds items by a non-empty selector, looking only at those that have its rarest label. */
+/**
+ * Indexes items by label, and returns a function that finds those matching a selector in a namespace. It scans only the
+ * items with the selector's rarest label. An empty selector matches nothing.
+ */
 export function labelIndex<T extends { readonly namespace: string; readonly labels: Labels }>(
   items: readonly T[],
 ): (namespace: string, selector: Labels) => readonly T[] {

@@ -1,11 +1,14 @@
-// A snapshot of objects that have been read. A kind whose objects are the same as before keeps its collection, so one
-// comparison tells that nothing of it has changed.
+// Builds a snapshot from the result of `readObjects`, for the generators. A kind whose objects are unchanged keeps its
+// collection from the previous snapshot, so a caller can detect that with one identity comparison.
 
 import { groupBy } from '../group-by.ts'
 import { type KubeObject, keyOf, objectKey } from '../objects/meta.ts'
 import { type ClusterSnapshot, type ObjectCollection, snapshotKinds } from '../snapshot.ts'
 
-/** No two objects of a kind may have the same name. Gateway API objects are left out. */
+/**
+ * Indexes objects by kind and name, ignoring Gateway API objects. No two objects of a kind may have the same namespace
+ * and name.
+ */
 export function indexObjects(objects: readonly KubeObject[], before?: ClusterSnapshot): ClusterSnapshot {
   const byKind = groupBy(objects, ({ kind }) => kind)
   const entries = Object.entries(snapshotKinds).map(([kind, name]) => {
@@ -17,7 +20,7 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
   return Object.fromEntries(entries)
 }
 
-/** It is an array, which is copied many times faster than another iterable. */
+/** The collection is an array, because copying an array is many times faster than copying another iterable. */
 function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject> {
   let byKey: ReadonlyMap<string, KubeObject> | undefined
   return Object.assign([...list], {
@@ -29,7 +32,7 @@ function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject>
   })
 }
 
-/** The objects that only one of two collections has, by identity. A changed object is in both lists. */
+/** Compares two collections by object identity. A changed object appears in both `gone` and `added`. */
 export function changedObjects<T>(
   before: Iterable<T>,
   after: Iterable<T>,

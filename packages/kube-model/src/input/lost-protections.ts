@@ -1,5 +1,8 @@
-// Protections that an object names where they have no effect. Every part that an API server would reject is searched, at
-// any depth. What it accepts is taken at its word, so a copy in an annotation or in `managedFields` is no mistake.
+// Finds "protections" (settings that restrict access, such as `loadBalancerSourceRanges` or an auth annotation) that
+// are misplaced or misspelt and so have no effect. The generators skip such objects instead of exposing them.
+//
+// Only the parts of an object that an API server would reject are searched, at any depth. A copy of a setting inside a
+// valid annotation or in `managedFields` is therefore not reported.
 
 import type { Decoded } from '../api/decode-fields.ts'
 import { type JsonObject, objectAt } from '../api/json.ts'
@@ -14,9 +17,9 @@ interface Part {
 }
 
 /**
- * A fault for each protection that is misplaced or misspelt, and does not also stand in its place.
+ * Returns an error for each of `keys` that is misplaced or misspelt, unless it is also set in the right place.
  *
- * @param home - the mapping in which the `keys` restrict access, such as `['spec']`
+ * @param home - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
 export function lostProtections(decoded: Decoded, home: readonly string[], keys: readonly string[]): readonly Fault[] {
   const inPlace = mappingAt(decoded.object, home)
@@ -24,9 +27,10 @@ export function lostProtections(decoded: Decoded, home: readonly string[], keys:
   const open = rejectedParts(decoded, home)
   const seen = new Set<unknown>()
   for (const { steps, value } of open) {
-    // A mapping may have become lines of text, or a list of names and values.
+    // A YAML mistake can turn a mapping into a multi-line string or a list of names and values, so search string values
+    // too.
     const words = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
-    // `helm --set` splits a key at each dot that is not escaped.
+    // `helm --set` splits a key at each unescaped dot, so also try the joined path.
     if (steps.length > home.length + 1) words.push(steps.slice(home.length).join('.'))
     const key = words
       .map((word) => nearestWord(word.trim(), keys, word.length > 12 ? 2 : 0))
@@ -45,7 +49,7 @@ export function lostProtections(decoded: Decoded, home: readonly string[], keys:
   return faults
 }
 
-/** The path in a message is cut here. */
+/** The maximum path length in a message. */
 const maxSteps = 20
 
 const labelMaps = [
@@ -54,6 +58,10 @@ const labelMaps = [
 ]
 const textMaps = [['metadata', 'annotations'], ['data']]
 
+/**
+ * Returns the parts of an object that an API server would reject: unknown fields, values of the wrong type, and invalid
+ * map entries.
+ */
 function rejectedParts({ object, unknown, misfits }: Decoded, home: readonly string[]): Part[] {
   const parts: Part[] = []
   for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })

@@ -1,5 +1,6 @@
-// Why an API server would reject an object. It is unusable if a generator could not tell what it means. Otherwise it is
-// only invalid, and is used as it stands: a program that has no cluster may well leave out a `pathType`.
+// Decides whether an invalid object in a generator's input must be skipped. Called by read-item.ts. An object is
+// "unusable" if a generator cannot determine what it means. Other invalid objects are still used, because a program
+// without a cluster may reasonably omit a field such as `pathType`.
 
 import type { Decoded, StrayField, WrongValue } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
@@ -9,13 +10,13 @@ import type { KubeObject } from '../objects/meta.ts'
 import type { Service } from '../objects/service.ts'
 import { quoteFound } from '../problem.ts'
 
-/** What is wrong, and where. */
+/** An error message, with the path of the field that it is about. */
 export interface Fault {
   readonly steps: FieldPath
   readonly message: string
 }
 
-/** The first reason for which the object is skipped. */
+/** Returns the first reason why the object must be skipped, if there is one. */
 export function whyUnusable(object: KubeObject, { misfits }: Decoded): Fault | undefined {
   const { apiVersion, kind, metadata } = object
   if (kind === 'IngressClass') return undefined
@@ -36,9 +37,10 @@ const essentialFields: ReadonlySet<string> = new Set(
   defaultBackend service number rules host http paths path pathType backend tls hosts secretName`.split(/\s+/),
 )
 
+/** Reports whether a type error is in a field that the generators depend on. */
 function isEssential({ steps, type, value }: WrongValue): boolean {
   const isEmptyMapping = Array.isArray(value) && value.length === 0 && ['map', 'message'].includes(type.kind)
-  // A port that is no whole number is left out where it is used.
+  // Tolerate `[]` for an empty mapping, and a fractional port, which the generator skips where it is used.
   if (isEmptyMapping || (type.kind === 'int' && typeof value === 'number')) return false
   return steps.every((step) => typeof step === 'number' || essentialFields.has(step))
 }
@@ -52,13 +54,13 @@ const typeWords: { readonly [kind: string]: string } = {
   bool: 'boolean',
 }
 
-/** It does not quote the value, which may be part of a Secret. */
+/** Describes a type error. The message omits the value, which may be part of a Secret. */
 export function typeFault({ steps, key, type, value }: WrongValue): Fault {
   const message = `expected ${typeWords[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
   return { steps: key === undefined ? steps : [...steps, key], message }
 }
 
-/** A fault unless the value is absent or one of the words. */
+/** Returns an error unless the value is empty or one of the allowed values. */
 export function noneOf(steps: FieldPath, value: string | undefined, ...words: string[]): Fault | undefined {
   if (!value || words.includes(value)) return undefined
   return { steps, message: `expected one of ${words.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
@@ -96,7 +98,7 @@ function backendFault(steps: FieldPath, backend: IngressBackend | undefined): Fa
   return { steps, message: 'expected a resource, or a service with a name and a port' }
 }
 
-/** The known field that an unknown one is a slip of. */
+/** Returns the known field of which an unknown field seems to be a typo. */
 export function meantField({ name, known }: StrayField): string | undefined {
   const names = [...known.keys()]
   return (

@@ -1,11 +1,11 @@
-// The forms in which a program may hold Kubernetes objects.
+// The type of the objects argument of `generateRules`, `generateNginx` and `createResolver`.
 
 import type { AnyObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 
 /**
- * Kubernetes objects: one object, a list response of client-node or kubectl, YAML or JSON as text or bytes, the result of
- * `parseManifests`, an informer's `store`, or an array of any of these.
+ * Kubernetes objects in any supported form: one object, a list response from client-node or kubectl, YAML or JSON as
+ * text or bytes, the result of `parseManifests`, an informer's `store`, or an array of any of these.
  */
 export type ObjectSource =
   | string

@@ -1,9 +1,9 @@
 import type { KubeObject, ObjectRef } from './meta.ts'
 
-/** Label that names the Service a slice belongs to. */
+/** The label that names the Service to which an EndpointSlice belongs. */
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
-/** discovery.k8s.io/v1 EndpointSlice. */
+/** A discovery.k8s.io/v1 EndpointSlice, with the fields that this project reads. */
 export interface EndpointSlice extends KubeObject {
   /** `IPv4`, `IPv6` or `FQDN`. */
   readonly addressType?: string
@@ -11,7 +11,7 @@ export interface EndpointSlice extends KubeObject {
   readonly ports?: readonly EndpointPort[]
 }
 
-/** One endpoint of a slice; all its addresses are fungible. */
+/** One backend in an EndpointSlice. Its addresses are interchangeable. */
 export interface Endpoint {
   readonly addresses?: readonly string[]
   readonly conditions?: EndpointConditions
@@ -23,7 +23,9 @@ export interface Endpoint {
   readonly deprecatedTopology?: { readonly [key: string]: string }
 }
 
-/** Conditions of an endpoint; what an absent one means differs by reader, so it stays absent here. */
+/**
+ * The conditions of an endpoint. No defaults are applied, because consumers interpret an absent condition differently.
+ */
 export interface EndpointConditions {
   readonly ready?: boolean
   readonly serving?: boolean
@@ -36,7 +38,7 @@ export interface EndpointHints {
   readonly forNodes?: readonly { readonly name: string }[]
 }
 
-/** A port of a slice. `name` absent means the empty name; `port` absent means all ports. */
+/** A port of an EndpointSlice. An absent `name` means the empty name, and an absent `port` means all ports. */
 export interface EndpointPort {
   readonly name?: string
   readonly port?: number

@@ -1,9 +1,9 @@
-// Gateway API 1.7, standard channel: the kinds of routes. Only the fields that are read.
+// The route types of Gateway API 1.7 (standard channel), with only the fields that the resolver reads.
 
 import type { GatewayReference } from './gateway.ts'
 import type { KubeObject } from './meta.ts'
 
-/** A route of any kind. The rules of a TLSRoute, TCPRoute or UDPRoute have only backends. */
+/** An HTTPRoute, GRPCRoute, TLSRoute, TCPRoute or UDPRoute. The rules of the last three have only backends. */
 export interface GatewayRoute extends KubeObject {
   readonly spec?: {
     readonly parentRefs?: readonly GatewayReference[]
@@ -12,7 +12,7 @@ export interface GatewayRoute extends KubeObject {
   }
 }
 
-/** One rule of a route. */
+/** One entry of a route's `spec.rules`. */
 export interface RouteRule {
   readonly name?: string
   readonly matches?: readonly RuleMatch[]
@@ -23,7 +23,7 @@ export interface RouteRule {
   })[]
   readonly timeouts?: { readonly request?: string; readonly backendRequest?: string }
   readonly retry?: { readonly codes?: readonly number[]; readonly attempts?: number; readonly backoff?: string }
-  /** Experimental; a rule that has it is rejected. */
+  /** An experimental field that is not supported. A rule that sets it is rejected. */
   readonly sessionPersistence?: unknown
 }
 
@@ -42,7 +42,7 @@ export interface ValueMatch {
   readonly value: string
 }
 
-/** A filter; `type` says which other field is set. */
+/** A filter of a rule or backendRef. `type` selects which other field is set. */
 export interface RouteFilter {
   readonly type: string
   readonly requestHeaderModifier?: HeaderModifier
@@ -71,27 +71,27 @@ export interface ExternalAuthFilter {
   readonly forwardBody?: { readonly maxSize?: number }
 }
 
-/** Changes to request or response headers. */
+/** The settings of a RequestHeaderModifier or ResponseHeaderModifier filter. */
 export interface HeaderModifier {
   readonly set?: readonly { readonly name: string; readonly value: string }[]
   readonly add?: readonly { readonly name: string; readonly value: string }[]
   readonly remove?: readonly string[]
 }
 
-/** The URLRewrite filter. */
+/** The settings of a URLRewrite filter, which changes the host or path of the backend request. */
 export interface UrlRewrite {
   readonly hostname?: string
   readonly path?: { readonly type: string; readonly replaceFullPath?: string; readonly replacePrefixMatch?: string }
 }
 
-/** The RequestRedirect filter. */
+/** The settings of a RequestRedirect filter, which responds with a redirect instead of forwarding. */
 export interface RequestRedirect extends UrlRewrite {
   readonly scheme?: string
   readonly port?: number
   readonly statusCode?: number
 }
 
-/** The CORS filter. */
+/** The settings of a CORS filter. */
 export interface CorsFilter {
   readonly allowOrigins?: readonly string[]
   readonly allowCredentials?: boolean

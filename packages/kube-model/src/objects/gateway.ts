@@ -1,9 +1,9 @@
-// Gateway API 1.7, standard channel: classes, Gateways, ListenerSets, grants and policies. Only the fields that are read.
+// The Gateway API 1.7 types other than routes (standard channel), with only the fields that the resolver reads.
 
 import type { LabelSelector, Labels } from '../labels.ts'
 import type { KubeObject } from './meta.ts'
 
-/** The API group. */
+/** The API group of all Gateway API kinds. */
 export const gatewayGroup = 'gateway.networking.k8s.io'
 
 /** A reference to another object. The defaults of `group` and `kind` depend on the field. */
@@ -16,12 +16,12 @@ export interface GatewayReference {
   readonly port?: number
 }
 
-/** A GatewayClass of Gateway API. */
+/** A GatewayClass, which names the controller that handles its Gateways. */
 export interface GatewayClass extends KubeObject {
   readonly spec?: { readonly controllerName: string; readonly parametersRef?: GatewayReference }
 }
 
-/** A Gateway of Gateway API. */
+/** A Gateway, which defines the listeners that routes attach to. */
 export interface Gateway extends KubeObject {
   readonly spec?: {
     readonly gatewayClassName: string
@@ -43,7 +43,7 @@ export interface Gateway extends KubeObject {
   }
 }
 
-/** Validation of client certificates. */
+/** A Gateway's settings for validating client certificates. */
 export interface FrontendTls {
   readonly validation?: { readonly caCertificateRefs: readonly GatewayReference[]; readonly mode?: string }
 }
@@ -69,16 +69,16 @@ export interface Listener {
     readonly namespaces?: AllowedNamespaces
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[]
   }
-  /** Experimental; a listener that has filters is rejected. */
+  /** An experimental field that is not supported. A listener that sets it is rejected. */
   readonly filters?: unknown
 }
 
-/** ListenerSet. */
+/** A ListenerSet, which adds listeners to a parent Gateway. */
 export interface ListenerSet extends KubeObject {
   readonly spec?: { readonly parentRef: GatewayReference; readonly listeners: readonly Listener[] }
 }
 
-/** ReferenceGrant. */
+/** A ReferenceGrant, which lets objects in other namespaces refer to objects in its own. */
 export interface ReferenceGrant extends KubeObject {
   readonly spec?: {
     readonly from: readonly { readonly group: string; readonly kind: string; readonly namespace: string }[]
@@ -86,7 +86,7 @@ export interface ReferenceGrant extends KubeObject {
   }
 }
 
-/** BackendTLSPolicy. */
+/** A BackendTLSPolicy, which requires TLS for connections to its target Services. */
 export interface BackendTlsPolicy extends KubeObject {
   readonly spec?: {
     readonly targetRefs: readonly GatewayReference[]

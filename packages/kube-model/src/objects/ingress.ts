@@ -15,19 +15,19 @@ export interface IngressSpec {
   readonly rules?: readonly IngressRule[]
 }
 
-/** One `tls` entry: these hosts are served with this Secret. */
+/** One `tls` entry: the hosts, and the Secret with their certificate. */
 export interface IngressTls {
   readonly hosts?: readonly string[]
   readonly secretName?: string
 }
 
-/** One rule; an absent host means every host. */
+/** The paths for one host. A rule without a host applies to all hosts. */
 export interface IngressRule {
   readonly host?: string
   readonly http?: { readonly paths?: readonly IngressPath[] }
 }
 
-/** One path of a rule. */
+/** One path of a rule, and its backend. */
 export interface IngressPath {
   readonly path?: string
   /** `Exact`, `Prefix` or `ImplementationSpecific`. */
@@ -35,7 +35,7 @@ export interface IngressPath {
   readonly backend?: IngressBackend
 }
 
-/** Where a path leads: a Service port, or another object. */
+/** The destination of a path: a Service port or another resource. */
 export interface IngressBackend {
   readonly service?: { readonly name: string; readonly port?: { readonly name?: string; readonly number?: number } }
   readonly resource?: { readonly apiGroup?: string; readonly kind?: string; readonly name?: string }

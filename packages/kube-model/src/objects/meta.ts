@@ -1,14 +1,14 @@
-// Object identity: the part of every Kubernetes object that says which object it is.
-// Structural and readonly, so parsed JSON or YAML and client-node's classes fit without copying.
+// Object metadata, references and keys, used by all packages. The types are structural and readonly, so parsed JSON or
+// YAML and client-node's classes satisfy them without copying.
 
-/** `metadata` of an object, only the fields we read (Kubernetes apimachinery `meta/v1` ObjectMeta). */
+/** An object's `metadata` (apimachinery's `meta/v1` ObjectMeta), with the fields that this project reads. */
 export interface ObjectMeta {
   readonly name?: string
   readonly namespace?: string
   readonly uid?: string
   readonly resourceVersion?: string
   readonly generation?: number
-  /** RFC 3339 text in plain JSON; client-node's classes carry a `Date`. Read it with `creationTimeMs`. */
+  /** An RFC 3339 string in JSON, but a `Date` in client-node's classes. Read it with `creationTimeMs`. */
   readonly creationTimestamp?: string | Date
   readonly deletionTimestamp?: string | Date
   readonly labels?: { readonly [key: string]: string }
@@ -26,48 +26,54 @@ export interface OwnerReference {
   readonly controller?: boolean
 }
 
-/** What every Kubernetes object has. */
+/** The fields that all Kubernetes objects share. */
 export interface KubeObject {
   readonly apiVersion?: string
   readonly kind?: string
   readonly metadata?: ObjectMeta
 }
 
-/** An object of any kind as an argument: a literal with `spec` and the like, or one of client-node's classes. */
+/**
+ * A parameter type for an object of any kind. It accepts both literals with extra fields such as `spec`, and
+ * client-node's classes.
+ */
 export type AnyObject = KubeObject | (KubeObject & { readonly [field: string]: unknown })
 
-/** Names one object, or a file when `kind` is a file kind such as `Corefile`; what problems and traces point at. */
+/**
+ * Identifies the object that a problem or trace step is about. With a `kind` such as `Corefile` or `File`, it
+ * identifies a file.
+ */
 export interface ObjectRef {
   readonly kind: string
   readonly namespace?: string
   readonly name: string
 }
 
-/** `namespace/name`, or `name` for objects without a namespace. Made by `objectKey` and nowhere else. */
+/** `namespace/name`, or `name` for a cluster-scoped object. Only `objectKey` creates values of this type. */
 export type ObjectKey = string & { readonly __brand: 'ObjectKey' }
 
-/** The key of an object in stores and snapshots (client-go `cache.MetaNamespaceKeyFunc`). */
+/** Builds the key of an object in stores and snapshots, like client-go's `cache.MetaNamespaceKeyFunc`. */
 export function objectKey(namespace: string | undefined, name: string): ObjectKey {
   return (namespace ? `${namespace}/${name}` : name) as ObjectKey
 }
 
-/** `objectKey` of an object's own metadata; missing parts count as empty. */
+/** Returns the `objectKey` of an object. A missing name counts as empty. */
 export function keyOf(object: KubeObject): ObjectKey {
   return objectKey(object.metadata?.namespace, object.metadata?.name ?? '')
 }
 
-/** The reference that problems and traces use for `object`. */
+/** Returns a reference to an object, for problems and traces. Pass `kind` if the object may lack one. */
 export function refOf(object: KubeObject, kind: string = object.kind ?? 'Object'): ObjectRef {
   const { namespace, name = '' } = object.metadata ?? {}
   return namespace ? { kind, namespace, name } : { kind, name }
 }
 
-/** `Kind namespace/name`, as kubectl users read it. */
+/** Prints a reference as `Kind namespace/name`. */
 export function printRef(ref: ObjectRef): string {
   return `${ref.kind} ${ref.namespace ? `${ref.namespace}/` : ''}${ref.name}`
 }
 
-/** Milliseconds since the epoch of `metadata.creationTimestamp`; `undefined` when it is absent or no date. */
+/** Returns `metadata.creationTimestamp` in milliseconds since the epoch, or `undefined` if it is absent or invalid. */
 export function creationTimeMs(object: KubeObject): number | undefined {
   const stamp = object.metadata?.creationTimestamp
   if (stamp === undefined) return undefined

@@ -1,6 +1,6 @@
 import type { KubeObject } from './meta.ts'
 
-/** Label that carries a node's zone. */
+/** The label that contains a node's zone. */
 export const zoneLabel = 'topology.kubernetes.io/zone'
 
 /** core/v1 Node. */
@@ -12,7 +12,7 @@ export interface Node extends KubeObject {
     readonly taints?: readonly { readonly key?: string; readonly value?: string; readonly effect?: string }[]
   }
   readonly status?: {
-    /** `type` is `InternalIP`, `ExternalIP`, `Hostname`, … */
+    /** `type` is a value such as `InternalIP`, `ExternalIP` or `Hostname`. */
     readonly addresses?: readonly { readonly type: string; readonly address: string }[]
     readonly conditions?: readonly { readonly type?: string; readonly status?: string }[]
   }

@@ -1,13 +1,13 @@
 import type { KubeObject } from './meta.ts'
 
-/** core/v1 Pod, the fields that name resolution and readiness need. */
+/** A core/v1 Pod, with the fields that this project reads. */
 export interface Pod extends KubeObject {
   readonly spec?: {
     readonly nodeName?: string
     readonly hostname?: string
     readonly subdomain?: string
     readonly hostNetwork?: boolean
-    /** Default `ClusterFirst`, which with `hostNetwork` acts as `Default`. */
+    /** The default is `ClusterFirst`, which acts as `Default` with `hostNetwork`. */
     readonly dnsPolicy?: string
     readonly dnsConfig?: PodDnsConfig
     readonly containers?: readonly PodContainer[]
@@ -30,14 +30,14 @@ export interface Pod extends KubeObject {
   }
 }
 
-/** What a Pod adds to its resolv.conf. */
+/** A Pod's additions to its resolv.conf. */
 export interface PodDnsConfig {
   readonly nameservers?: readonly string[]
   readonly searches?: readonly string[]
   readonly options?: readonly { readonly name?: string; readonly value?: string }[]
 }
 
-/** A container of a Pod; its named ports are what a Service's `targetPort` may name. */
+/** A container of a Pod. A Service's `targetPort` may refer to its named ports. */
 export interface PodContainer {
   readonly name?: string
   readonly image?: string

@@ -1,8 +1,8 @@
-// Which of the kinds we read live in no namespace, and where the others live when a manifest does not say.
+// Distinguishes cluster-scoped from namespaced kinds, and applies the default namespace to manifests that omit one.
 
 import type { KubeObject } from './meta.ts'
 
-/** Kinds without a namespace among those that manifests of a cluster usually hold. */
+/** The cluster-scoped kinds that commonly appear in manifests. */
 export const clusterScopedKinds: ReadonlySet<string> = new Set([
   'ClusterRole',
   'ClusterRoleBinding',
@@ -20,7 +20,10 @@ export const clusterScopedKinds: ReadonlySet<string> = new Set([
   'ValidatingWebhookConfiguration',
 ])
 
-/** The object itself, or a copy in `default` when its kind needs a namespace and it names none (as kubectl does). */
+/**
+ * Returns a copy in the namespace `default` if the object is namespaced and has no namespace, as kubectl does.
+ * Otherwise returns the object itself.
+ */
 export function withDefaultNamespace<T extends KubeObject>(object: T): T {
   const isPlaced = Boolean(object.metadata?.namespace) || clusterScopedKinds.has(object.kind ?? '')
   return isPlaced ? object : { ...object, metadata: { ...object.metadata, namespace: 'default' } }

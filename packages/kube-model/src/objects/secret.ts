@@ -1,6 +1,6 @@
 import type { KubeObject } from './meta.ts'
 
-/** core/v1 Secret; values of `data` are base64. Never print its values. */
+/** A core/v1 Secret. The values of `data` are base64. Never log or print them. */
 export interface Secret extends KubeObject {
   readonly type?: string
   readonly data?: { readonly [key: string]: string }

@@ -1,10 +1,10 @@
 import type { IntOrString } from '../int-or-string.ts'
 import type { KubeObject } from './meta.ts'
 
-/** Transport protocol of a port; absent means TCP. */
+/** The transport protocol of a port. The API's default is TCP. */
 export type Protocol = 'TCP' | 'UDP' | 'SCTP'
 
-/** core/v1 Service, the fields that DNS, proxy and ingress read. */
+/** A core/v1 Service, with the fields that the DNS server, proxy and ingress controller read. */
 export interface Service extends KubeObject {
   readonly spec?: ServiceSpec
   readonly status?: { readonly loadBalancer?: LoadBalancerStatus }
@@ -49,7 +49,7 @@ export interface LoadBalancerStatus {
   readonly ingress?: readonly LoadBalancerIngress[]
 }
 
-/** One address of a load balancer. `ipMode` absent means `VIP` (KEP-1860). */
+/** One address of a load balancer. An absent `ipMode` means `VIP` (KEP-1860). */
 export interface LoadBalancerIngress {
   readonly ip?: string
   readonly hostname?: string

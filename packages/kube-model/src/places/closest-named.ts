@@ -1,9 +1,12 @@
-// The object that a misspelt name means.
+// Suggests an object for a misspelt name, for "did you mean" hints about `--from` and `--to`.
 
 import { nearestWord } from '../nearest-word.ts'
 import type { KubeObject } from '../objects/meta.ts'
 
-/** An object of that name, or of one at most two edits away; of several, the one in the namespace. */
+/**
+ * Returns an object with this name, or else with a name up to two edits away (one for short names). It prefers an
+ * object in `namespace`.
+ */
 export function closestNamed<T extends KubeObject>(
   objects: readonly T[],
   name: string,
@@ -15,7 +18,7 @@ export function closestNamed<T extends KubeObject>(
   return named.find(({ metadata }) => metadata?.namespace === namespace) ?? named[0]
 }
 
-/** Such as `deployment/shop/web`, as `--from` and `--to` take it. */
+/** Prints an object in the form that `--from` and `--to` accept, such as `deploy/shop/web`. */
 export function printPlace({ kind = '', metadata }: KubeObject): string {
   return `${kind === 'Deployment' ? 'deploy' : kind.toLowerCase()}/${metadata?.namespace}/${metadata?.name}`
 }

@@ -1,4 +1,5 @@
-// `--from` and `--to` of a packet: addresses, or objects by name.
+// Parses one end of a connection (a "place") into an IP and port. It is given as an address or as an object's name, in
+// the `--from` and `--to` flags or in the test matchers.
 
 import { assumedPods } from '../infer/assume-pods.ts'
 import { type Ip, parseIp } from '../ip.ts'
@@ -8,21 +9,22 @@ import type { ServicePort } from '../objects/service.ts'
 import { type ClusterSnapshot, sortedObjects } from '../snapshot.ts'
 import { PlaceError } from './place-error.ts'
 
-/** One end of a connection. */
+/** The source or destination of a connection. */
 export interface Place {
   readonly ip: Ip
   readonly port?: number
-  /** Of the Service port, where one was named. */
+  /** The protocol of the Service port, if a Service was named. */
   readonly protocol?: string
-  /** The address of a pod that has none yet. */
+  /** True if the address is a placeholder for a Pod that has none yet. */
   readonly isAssumed?: boolean
 }
 
 /**
- * Reads `192.0.2.9`, `192.0.2.9:80`, `[2001:db8::9]:80`, `pod/NAMESPACE/NAME`, `service/NAMESPACE/NAME[:PORT]`,
- * `node/NAME[:PORT]`; a port of a Service is its name or number, by default its first.
+ * Parses `192.0.2.9`, `192.0.2.9:80`, `[2001:db8::9]:80`, `pod/NAMESPACE/NAME[:PORT]`, `service/NAMESPACE/NAME[:PORT]`
+ * or `node/NAME[:PORT]`. A Service's port is given by name or number, and defaults to its first. For short forms such
+ * as `svc/tea`, call `resolvePlace` first.
  *
- * @throws PlaceError when it is none of these, or names an object that is not there
+ * @throws PlaceError if the text has none of these forms, or names an object that is not in the snapshot
  */
 export function parsePlace(text: string, snapshot: ClusterSnapshot): Place {
   const [, kind = '', rest = ''] = /^(pod|service|node)\/(.+)$/.exec(text) ?? []
@@ -89,7 +91,8 @@ function podPlace(key: string, snapshot: ClusterSnapshot): Place {
   if (pod === undefined && endpoint === undefined) {
     throw missing('Pod', key, [...[...snapshot.pods].map((one) => keyOf(one)), ...podEndpoints(snapshot).keys()])
   }
-  // Files say nothing of addresses: the pod has the one under which Services know it, else the one that they would.
+  // A Pod from a manifest has no IP. Use its address in an EndpointSlice, or else the placeholder that it would get
+  // there.
   const assumed = assumedPods([...snapshot.pods, ...snapshot.nodes]).find(
     (one) => one.namespace === namespace && one.name === name,
   )
@@ -98,7 +101,7 @@ function podPlace(key: string, snapshot: ClusterSnapshot): Place {
   return { ip, isAssumed: true }
 }
 
-/** Addresses of pods as endpoints of Services, also of pods that workloads of the files would make. */
+/** Returns the Pod IPs in EndpointSlices by `namespace/name`, including those of Pods inferred from workloads. */
 function podEndpoints(snapshot: ClusterSnapshot): ReadonlyMap<string, string> {
   const found = new Map<string, string>()
   for (const { endpoints = [] } of sortedObjects(snapshot.endpointSlices)) {

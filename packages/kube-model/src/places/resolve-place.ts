@@ -1,4 +1,5 @@
-// kubectl's ways to name an object, such as `svc/tea` or `deploy/shop/tea`, in the form that `parsePlace` reads.
+// Expands kubectl-style names for one end of a connection, such as `svc/tea` or `deploy/shop/tea`, into the full form
+// that `parsePlace` reads. Used for `--from` and `--to`, and by the test matchers.
 
 import { assumedPods } from '../infer/assume-pods.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
@@ -9,13 +10,13 @@ import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
 import { closestNamed, printPlace } from './closest-named.ts'
 import { PlaceError } from './place-error.ts'
 
-/** A place in full. */
+/** A name in its full form, such as `pod/shop/tea-0:80`. */
 export interface ResolvedPlace {
   readonly text: string
-  /** With the Pod that stands for a workload, if the input lacks it. */
+  /** The input snapshot, plus the Pod that represents a workload if it was not there. */
   readonly snapshot: ClusterSnapshot
   readonly notes: readonly string[]
-  /** Every Pod that the name stands for; `text` names the first. */
+  /** All Pods that the name refers to. `text` names the first. */
   readonly pods?: readonly Pod[]
 }
 
@@ -39,9 +40,10 @@ const kinds: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Without a namespace, a name means the object in `preferred`, or else the only one of that name.
+ * Expands a name, and resolves a workload to its Pods. A name without a namespace means the object in `preferred` (or
+ * `default`), or else the only object of that name. Other text, such as an address, is returned unchanged.
  *
- * @throws PlaceError when a name is ambiguous, or a workload is not in the input
+ * @throws PlaceError if a name is ambiguous, or a workload is not in the input
  */
 export function resolvePlace(
   text: string,
@@ -88,7 +90,10 @@ export function resolvePlace(
   }
 }
 
-/** The Pods of that name, or else of the workload of that name; `pod/NAME` may name a workload of any kind. */
+/**
+ * Returns the Pod with this name, followed by the Pods of the workload with this name. `pod/NAME` matches a workload of
+ * any kind.
+ */
 function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
   const byRef = new Map(objects.map((object) => [printRef(refOf(object)), object]))
   const pods = assumedPods(objects)
@@ -96,7 +101,7 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
   const owned = pods.filter(({ origin, labels }) => {
     const source = byRef.get(origin) ?? {}
     const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
-    // A Deployment names its ReplicaSets after itself and the hash of the template.
+    // A Deployment's ReplicaSets are named `DEPLOYMENT-TEMPLATEHASH`.
     const isOfDeployment =
       kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
     return isOfDeployment || owners.some((owner) => owner.name === name && (kind === 'Pod' || owner.kind === kind))

@@ -1,11 +1,11 @@
-// Short builders of Gateway API objects for tests.
+// Builders of Gateway API objects for tests, exported from `@kubewire/kube-model/testing`.
 
 import { gatewayGroup, type Listener } from '../objects/gateway.ts'
 import type { GatewayRoute, RouteFilter, RouteRule, RuleMatch } from '../objects/gateway-route.ts'
 import type { KubeObject } from '../objects/meta.ts'
 import type { GatewayKind } from '../snapshot.ts'
 
-/** An object of any Gateway API kind, from `namespace/name` or, for a GatewayClass, its name. */
+/** Builds an object of any Gateway API kind. `key` is `namespace/name`, or only the name for a GatewayClass. */
 export function gatewayObject(kind: GatewayKind, key: string, spec: object): KubeObject & { readonly spec: object } {
   const [name = '', namespace] = key.split('/').reverse()
   return {
@@ -16,7 +16,7 @@ export function gatewayObject(kind: GatewayKind, key: string, spec: object): Kub
   }
 }
 
-/** A Gateway of the class `kubewire`. A listener is named `http` and serves HTTP on port 80, unless it says otherwise. */
+/** Builds a Gateway of the class `kubewire`. By default, a listener is named `http` and serves HTTP on port 80. */
 export function gateway(key: string, listeners: readonly Partial<Listener>[] = [{}], spec: object = {}): KubeObject {
   return gatewayObject('Gateway', key, {
     gatewayClassName: 'kubewire',
@@ -25,7 +25,7 @@ export function gateway(key: string, listeners: readonly Partial<Listener>[] = [
   })
 }
 
-/** An HTTPRoute; by default for the host `NAME.test`, on the Gateway `edge` of its namespace. */
+/** Builds an HTTPRoute. By default it serves the host `NAME.test` on the Gateway `edge` in its own namespace. */
 export function httpRoute(key: string, rules: readonly RouteRule[], spec: GatewayRoute['spec'] = {}): KubeObject {
   return gatewayObject('HTTPRoute', key, {
     parentRefs: [{ name: 'edge' }],
@@ -35,12 +35,12 @@ export function httpRoute(key: string, rules: readonly RouteRule[], spec: Gatewa
   })
 }
 
-/** A rule that sends requests to port 80 of a Service. */
+/** Builds a route rule that sends requests to port 80 of a Service. */
 export function ruleTo(service: string, match: RuleMatch = {}, ...filters: readonly RouteFilter[]): RouteRule {
   return { matches: [match], filters, backendRefs: [{ name: service, port: 80 }] }
 }
 
-/** An ExtensionRef filter that names a ConfigMap. */
+/** Builds an ExtensionRef filter that refers to a ConfigMap. */
 export function extensionRef(name: string): RouteFilter {
   return { type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name } }
 }

@@ -1,19 +1,19 @@
-// What the test matchers of all packages have in common.
+// The result type and input check shared by the DNS, packet and request test matchers.
 
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import { printProblem } from '../problem.ts'
 import { receivedObjects } from '../received.ts'
 
-/** The result of a matcher, as `expect.extend` of vitest and jest takes it. */
+/** The result of a matcher, in the form that `expect.extend` of vitest and jest expects. */
 export interface MatchResult {
   readonly pass: boolean
   readonly message: () => string
 }
 
 /**
- * The objects of a test.
+ * Validates and normalizes the objects that a test passes to a matcher.
  *
- * @throws Error when they are not an array of Kubernetes objects, since a test over nothing would pass by accident
+ * @throws Error if they are not an array of Kubernetes objects, because a test without objects could pass by accident
  */
 export function objectsUnderTest(given: readonly AnyObject[]): readonly KubeObject[] {
   if (!Array.isArray(given)) throw new Error(`expected an array of Kubernetes objects, found ${typeof given}`)

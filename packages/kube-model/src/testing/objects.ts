@@ -1,4 +1,5 @@
-// Short builders for tests: complete, legal objects with the few fields that a test is about.
+// The `/testing` entry point: builders of valid Kubernetes objects, so that a test states only the fields that it is
+// about.
 
 import type { Endpoint, EndpointPort, EndpointSlice } from '../objects/endpoint-slice.ts'
 import type { Ingress, IngressSpec } from '../objects/ingress.ts'
@@ -9,7 +10,10 @@ import type { Service, ServiceSpec } from '../objects/service.ts'
 
 export { extensionRef, gateway, gatewayObject, httpRoute, ruleTo } from './gateway.ts'
 
-/** A Service from `namespace/name`; a ClusterIP Service with one TCP port 80 unless `spec` says otherwise. */
+/**
+ * Builds a Service from `namespace/name`. By default it has the type ClusterIP and one TCP port, 80, with target port
+ * 8080.
+ */
 export function service(key: string, spec: ServiceSpec = {}, extra: Partial<Service> = {}): Service {
   const [namespace, name] = splitKey(key)
   return {
@@ -21,10 +25,13 @@ export function service(key: string, spec: ServiceSpec = {}, extra: Partial<Serv
   }
 }
 
-/** An endpoint as tests write it: an address, or an address with conditions and topology. */
+/** An endpoint for `endpointSlice`: either an address, or a full endpoint with conditions and topology. */
 export type TestEndpoint = string | Endpoint
 
-/** An EndpointSlice of the Service `namespace/name`; addresses alone mean ready endpoints. */
+/**
+ * Builds an EndpointSlice for the Service `namespace/name`. A plain address becomes a ready endpoint, and the default
+ * port is 8080.
+ */
 export function endpointSlice(
   serviceKey: string,
   endpoints: readonly TestEndpoint[],
@@ -43,7 +50,7 @@ export function endpointSlice(
   }
 }
 
-/** An Ingress from `namespace/name`. */
+/** Builds an Ingress from `namespace/name`. */
 export function ingress(
   key: string,
   spec: IngressSpec,
@@ -53,12 +60,12 @@ export function ingress(
   return { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { namespace, name, annotations }, spec }
 }
 
-/** A Namespace with labels. */
+/** Builds a Namespace with the given labels. */
 export function namespace(name: string, labels: { readonly [key: string]: string } = {}): Namespace {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } }
 }
 
-/** A Node with internal addresses and labels. */
+/** Builds a Node with the given InternalIP addresses and labels. */
 export function node(
   name: string,
   addresses: readonly string[],
@@ -68,7 +75,7 @@ export function node(
   return { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status: { addresses: list } }
 }
 
-/** A running Pod with its addresses, from `namespace/name`. */
+/** Builds a running Pod from `namespace/name`, with the given IPs and labels. */
 export function pod(key: string, addresses: readonly string[], labels: { readonly [key: string]: string } = {}): Pod {
   const [namespace, name] = splitKey(key)
   const podIP = addresses[0]
