@@ -1,4 +1,4 @@
-// What the programs' connections to the API server have in common.
+// API client settings that the daemons share: the user agent, the list mode and the host label of the client metrics.
 
 import type { WatchResourceOptions } from '@kubewire/informer'
 import { readKubeconfig } from '@kubewire/informer/kubeconfig'
@@ -7,12 +7,15 @@ import type { ConnectClusterOptions } from './cluster.ts'
 import type { Log } from './log.ts'
 
 /**
- * For large collections. API servers before 1.37 compress a list but not a streamed one, which is eight times the bytes.
- * Later ones compress a stream event by event, which takes more of their CPU.
+ * Watch options for large collections: a paged list instead of a streamed one. API servers before 1.37 compress a paged
+ * list but not a streamed one, which is then eight times the size. Later versions compress a stream event by event,
+ * which costs them more CPU.
  */
 export const compressedList: WatchResourceOptions = { initialList: 'paged' }
 
-/** Names the program in audit logs, as client-go does, and logs the API server's warnings. */
+/**
+ * Returns connection options that set a client-go style user agent, for audit logs, and log the API server's warnings.
+ */
 export function clientIdentity(program: string, version: string, log: Pick<Log, 'warn'>): ConnectClusterOptions {
   return {
     userAgent: `${program}/v${version} (${process.platform}/${process.arch})`,
@@ -20,7 +23,10 @@ export function clientIdentity(program: string, version: string, log: Pick<Log, 
   }
 }
 
-/** `host:port` of the API server that `connectCluster` uses with these options, as the metrics of client-go label it. */
+/**
+ * Returns the `host:port` of the API server that `connectCluster` would use with these options. The value is used as
+ * the `host` label of the client-go metrics.
+ */
 export async function apiServerHost({
   kubeconfig: path,
   context = '',

@@ -1,19 +1,22 @@
-// How long a daemon has been out of touch with the API server. It keeps serving what it last saw, so nothing else shows
-// that this is getting old.
+// A metric for the time since a daemon last heard from the API server. A disconnected daemon keeps serving its cached
+// objects, so this metric is the only sign that they are becoming stale.
 
 import type { Cluster, ResourceSource, WatchFrame } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Metrics } from './metrics.ts'
 
-/** The resources that no daemon serves correctly without. Others, such as Gateways, may not exist in a cluster. */
+/**
+ * The resources that the metric tracks. Optional ones, such as Gateways, are excluded because a cluster may not have
+ * them.
+ */
 const essentialResources = ['services', 'endpointslices', 'ingresses']
 
-/** Returns the same cluster, whose watches now feed the metric until it is closed. */
+/** Wraps a cluster so that its watches update the metric until the cluster is closed. */
 export type TrackContact = (cluster: Cluster) => Cluster
 
-/** Registers `kubewire_apiserver_silence_seconds`. */
+/** Registers the gauge `kubewire_apiserver_silence_seconds` and returns the function that connects a cluster to it. */
 export function createContactMetric(metrics: Metrics, nowMs: () => number = () => performance.now()): TrackContact {
-  // For each open cluster: resource → the time of the last contact.
+  // One map for each open cluster, from resource name to the time of the last contact.
   const clusters = new Set<Map<string, number>>()
   metrics.gauge({
     name: 'kubewire_apiserver_silence_seconds',
@@ -44,6 +47,7 @@ export function createContactMetric(metrics: Metrics, nowMs: () => number = () =
   }
 }
 
+/** Wraps a source to call `touch` when a watch opens and for each watch event other than an error. */
 function withContact<T extends KubeObject>(source: ResourceSource<T>, touch: () => void): ResourceSource<T> {
   async function* observe(frames: AsyncIterable<WatchFrame<T>>): AsyncGenerator<WatchFrame<T>> {
     for await (const frame of frames) {

@@ -1,4 +1,4 @@
-// Time as an argument: the informer's clocks, so that a daemon and its watches share one.
+// Re-exports the informer's injectable clocks, so that a daemon and its watches can share one clock.
 
 export { type Clock, systemClock } from '@kubewire/informer'
 export { wallMs } from '@kubewire/informer/internal'

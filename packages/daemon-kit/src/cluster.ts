@@ -1,32 +1,40 @@
-// From the flags of a daemon to a cluster: kubeconfig, service account, or a server's address with key files. The only
-// file of the shell that reaches for client-node, through the informer, which loads it for rare logins only.
+// Turns a daemon's connection flags into an API server connection, using a kubeconfig, the Pod's service account, or a
+// server URL with TLS files. This is the only file of the package that can cause `@kubernetes/client-node` to be
+// loaded, which the informer does only for an `auth-provider`.
 
 import type { Cluster } from '@kubewire/informer'
 import { connectCluster as connectInformerCluster } from '@kubewire/informer/connect'
 
-/** Whom to talk to; nothing at all means `$KUBECONFIG`, `~/.kube/config` or the pod's service account, in this order. */
+/**
+ * Options of `connectCluster`. By default it tries `$KUBECONFIG`, `~/.kube/config` and the Pod's service account, in
+ * that order.
+ */
 export interface ConnectClusterOptions {
-  /** Path of a kubeconfig. */
+  /** The path of a kubeconfig file. */
   readonly kubeconfig?: string
-  /** A context of it; default its current one. */
+  /** The kubeconfig context to use. Defaults to the current context. */
   readonly context?: string
-  /** URL of the API server; replaces the kubeconfig's, or stands alone. */
+  /**
+   * The URL of the API server. It overrides the server in `kubeconfig`; without `kubeconfig`, no kubeconfig is read.
+   */
   readonly server?: string
-  /** With `server` alone: files with the CA, a client certificate and its key. */
+  /** Paths of the CA, the client certificate and its key. Used only if `server` is set and `kubeconfig` is not. */
   readonly tlsFiles?: { readonly ca?: string; readonly cert?: string; readonly key?: string }
-  /** Requests a second, watches aside; default: no limit. */
+  /** The maximum number of requests per second, not counting watches. Unlimited by default. */
   readonly qps?: number
+  /** The number of requests that may be sent at once before `qps` applies. */
   readonly burst?: number
-  /** Names the program in audit logs. */
+  /** The `User-Agent` header, which identifies the program in audit logs. */
   readonly userAgent?: string
   /** Called once for each distinct warning of the API server. */
   readonly onWarning?: (text: string) => void
 }
 
 /**
- * Connects for reading (`source`) and writing (`request`). Only configuration is read; nothing is asked of the server.
+ * Returns a cluster connection, with `source` for lists and watches and `request` for other calls. It only reads the
+ * configuration and sends no request.
  *
- * @throws WatchError `INF_CONNECT` when there is nothing to go by
+ * @throws WatchError `INF_CONNECT` if no usable configuration is found
  */
 export function connectCluster(options: ConnectClusterOptions = {}): Promise<Cluster> {
   const { kubeconfig, context, server, tlsFiles = {}, ...client } = options
@@ -41,6 +49,7 @@ export function connectCluster(options: ConnectClusterOptions = {}): Promise<Clu
   })
 }
 
+/** Returns the text of a kubeconfig with a single context for the given server and TLS files. */
 function kubeconfigOf(server: string, files: NonNullable<ConnectClusterOptions['tlsFiles']>): string {
   const cluster = { server, ...(files.ca === undefined ? {} : { 'certificate-authority': files.ca }) }
   const user = {

@@ -1,8 +1,8 @@
-// The values that flags take: text → value, by kind, with Go's spellings and messages.
+// Parses the value of a command-line flag for `parseFlags`. The accepted syntax and the error messages are those of Go.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 
-/** What a flag takes, by kind; durations are milliseconds. */
+/** Maps each kind of flag to the type of its value. Durations are in milliseconds. */
 export interface FlagValue {
   readonly string: string
   readonly bool: boolean
@@ -11,25 +11,25 @@ export interface FlagValue {
   readonly duration: number
   /** Comma-separated; a repeated flag adds to the list (pflag `stringSlice`). */
   readonly list: readonly string[]
-  /** One value each time the flag is given; commas have no meaning (pflag `stringArray`). */
+  /** Each use of the flag adds one value, which is not split at commas (pflag `stringArray`). */
   readonly array: readonly string[]
-  /** `a=b,c=d`; a repeated flag adds (component-base `mapStringString`). */
+  /** Written as `a=b,c=d`; a repeated flag adds to the map (component-base `mapStringString`). */
   readonly map: { readonly [key: string]: string }
 }
 
-/** A value, or why the text is none, in the words of Go's strconv and time packages. */
+/** The parsed value, or an error message worded as in Go's `strconv` and `time` packages. */
 export interface ParsedText {
   readonly value?: unknown
   readonly error?: string
 }
 
-/** One reader for each kind; `before` is what the same flag gave earlier on the command line. */
+/** The parser for each kind of flag. `before` is the value from an earlier use of the same flag, if any. */
 export const flagParsers: {
   readonly [K in keyof FlagValue]: (text: string, before: unknown) => ParsedText
 } = {
   string: (text) => ({ value: text }),
   bool: (text) => {
-    // Go strconv.ParseBool's spellings.
+    // The spellings that Go's `strconv.ParseBool` accepts.
     if (['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text)) return { value: true }
     if (['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(text)) return { value: false }
     return { error: `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax` }

@@ -1,57 +1,58 @@
-// Command-line flags as Go programs take them, from a table: `--a=b`, `--a b`, `-a b`, `--bool`, `--bool=false`.
-// Two dialects: `flag` of the Go library (CoreDNS: `-conf f` and `--conf f` are one) and `pflag` (kube-proxy,
-// ingress-nginx: one-letter shorthands, flags after arguments). Messages are those of the originals.
+// Parses the daemons' command lines as Go programs do: `--a=b`, `--a b`, `-a b`, `--bool`, `--bool=false`. There are
+// two dialects. In Go's `flag`, used by CoreDNS, `-conf f` and `--conf f` are the same. `pflag`, used by kube-proxy and
+// ingress-nginx, has one-letter shorthands and allows flags after positional arguments. Error messages match those of
+// the two Go packages.
 
 import type { Problem } from '@kubewire/kube-model'
 import { type FlagValue, flagParsers } from './flag-values.ts'
 
-/** One flag of a table. */
+/** The definition of one flag: its kind of value, its default and its help text. */
 export type FlagDefinition = {
   readonly [K in keyof FlagValue]: {
     readonly kind: K
     readonly default: FlagValue[K]
     readonly help: string
-    /** pflag only: one letter. */
+    /** A one-letter alias, such as `v` for `-v`. Only the `pflag` dialect uses it. */
     readonly shorthand?: string
-    /** Why a value of the right type is still wrong, in the original's words; `undefined` when it is fine. */
+    /** Validates the parsed value. Returns an error message, or `undefined` if the value is valid. */
     readonly check?: (value: FlagValue[K]) => string | undefined
-    /** Accepted, left out of the usage text. */
+    /** Accepts the flag but omits it from the usage text. */
     readonly isHidden?: boolean
   }
 }[keyof FlagValue]
 
-/** Flags by name, without dashes. */
+/** Flag definitions by name, without the leading dashes. */
 export interface FlagTable {
   readonly [name: string]: FlagDefinition
 }
 
-/** The values that a table yields, by flag name. */
+/** The parsed values of a flag table, by flag name. */
 export type FlagValues<T extends FlagTable> = { readonly [N in keyof T]: FlagValue[T[N]['kind']] }
 
-/** What a command line says. */
+/** The result of `parseFlags`. */
 export interface ParsedFlags<T extends FlagTable> {
   readonly values: FlagValues<T>
-  /** Names of the flags that were given: tells a default from the same value written out. */
+  /** The names of the flags that were set. This distinguishes a default from the same value given explicitly. */
   readonly given: ReadonlySet<string>
-  /** Arguments that are no flags. */
+  /** The positional arguments. */
   readonly args: readonly string[]
-  /** `--help` or `-h` was asked for and the table has no flag of that name. */
+  /** True if `--help` or `-h` was given and the table does not define a flag of that name. */
   readonly isHelp: boolean
-  /** Codes `KIT_FLAG_UNKNOWN`, `KIT_FLAG_VALUE`; messages as Go prints them. */
+  /** Errors with the code `KIT_FLAG_UNKNOWN` or `KIT_FLAG_VALUE`, worded as Go prints them. */
   readonly problems: readonly Problem[]
 }
 
-/** How a command line is read. */
+/** Options of `parseFlags` and `printFlags`. */
 export interface FlagOptions {
-  /** `flag` (default) or `pflag`. */
+  /** The Go package whose syntax to follow. Defaults to `flag`. */
   readonly dialect?: 'flag' | 'pflag'
-  /** Flag names may be written with `_` for `-` (component-base `WordSepNormalizeFunc`). Default false. */
+  /** Accepts `_` for `-` in flag names (component-base `WordSepNormalizeFunc`). Defaults to false. */
   readonly hasWordSeparators?: boolean
 }
 
 /**
- * Reads a command line (without program name) by a table. Never throws: what is wrong comes back as problems, the
- * flags concerned keep their defaults and the rest is still read.
+ * Parses command-line arguments, without the program name, according to a table of flags. It never throws: an invalid
+ * flag is reported in `problems` and ignored, and the remaining arguments are still parsed.
  *
  * @example
  * const { values } = parseFlags({ conf: { kind: 'string', default: 'Corefile', help: 'file' } }, ['-conf', 'x'])
@@ -70,7 +71,7 @@ export function parseFlags<const T extends FlagTable>(
       args.push(...queue.splice(0))
     } else if (word === '-' || !word.startsWith('-')) {
       args.push(word)
-      // Go's flag package stops at the first argument; pflag goes on.
+      // Go's `flag` package stops at the first positional argument, whereas pflag continues.
       if (reading.dialect === 'flag') args.push(...queue.splice(0))
     } else if (reading.dialect === 'pflag' && !word.startsWith('--')) {
       readShorthands(reading, word.slice(1), queue)
@@ -104,6 +105,7 @@ function newReading(table: FlagTable, options: FlagOptions): Reading {
   }
 }
 
+/** Parses `name` or `name=value`. A non-boolean flag without `=` takes its value from the next argument in `queue`. */
 function readLong(reading: Reading, body: string, queue: string[]): void {
   const equals = body.indexOf('=')
   const written = equals < 0 ? body : body.slice(0, equals)
@@ -119,7 +121,7 @@ function readLong(reading: Reading, body: string, queue: string[]): void {
   else setFlag(reading, name, flag, text)
 }
 
-// pflag: `-v5`, `-v=5`, `-v 5`, and boolean letters in a row.
+// Parses pflag shorthands: `-v5`, `-v=5`, `-v 5`, and combined boolean flags such as `-ab`.
 function readShorthands(reading: Reading, letters: string, queue: string[]): void {
   for (let rest = letters; rest !== ''; ) {
     const letter = rest.charAt(0)
@@ -157,7 +159,7 @@ function noteUnknown(reading: Reading, name: string, queue: string[]): void {
     'KIT_FLAG_UNKNOWN',
     isPflag ? `unknown flag: --${name}` : `flag provided but not defined: -${name}`,
   )
-  // An unknown flag may have had a value; without this the value would look like an argument.
+  // Skip the unknown flag's value, if it seems to have one, so that it is not taken for a positional argument.
   if (isPflag && queue[0] !== undefined && !queue[0].startsWith('-')) queue.shift()
 }
 

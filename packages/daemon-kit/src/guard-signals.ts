@@ -1,10 +1,10 @@
-// Signals from the first moment of a daemon. Without a listener, SIGUSR1 opens Node's debugger, SIGUSR2 ends the
-// process, and process 1 of a container never sees SIGTERM. Go programs ignore the first two.
+// Signal handlers that a daemon installs first. Without a listener, SIGUSR1 opens Node's debugger, SIGUSR2 terminates
+// the process, and PID 1 of a container never receives SIGTERM. Go programs ignore SIGUSR1 and SIGUSR2.
 
 import { createRequire } from 'node:module'
 import { constants } from 'node:os'
 
-/** Ignores SIGUSR1 and SIGUSR2, and exits on SIGINT and SIGTERM while nothing else listens to them. */
+/** Ignores SIGUSR1 and SIGUSR2, and exits on SIGINT or SIGTERM unless the signal has another listener. */
 export function guardSignals(): void {
   for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => {})
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -16,10 +16,11 @@ export function guardSignals(): void {
   setImmediate(closeUnwantedDebugger)
 }
 
+/** Closes Node's debugger unless it was requested with `--inspect`. */
 function closeUnwantedDebugger(): void {
   const nodeFlags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? '']
   if (!process.features.inspector || nodeFlags.some((flags) => flags.includes('--inspect'))) return
-  // Importing the module throws in a Node that was built without it.
+  // The module is loaded here because importing it throws if Node was built without the inspector.
   const inspector = createRequire(import.meta.url)('node:inspector') as typeof import('node:inspector')
   if (inspector.url() !== undefined) inspector.close()
 }

@@ -1,25 +1,26 @@
-// Health, readiness, metrics, webhooks: a few fixed routes over HTTP or HTTPS, bounded in connections, time and size,
-// so that a slow or hostile peer costs a daemon nothing that matters.
+// A small HTTP or HTTPS server for the daemons' health, readiness, metrics and webhook endpoints. It limits the number
+// of connections and the duration and size of requests, so that a slow or hostile client cannot exhaust the daemon's
+// resources.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Log } from './log.ts'
 
-/** What a route is asked. */
+/** The request that a handler receives. */
 export interface EndpointRequest {
   readonly method: string
-  /** Without query, as received. */
+  /** The URL path, without the query string and not percent-decoded. */
   readonly path: string
   readonly query: URLSearchParams
   readonly headers: IncomingMessage['headers']
-  /** Empty unless `maxBodyBytes` allows one. */
+  /** The request body. Always empty unless `maxBodyBytes` is set. */
   readonly body: string
   /** The address that the client connected to. */
   readonly localAddress?: string | undefined
 }
 
-/** What a route answers; status 200 and `text/plain; charset=utf-8` unless said otherwise. */
+/** The response that a handler returns. The defaults are status 200 and `text/plain; charset=utf-8`. */
 export interface EndpointReply {
   readonly status?: number
   readonly contentType?: string
@@ -27,33 +28,42 @@ export interface EndpointReply {
   readonly body: string
 }
 
-/** One route; a path that ends in `/` stands for everything below it, the longest match wins (Go ServeMux). */
+/**
+ * Handles the requests of one route. A route that ends in `/` matches every path below it, and the longest match wins,
+ * as in Go's `ServeMux`.
+ */
 export type EndpointHandler = (request: EndpointRequest) => EndpointReply | Promise<EndpointReply>
 
-/** Where to listen and what to answer. */
+/** Options of `serveEndpoints`. */
 export interface EndpointOptions {
-  /** Empty, `0.0.0.0` or `::`: all addresses of both families, as in Go; only IPv4 on a host without IPv6. */
+  /**
+   * The address to listen on. As in Go, `""`, `0.0.0.0` and `::` mean all IPv4 and IPv6 addresses, or only IPv4 on a
+   * host without IPv6.
+   */
   readonly address: string
-  /** 0: any free port. */
+  /** The port to listen on. 0 selects a free port. */
   readonly port: number
-  /** A wildcard address stands for its own family alone. */
+  /** Restricts a wildcard address to its own IP family. */
   readonly isIpv6Only?: boolean
   readonly routes: { readonly [path: string]: EndpointHandler }
   readonly log?: Pick<Log, 'warn' | 'error'>
-  /** PEM texts; plain HTTP without. Other options of a secure context are passed on to Node, also by `setTls`. */
+  /**
+   * The certificate and key in PEM format. Without them the server uses plain HTTP. Any other secure context options,
+   * here or in `setTls`, are passed on to Node.
+   */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca?: string }
-  /** Default 256; more are closed at once. */
+  /** Connections beyond this number are closed immediately. Defaults to 256. */
   readonly maxConnections?: number
-  /** Default 0: a request with a body is answered 413. */
+  /** A larger request body gets a 413 response. Defaults to 0, which allows no body. */
   readonly maxBodyBytes?: number
-  /** Time for a whole request to arrive; default 10 000 ms. */
+  /** The time allowed for receiving a whole request. Defaults to 10 seconds. */
   readonly requestTimeoutMs?: number
 }
 
-/** A listening server. */
+/** A running server, as returned by `serveEndpoints`. */
 export interface Endpoints {
   readonly port: number
-  /** Replaces the certificate without closing anything; only with `tls`. */
+  /** Replaces the certificate and keeps existing connections open. Has no effect on a plain HTTP server. */
   setTls(tls: { readonly cert: string; readonly key: string }): void
   /** Stops listening and closes every connection. */
   close(): Promise<void>
@@ -135,13 +145,14 @@ function findRoute(routes: EndpointOptions['routes'], path: string): EndpointHan
   return prefix === '' ? undefined : routes[prefix]
 }
 
-// As Go's `http.NotFound` answers.
+// The response of Go's `http.NotFound`.
 const notFound: EndpointReply = {
   status: 404,
   headers: { 'X-Content-Type-Options': 'nosniff' },
   body: '404 page not found\n',
 }
 
+/** Reads the request body, or returns `undefined` if it exceeds `maxBytes`. */
 async function readBody(request: IncomingMessage, maxBytes: number): Promise<string | undefined> {
   const chunks: Buffer[] = []
   let bytes = 0

@@ -1,12 +1,13 @@
-// Why a user's module did not load, with its line.
+// Formats the error for a user-supplied module, such as an extension file, that failed to load.
 
 import { basename, resolve } from 'node:path'
 import { runCommand } from './run-command.ts'
 
-/** The message of a failed `import` of a file, after the line at fault if that can be found. */
+/** Returns the message for a failed `import` of `file`, prefixed with the line number if that can be determined. */
 export async function describeImportError(file: string, cause: unknown): Promise<string> {
   if (!(cause instanceof Error)) return String(cause)
-  // A rejected import does not say where its syntax error is. `--check` does, and runs nothing.
+  // The error of a failed import does not give the position of a syntax error. `node --check` prints it without running
+  // the file.
   const isSyntax = cause instanceof SyntaxError
   const checked = isSyntax ? await checkSyntax(file) : ''
   const place = `${checked}\n${cause.stack}`.split('\n').find((line) => line.includes(`/${basename(file)}`)) ?? ''

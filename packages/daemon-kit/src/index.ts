@@ -1,10 +1,10 @@
-// What a daemon needs around its library. Start with `connectCluster` and `createSyncLoop`.
+// Infrastructure shared by the three daemons. Start with `connectCluster` and `createSyncLoop`.
 
 // Clusters
 
 export { type ConnectClusterOptions, connectCluster } from './cluster.ts'
 
-// The sync loop and its pure half
+// The sync loop and its state machine
 
 export { createSyncLoop, type SyncLoop, type SyncLoopOptions } from './sync-loop.ts'
 export {
@@ -41,13 +41,13 @@ export {
   serveEndpoints,
 } from './http-endpoints.ts'
 
-// Lifetime, time, randomness
+// Shutdown, clocks, random numbers
 
 export { createShutdown, type Shutdown, type ShutdownOptions } from './shutdown.ts'
 export { type Clock, type FakeClock, fakeClock, systemClock } from './clock.ts'
 export { seededRandom, systemRandom } from './random.ts'
 
-// Programs, files
+// Child processes, files
 
 export { CommandError, type CommandOptions, type CommandResult, runCommand } from './run-command.ts'
 export {

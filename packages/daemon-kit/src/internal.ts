@@ -1,4 +1,4 @@
-// Wiring for the daemons and the CLI. Nothing here is covered by the compatibility promise.
+// Internal exports for the daemons and the CLI. They may change in any release.
 
 export { apiServerHost, clientIdentity, compressedList } from './api-client.ts'
 export { createContactMetric, type TrackContact } from './api-contact.ts'

@@ -1,41 +1,51 @@
-// Leveled logs, one line an event, in the originals' text formats or JSON. Lines are collected and written once per
-// turn of the event loop: a line costs a string, not a system call. Control characters are escaped, so that nothing
-// from the network can forge a line. Secrets cannot be logged by accident: fields take plain values only.
+// The daemons' leveled logger. It writes one line per entry in the format of CoreDNS, of klog, or as JSON. Lines are
+// buffered and written once per turn of the event loop, to save system calls. Control characters are escaped, so that
+// network input cannot forge a log line. Fields accept only plain values, so that a whole Secret cannot be logged by
+// accident.
 
 import type { Clock } from './clock.ts'
 import { wallMs } from './clock.ts'
 
-/** From noisy to quiet. */
+/** The log levels, from least to most severe. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
-/** What a field may hold; no objects, so that no Secret slips through whole. */
+/** The value of a log field. Objects are not allowed, so that a whole Secret cannot be logged by accident. */
 export type LogValue = string | number | boolean | undefined | null | readonly (string | number)[]
 
-/** Named values of one event. */
+/** The structured fields of a log entry. */
 export interface LogFields {
   readonly [name: string]: LogValue
 }
 
-/** A writer of events. */
+/** A leveled logger, as returned by `createLog`. */
 export interface Log {
   debug(message: string, fields?: LogFields): void
   info(message: string, fields?: LogFields): void
   warn(message: string, fields?: LogFields): void
   error(message: string, fields?: LogFields): void
   isEnabled(level: LogLevel): boolean
-  /** The same log for a part of the program: `plugin/kubernetes` for CoreDNS, the file's place for klog. */
+  /**
+   * Returns a logger for one component. The name, such as `plugin/kubernetes`, precedes the message; in the klog format
+   * it replaces `file:line`.
+   */
   named(name: string): Log
-  /** Writes what is collected, at once. Needed before `process.exit` only. */
+  /** Writes the buffered lines immediately. Needed only before `process.exit`. */
   flush(): void
 }
 
-/** How lines look and where they go. */
+/** Options of `createLog`. */
 export interface LogOptions {
-  /** `coredns`: `[INFO] text`; `klog`: `I1129 22:54:08.123456    4711 name] text`; `json`: one object a line. */
+  /**
+   * The line format. `coredns` gives `[INFO] text`, `klog` gives `I1129 22:54:08.123456 4711 name] text`, and `json`
+   * gives one object per line.
+   */
   readonly format: 'coredns' | 'klog' | 'json'
-  /** Default `info`. */
+  /** The lowest level that is logged. Defaults to `info`. */
   readonly level?: LogLevel
-  /** Gets whole lines; default: standard output for `coredns` (as CoreDNS does), standard error for the others. */
+  /**
+   * Receives one or more complete lines. Defaults to standard output for `coredns`, as in CoreDNS, and to standard
+   * error for the other formats.
+   */
   readonly write?: (lines: string) => void
   readonly clock?: Pick<Clock, 'nowMs'>
   readonly processId?: number
@@ -45,9 +55,14 @@ export interface LogOptions {
 const order: { readonly [L in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3 }
 
 const maxUnwrittenBytes = 2 * 1024 * 1024
+/** The streams that already have an error listener. */
 const guarded = new WeakSet<object>()
 
-/** Writes to standard output or error. A full disk, or a reader that is stuck or gone, costs lines and nothing else. */
+/**
+ * Returns a function that writes to standard output or standard error. If the disk is full, or the reader is stuck or
+ * has exited, lines are dropped and the process keeps running. `onDrop` is called when a write is skipped because over
+ * 2 MiB is pending.
+ */
 export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lines: string) => void {
   if (!guarded.has(stream)) stream.on('error', () => {})
   guarded.add(stream)
@@ -57,7 +72,9 @@ export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lin
   }
 }
 
-/** Creates a log. */
+/**
+ * Creates a logger. Lines are buffered until the next turn of the event loop, so call `flush` before `process.exit`.
+ */
 export function createLog(options: LogOptions): Log {
   const { format, level = 'info', clock, processId = process.pid } = options
   const write = options.write ?? logWriter(format === 'coredns' ? process.stdout : process.stderr)
@@ -98,7 +115,7 @@ interface Line {
 }
 
 const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string } = {
-  // CoreDNS plugin/pkg/log: `[WARNING] plugin/kubernetes: text`, no time.
+  // The format of CoreDNS's plugin/pkg/log, which has no timestamp: `[WARNING] plugin/kubernetes: text`.
   coredns: ({ level, message, fields, name }) => {
     const word = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]
     return `[${word}] ${name === '' ? '' : `${name}: `}${oneLine(message)}${printFields(fields)}\n`
@@ -127,6 +144,7 @@ function printFields(fields: LogFields | undefined): string {
     .join('')
 }
 
+/** Escapes control characters and Unicode line separators. */
 function oneLine(text: string): string {
   return text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, (c) => {
     if (c === '\n') return '\\n'

@@ -1,5 +1,6 @@
-// The objects that a folder of YAML declares, over time (pure): which file owns which object, what changed since the
-// last look. A file that does not parse keeps what it last declared, so a half-saved file removes nothing.
+// Computes the objects that a directory of manifests declares, and how they changed since the previous scan. It does no
+// I/O; `manifestCluster` passes in the file contents. A file that fails to parse keeps its previous objects, so that a
+// half-saved file deletes nothing.
 
 import {
   compareText,
@@ -11,25 +12,25 @@ import {
 } from '@kubewire/kube-model'
 import { firstDeclarations, isWholeManifest, parseManifests } from '@kubewire/kube-model/manifest'
 
-/** What is known of a folder after a look. */
+/** The state of a manifest directory after a scan. */
 export interface ManifestFolder {
-  /** The last look that changed something; also the version of the newest objects. */
+  /** The latest resourceVersion. It increases by one for each changed object. */
   readonly version: number
   /** Objects by `Kind namespace/name`, with `uid` and `resourceVersion` filled in. */
   readonly objects: ReadonlyMap<string, KubeObject>
-  /** The objects of each file as last declared without a parse error. */
+  /** The objects of each file, from the last time that the file parsed without errors. */
   readonly declared: ReadonlyMap<string, readonly KubeObject[]>
   readonly problems: readonly Problem[]
 }
 
-/** One object that differs from the look before. */
+/** An object that was added, changed or removed since the previous scan. */
 export interface ManifestChange {
   readonly before: KubeObject | undefined
   readonly after: KubeObject | undefined
   readonly version: number
 }
 
-/** Before the first look. */
+/** The state before the first scan. */
 export const emptyManifestFolder: ManifestFolder = {
   version: 0,
   objects: new Map(),
@@ -38,8 +39,8 @@ export const emptyManifestFolder: ManifestFolder = {
 }
 
 /**
- * Takes in the texts of a folder by file name. Of two files that declare one object the first by name wins
- * (`KIT_MANIFEST_DUPLICATE`).
+ * Parses the files of a directory, given as contents by file name, and returns the new state and the changes. If two
+ * files declare the same object, the first in name order wins (`KIT_MANIFEST_DUPLICATE`).
  */
 export function readManifestFolder(
   previous: ManifestFolder,
@@ -81,6 +82,7 @@ export function readManifestFolder(
   return { folder: { version, objects, declared, problems }, changes }
 }
 
+/** Merges the objects of all files by key, and adds a problem to `problems` for each duplicate. */
 function joinFiles(
   declared: ReadonlyMap<string, readonly KubeObject[]>,
   problems: Problem[],
@@ -107,6 +109,7 @@ function duplicateProblem(object: KubeObject, owner: string, file: string): Prob
   }
 }
 
+/** Returns a copy with `version` as its resourceVersion, and with `uid` unless the object has one. */
 function withIdentity(object: KubeObject, uid: string, version: number): KubeObject {
   const metadata = { ...object.metadata, uid: object.metadata?.uid ?? uid, resourceVersion: String(version) }
   return { ...object, metadata }

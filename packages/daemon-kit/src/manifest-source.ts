@@ -1,5 +1,6 @@
-// A folder of YAML as a cluster: the informer lists and watches it like an API server, and sees edits within a moment.
-// Read-only; a resource is matched by kind and group, versions of one group are not told apart.
+// Implements the deprecated `manifestCluster`: a read-only `Cluster` backed by a directory of manifests. Informers list
+// and watch it like an API server, and receive file edits as events. Objects are matched to a resource by kind and API
+// group; the version within a group is ignored.
 
 import {
   type Cluster,
@@ -17,15 +18,15 @@ import { Subject } from 'rxjs'
 import { emptyManifestFolder, type ManifestChange, readManifestFolder } from './manifest-folder.ts'
 import { type WatchFileOptions, watchDirectory } from './watch-file.ts'
 
-/** How a folder is followed. */
+/** Options of `manifestCluster`. */
 export interface ManifestClusterOptions extends WatchFileOptions {
-  /** Gets the problems of the folder whenever they change. */
+  /** Called with all problems of the directory whenever they change. */
   readonly onProblems?: (problems: readonly Problem[]) => void
 }
 
 /**
- * Reads every `*.yaml`, `*.yml` and `*.json` below `folder` and follows it. Resolves after the first look, so the
- * first list is complete.
+ * Reads every `*.yaml`, `*.yml` and `*.json` file below `folder` and watches for changes. Resolves after the first
+ * scan, so the first list is complete.
  *
  * @deprecated Since 0.3.0. Use `followManifests` of `@kubewire/mini-apiserver`, which also validates and takes writes.
  */
@@ -66,7 +67,7 @@ export async function manifestCluster(folder: string, options: ManifestClusterOp
   }
 }
 
-// A watch that asks for older changes lists again.
+// The number of changes kept. A watch from an older version gets a 410 error, and the informer relists.
 const historySize = 2000
 
 interface FolderState {
@@ -94,7 +95,8 @@ function manifestSource<T extends KubeObject>(
   }
 }
 
-// A generator that waits cannot be ended from outside: `return` first ends what it waits for.
+// Makes a generator cancellable. A generator's own `return` cannot interrupt a pending `await`, so this wrapper first
+// aborts the signal that the generator waits on.
 function endable<T>(
   signal: AbortSignal,
   generate: (end: AbortSignal) => AsyncGenerator<T, void, undefined>,
@@ -114,6 +116,7 @@ function endable<T>(
   }
 }
 
+/** Yields the events of one watch until it times out or is aborted. */
 async function* frames<T extends KubeObject>(
   state: FolderState,
   select: (object: KubeObject | undefined) => T | undefined,
@@ -139,7 +142,7 @@ async function* frames<T extends KubeObject>(
       const frame = frameOf(select(change.before), select(change.after), version)
       if (frame !== undefined) yield frame
     }
-    // The reader may have been slow: what changed meanwhile is not waited for.
+    // If more changes arrived while the consumer was reading, send them without waiting.
     if (state.folder.version > version) continue
     if (!(await nextChange(state.changed, signal, untilMs - Date.now()))) return
   }
@@ -152,7 +155,7 @@ function frameOf<T>(before: T | undefined, after: T | undefined, version: number
   return { type: 'DELETED', object: { ...object, metadata: { ...object.metadata, resourceVersion: String(version) } } }
 }
 
-/** Resolves with true on a change, with false at the end of the time, of the caller's interest or of the cluster. */
+/** Resolves with true on the next change, and with false on timeout, on abort or when the cluster is closed. */
 function nextChange(changed: Subject<void>, signal: AbortSignal, timeoutMs: number): Promise<boolean> {
   if (signal.aborted) return Promise.resolve(false)
   return new Promise((resolve) => {
@@ -181,7 +184,8 @@ function selection<T extends KubeObject>(resource: Resource<T>, scope: Scope): (
     fields.every((field) => holdsField(field, object))
 }
 
-// `a.b.c=x`, `a.b.c==x`, `a.b.c!=x` on any path, as far as the value there is text or a number.
+// Evaluates one field selector term: `a.b.c=x`, `a.b.c==x` or `a.b.c!=x`. Any path to a string or a number is
+// supported.
 function holdsField(field: string, object: KubeObject): boolean {
   const [, path = '', operator, wanted] = /^([^=!]+)(==|=|!=)(.*)$/.exec(field) ?? []
   const found = path

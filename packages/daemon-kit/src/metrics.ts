@@ -1,5 +1,5 @@
-// Counters, gauges and histograms in one registry of their own, in the text format the originals speak. Names and
-// buckets are each daemon's business; this file adds only the values of the process itself.
+// A Prometheus registry for a daemon's counters, gauges and histograms. Each daemon defines its own metrics; this file
+// adds only the `process_*` metrics.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import {
@@ -12,18 +12,21 @@ import {
   Registry,
 } from 'prom-client'
 
-/** The metrics of one process. */
+/** A metrics registry, with functions that create metrics in it. */
 export interface Metrics {
   readonly registry: Registry
   counter<L extends string = string>(options: CounterConfiguration<L>): Counter<L>
   gauge<L extends string = string>(options: GaugeConfiguration<L>): Gauge<L>
   histogram<L extends string = string>(options: HistogramConfiguration<L>): Histogram<L>
-  /** The exposition text (format 0.0.4). */
+  /** Returns all metrics in the Prometheus text format 0.0.4. */
   text(): Promise<string>
   readonly contentType: string
 }
 
-/** Makes a registry with the `process_*` values that Go programs expose; nothing global is touched. */
+/**
+ * Creates a registry with the `process_*` metrics that Go programs expose. It does not use prom-client's global
+ * registry.
+ */
 export function createMetrics(): Metrics {
   const registry = new Registry()
   const registers = [registry]
@@ -38,7 +41,8 @@ export function createMetrics(): Metrics {
   }
 }
 
-// The names of Prometheus's Go client (process_collector.go), read when asked for.
+// Registers process metrics under the names of Prometheus's Go client (process_collector.go). Values that vary are read
+// at each scrape.
 function addProcessMetrics(registers: Registry[]): void {
   const startSeconds = Math.round(Date.now() / 1000 - process.uptime())
   new Gauge({

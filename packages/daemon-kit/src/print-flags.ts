@@ -1,9 +1,9 @@
-// A table of flags as Go prints it for `--help`, in the shape of either dialect.
+// Prints the daemons' `--help` text in the layout of Go's `flag` or `pflag` package.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import type { FlagDefinition, FlagOptions, FlagTable } from './go-flags.ts'
 
-/** The flags of a table as Go prints them for `--help`, sorted by name. */
+/** Returns the usage text for a table of flags, sorted by name and without hidden flags. */
 export function printFlags(table: FlagTable, options: FlagOptions = {}): string {
   const flags = Object.entries(table)
     .filter(([, flag]) => flag.isHidden !== true)

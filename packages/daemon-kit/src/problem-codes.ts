@@ -1,6 +1,6 @@
-// Codes of the problems and errors of this package; a retired code is never used again.
+// The problem and error codes of this package. A retired code is never reused.
 
-/** What each code means, one line each; `docs/errors.md` is generated from it. */
+/** A one-line description of each code. `docs/errors.md` is generated from this table. */
 export const kitProblemCodes = {
   KIT_FLAG_UNKNOWN: 'A command-line flag is unknown.',
   KIT_FLAG_VALUE: 'A command-line flag without a value, or with a value of the wrong type.',

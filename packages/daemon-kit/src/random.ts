@@ -1,9 +1,11 @@
-// Randomness as an argument: `random(): number`, 0 ≤ x < 1.
+// Random number generators that can be passed as an argument. Each returns a number x with 0 ≤ x < 1.
 
-/** The generator of this machine. */
+/** The default generator, which calls `Math.random`. */
 export const systemRandom: () => number = () => Math.random()
 
-/** The same numbers for the same seed (mulberry32), for tests and reproducible runs. Not for secrets. */
+/**
+ * Returns a deterministic generator (mulberry32) for tests and reproducible runs. It is not cryptographically secure.
+ */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0
   return () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** The content of a file of the system; empty if it cannot be read. */
+/** Returns the content of a file, such as one in `/proc`, or an empty string if it cannot be read. */
 export function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8')

@@ -1,24 +1,29 @@
-// Runs a program with standard input, a time limit and an output limit. An exit code is a value, not an error:
-// only a program that could not run, or had to be stopped, throws.
+// Runs child processes for the daemons, such as `iptables-restore`, with a timeout and an output limit. A non-zero exit
+// code is returned, not thrown. An error is thrown only if the program could not be started or had to be killed.
 
 import { type ChildProcess, type ChildProcessWithoutNullStreams, type SpawnOptions, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
-/** How a program is run. */
+/** Options of `runCommand`. */
 export interface CommandOptions {
-  /** Of pieces each is asked for when the program has room for it. One that throws stops the program. */
+  /** The standard input. An iterable is read lazily, as the pipe drains. If it throws, the program is killed. */
   readonly input?: string | Uint8Array | Iterable<string>
-  /** The input comes no sooner than this: a program may start before its turn. When it rejects the program is stopped. */
+  /**
+   * Delays the input until this promise resolves, so that the program can be started in advance. If the promise
+   * rejects, the program is killed.
+   */
   readonly inputAfter?: Promise<unknown>
-  /** Default 30 000 ms; then the program is killed. */
+  /** The program is killed after this time. Defaults to 30 seconds. */
   readonly timeoutMs?: number
-  /** Limit of standard output and standard error each; default 64 MiB. */
+  /** The limit for standard output and, separately, for standard error. Defaults to 64 MiB. */
   readonly maxOutputBytes?: number
-  /** The whole environment; default: that of this process. */
+  /** The complete environment of the program. Defaults to that of this process. */
   readonly env?: { readonly [name: string]: string | undefined }
   readonly cwd?: string
   readonly signal?: AbortSignal
-  /** A line of standard output that says the work is done: then nobody waits for what the program does until its end. */
+  /**
+   * If the program prints this line on standard output, `runCommand` resolves at once without waiting for it to exit.
+   */
   readonly doneLine?: string
   /** Receives each line of standard output as it arrives. The output is then neither kept nor limited. */
   readonly onOutputLine?: (line: string) => void
@@ -26,23 +31,23 @@ export interface CommandOptions {
 
 type CommandInput = NonNullable<CommandOptions['input']>
 
-/** What a program did. */
+/** The exit status and output of a program. */
 export interface CommandResult {
-  /** `undefined` when a signal ended it. */
+  /** `undefined` if a signal terminated the program, or if `isDone` is set. */
   readonly exitCode: number | undefined
   readonly signal: string | undefined
   readonly stdout: string
   readonly stderr: string
-  /** It wrote the `doneLine`; its exit code is not known then. */
+  /** Set if the program printed `doneLine`. Its exit code is unknown in that case. */
   readonly isDone?: true
 }
 
-/** A program could not be started, or was killed at a limit. */
+/** Thrown when a program could not be started, exceeded a limit or was cancelled. */
 export class CommandError extends Error {
   override readonly name = 'CommandError'
   readonly code: 'KIT_COMMAND_MISSING' | 'KIT_COMMAND_TIMEOUT' | 'KIT_COMMAND_OUTPUT' | 'KIT_COMMAND_ABORTED'
   readonly command: readonly string[]
-  /** What it had written until then. */
+  /** The program's standard error up to the failure. */
   readonly stderr: string
   readonly isRetryable: boolean
   constructor(code: CommandError['code'], message: string, command: readonly string[], stderr = '', cause?: unknown) {
@@ -54,7 +59,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Whether an error of Node says that the machine is out of processes, memory or descriptors. */
+/** Reports whether a Node error means that the system has run out of processes, memory or file descriptors. */
 export function isShortage(error: unknown): boolean {
   return ['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE'].includes(errnoOf(error))
 }
@@ -64,8 +69,8 @@ function errnoOf(cause: unknown): string {
 }
 
 /**
- * Starts a program. If that fails it returns nothing, and `onFailure` gets the reason. Node itself throws some failures,
- * emits others later, and leaves out the pipes when it has no descriptors.
+ * Spawns a program. On failure it returns `undefined` and calls `onFailure`. This unifies the failure modes of Node's
+ * `spawn`, which throws some errors, emits others later, and omits the pipes when it runs out of file descriptors.
  */
 export function startProgram<O extends SpawnOptions>(
   program: string,
@@ -79,7 +84,7 @@ export function startProgram<O extends SpawnOptions>(
   }
   try {
     const child = spawn(program, args, options).on('error', fail)
-    // A program that exits early closes its end: without a listener the EPIPE would end this process.
+    // Writing to a program that has exited causes EPIPE, which would crash this process without a listener.
     child.stdin?.on('error', () => {})
     return child.pid === undefined ? undefined : (child as ChildProcessWithoutNullStreams)
   } catch (cause) {
@@ -89,7 +94,7 @@ export function startProgram<O extends SpawnOptions>(
 }
 
 /**
- * Runs `program` to its end.
+ * Runs `program` and resolves with its exit code and output. A non-zero exit code does not cause a rejection.
  *
  * @throws CommandError `KIT_COMMAND_MISSING`, `KIT_COMMAND_TIMEOUT`, `KIT_COMMAND_OUTPUT`, `KIT_COMMAND_ABORTED`
  * @example
@@ -139,7 +144,8 @@ export function runCommand(
         resolve(resultOf(exitCode ?? undefined, bySignal ?? undefined))
       }),
     )
-    // The limits still hold for what is left to do; a promise that is settled stays as it is.
+    // The time and output limits still apply after `doneLine`. They can kill the program, but no longer change the
+    // result.
     if (options.doneLine !== undefined)
       onLine(child.stdout, options.doneLine, () => resolve({ ...resultOf(), isDone: true }))
     writeInput(child, input, options.inputAfter).catch((error: unknown) => {
@@ -149,6 +155,7 @@ export function runCommand(
   })
 }
 
+/** Writes the input once `after` has resolved, respecting backpressure, and then closes standard input. */
 async function writeInput(
   { stdin }: ChildProcessWithoutNullStreams,
   input: CommandInput,

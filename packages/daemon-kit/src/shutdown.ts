@@ -1,30 +1,34 @@
-// Ordered closing: what was started last is closed first, each within a limit, whatever the reason.
+// Graceful shutdown for the daemons. Resources are closed in the reverse order of their registration, each with a time
+// limit.
 
 import type { Log } from './log.ts'
 
-/** A daemon's way down. */
+/** Coordinates the shutdown of a process. Create one with `createShutdown`. */
 export interface Shutdown {
   /** Aborts when the first signal arrives or `begin` is called. */
   readonly signal: AbortSignal
-  /** Registers something to close; the last registered is closed first. What comes after the end is closed at once. */
+  /**
+   * Registers a close function. They run in reverse order of registration. One that is registered after the shutdown
+   * has finished runs immediately.
+   */
   defer(name: string, close: () => Promise<void> | void): void
-  /** Starts closing. A second call, or a second signal, changes nothing. */
+  /** Starts the shutdown. Further calls and signals have no effect. */
   begin(reason: string): void
-  /** Resolves with the reason once everything is closed or its time is over. */
+  /** Resolves with the reason for the shutdown once every close function has finished or timed out. */
   readonly done: Promise<string>
 }
 
-/** How a daemon goes down. */
+/** Options of `createShutdown`. */
 export interface ShutdownOptions {
-  /** Signals that begin it; default `SIGINT`, `SIGTERM`. An empty list listens to none. */
+  /** The signals that start the shutdown. Defaults to `SIGINT` and `SIGTERM`. An empty list installs no handlers. */
   readonly signals?: readonly NodeJS.Signals[]
-  /** Limit of each close; default 5 000 ms. */
+  /** The time limit for each close function. Defaults to 5 seconds. */
   readonly limitMs?: number
   readonly log?: Pick<Log, 'info' | 'warn'>
 }
 
 /**
- * Makes the shutdown of a process.
+ * Creates a shutdown coordinator and installs its signal handlers.
  *
  * @example
  * const shutdown = createShutdown({ log })
@@ -61,13 +65,15 @@ export function createShutdown(options: ShutdownOptions = {}): Shutdown {
     done,
     begin,
     defer: (name, close) => {
-      // A signal during the start: what is still being opened must not keep the process.
+      // After a signal during startup, resources may be opened when the shutdown is already over. They must not keep
+      // the process alive.
       if (isOver) void closeWithin(name, close, limitMs, log)
       else closers.push({ name, close })
     },
   }
 }
 
+/** Runs a close function for at most `limitMs`. A timeout or an error is logged, not thrown. */
 async function closeWithin(
   name: string,
   close: () => Promise<void> | void,

@@ -1,37 +1,39 @@
-// The loop every daemon runs: dirty mark → snapshot → plan → apply → accept or retry. One run at a time; what counts
-// as installed changes only in `accept`, so a failed run is planned again from what the world really has.
+// A rate-limited sync loop for daemons. After `markDirty`, a run takes a snapshot of the input, plans the changes,
+// applies them, and calls `accept`. Runs never overlap, and a failed run is retried. Callers record the installed state
+// only in `accept`, so a retry plans from the last state that was applied successfully. sync-machine.ts decides when to
+// run.
 
 import { type Clock, systemClock } from './clock.ts'
 import { initialSyncState, type SyncEvent, type SyncLimits, type SyncState, syncStep } from './sync-machine.ts'
 
-/** The four steps of a run and its limits. */
+/** Options of `createSyncLoop`: the four steps of a run, callbacks and timing. */
 export interface SyncLoopOptions<Snapshot, Plan> extends SyncLimits {
-  /** A consistent view of the input at this moment. */
+  /** Returns a consistent view of the current input. */
   readonly snapshot: () => Snapshot
-  /** What to do about it; `undefined`: nothing differs. */
+  /** Returns the changes that the snapshot requires, or `undefined` if there are none. */
   readonly plan: (snapshot: Snapshot) => Plan | undefined | Promise<Plan | undefined>
-  /** Does it. Throwing (or rejecting) means the world said no. */
+  /** Applies the plan. If it throws or rejects, the run is retried. `signal` aborts when the loop is closed. */
   readonly apply: (plan: Plan, signal: AbortSignal) => Promise<void>
-  /** Called after `apply` succeeded: the wanted is now the installed. */
+  /** Called after `apply` has succeeded. Record the new installed state here. */
   readonly accept?: (plan: Plan, snapshot: Snapshot) => void
-  /** Called after any step threw. */
+  /** Called when a step throws, with the number of consecutive failures. */
   readonly onFailure?: (error: unknown, failures: number) => void
-  /** Called after each run that succeeded, also one with nothing to do. */
+  /** Called after each successful run, even if there was nothing to apply. */
   readonly onSuccess?: (info: { readonly durationMs: number; readonly isChanged: boolean }) => void
   readonly clock?: Clock
 }
 
-/** A running loop. */
+/** A sync loop, as returned by `createSyncLoop`. */
 export interface SyncLoop {
-  /** Something changed; cheap, to be called from event handlers. */
+  /** Requests a run because the input has changed. It is cheap enough to call for every event. */
   markDirty(): void
-  /** Resolves when no run is under way and nothing is dirty. */
+  /** Resolves when no run is in progress or pending. */
   idle(): Promise<void>
-  /** Lets the run under way finish, then stops for good. */
+  /** Stops the loop permanently. Aborts the signal passed to `apply` and waits for the current run to finish. */
   close(): Promise<void>
 }
 
-/** Creates a loop; nothing runs before the first `markDirty`. */
+/** Creates a sync loop. The first run starts after the first call of `markDirty`. */
 export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot, Plan>): SyncLoop {
   const { clock = systemClock } = options
   const closing = new AbortController()
@@ -63,7 +65,7 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
     if (!mine.signal.aborted) dispatch({ type: 'tick' })
   }
   const run = async (): Promise<void> => {
-    // The caller of `markDirty` finishes first: a burst of events in one turn is one run.
+    // Let the caller of `markDirty` finish first, so that a synchronous burst of events causes only one run.
     await Promise.resolve()
     dispatch(await runOnce(options, clock, closing.signal, state.failures))
   }

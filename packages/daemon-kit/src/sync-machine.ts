@@ -1,49 +1,50 @@
-// When a sync loop runs: the pure half. Behaviour of kube-proxy's BoundedFrequencyRunner (pkg/proxy/runner): after a
-// change at once but at most every `minIntervalMs`; without one every `maxIntervalMs`; after a failure again soon.
+// The pure state machine that decides when `createSyncLoop` runs. It follows kube-proxy's BoundedFrequencyRunner
+// (pkg/proxy/runner): run immediately after a change but at most once per `minIntervalMs`, run every `maxIntervalMs`
+// without a change, and retry with backoff after a failure.
 
-/** Limits of a loop, all in milliseconds. */
+/** The timing of a sync loop. Durations are in milliseconds. */
 export interface SyncLimits {
-  /** Least time between the starts of two runs; default 0. */
+  /** The minimum time between the starts of two runs. Defaults to 0. */
   readonly minIntervalMs?: number
-  /** A run without a change after this time; default: never. */
+  /** The time after which the loop runs even without a change. By default there are no periodic runs. */
   readonly maxIntervalMs?: number
-  /** Delay after the first failure, doubled for each one that follows; default 1 000. */
+  /** The delay after the first failure. It doubles with each further failure. Defaults to 1 second. */
   readonly retryMs?: number
-  /** Greatest delay after failures; default 30 000. */
+  /** The maximum delay after a failure. Defaults to 30 seconds. */
   readonly maxRetryMs?: number
-  /** Count both intervals from the end of a run instead of its start. */
+  /** Measures `minIntervalMs` and `maxIntervalMs` from the end of the previous run instead of its start. */
   readonly countsFromEnd?: boolean
-  /** A change cancels the delay after a failure. */
+  /** Lets a change cancel the delay after a failure. */
   readonly retriesOnChange?: boolean
 }
 
-/** What a loop remembers. */
+/** The state of a sync loop, which `syncStep` advances. */
 export interface SyncState {
   readonly isDirty: boolean
   readonly isRunning: boolean
   readonly lastStartMs: number | undefined
   /** Set only with `countsFromEnd`. */
   readonly lastEndMs?: number
-  /** Failures in a row. */
+  /** The number of consecutive failures. */
   readonly failures: number
-  /** After a failure: not before. */
+  /** The earliest time for the retry after a failure. */
   readonly retryAtMs: number | undefined
 }
 
-/** What may happen to a loop. */
+/** An input of `syncStep`: the data changed (`dirty`), a timer fired (`tick`), or a run ended. */
 export type SyncEvent =
   | { readonly type: 'dirty' }
   | { readonly type: 'tick' }
   | { readonly type: 'succeeded' }
   | { readonly type: 'failed' }
 
-/** What the shell must do now. */
+/** What the caller of `syncStep` must do: start a run, send a `tick` at `atMs`, or wait for the next event. */
 export type SyncCommand =
   | { readonly type: 'run' }
   | { readonly type: 'wakeAt'; readonly atMs: number }
   | { readonly type: 'wait' }
 
-/** The loop before its first change. */
+/** The state of a loop that has not run yet and has no pending change. */
 export const initialSyncState: SyncState = {
   isDirty: false,
   isRunning: false,
@@ -52,7 +53,7 @@ export const initialSyncState: SyncState = {
   retryAtMs: undefined,
 }
 
-/** One step: the new state and what to do. While a run is under way the answer is always `wait`. */
+/** Returns the next state and the command to execute. While a run is in progress, the command is always `wait`. */
 export function syncStep(
   state: SyncState,
   event: SyncEvent,
@@ -72,7 +73,7 @@ function absorb(state: SyncState, event: SyncEvent, nowMs: number, limits: SyncL
     case 'succeeded':
       return { ...state, ...ended, failures: 0, retryAtMs: undefined }
     case 'failed': {
-      // What was to be done is still to be done: dirty stays true until a run succeeds.
+      // The changes were not applied, so mark the state dirty again to cause a retry.
       const failures = state.failures + 1
       const delayMs = Math.min((limits.retryMs ?? 1000) * 2 ** (failures - 1), limits.maxRetryMs ?? 30_000)
       const retryAtMs = limits.retriesOnChange && state.isDirty ? undefined : nowMs + delayMs
@@ -93,6 +94,7 @@ function decide(
   return { state: { ...state, isDirty: false, isRunning: true, lastStartMs: nowMs }, command: { type: 'run' } }
 }
 
+/** Returns the earliest start time of the next run, or `undefined` if no run is needed. */
 function nextStart(state: SyncState, nowMs: number, limits: SyncLimits): number | undefined {
   const { retryAtMs } = state
   const lastMs = state.lastEndMs ?? state.lastStartMs

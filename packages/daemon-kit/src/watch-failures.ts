@@ -1,13 +1,14 @@
-// Reports each cause of a failing list or watch once, however often the watch retries, and says what usually fixes it.
+// Logs the list and watch errors of a daemon's informers. Each distinct error is logged once per outage, however often
+// the informer retries, with a hint on how to fix it.
 
 import type { ResourceSource, WatchError } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** Where the failures of one resource are logged. */
+/** The callbacks that log the failures of one resource. */
 export interface WatchFailureLog {
   /** @param fix - what the operator should check, if the error has a usual cause */
   failed(error: WatchError, fix: string | undefined): void
-  /** A watch has opened after a failure. */
+  /** Called when a watch opens after a failure. */
   recovered(): void
 }
 
@@ -19,10 +20,13 @@ const fixes: { readonly [code in WatchError['code']]?: string } = {
   INF_NOT_FOUND: "check that the cluster's version or CRDs provide this resource",
 }
 
-// Bounds the memory if the messages keep changing.
+// Limits memory use if every error message is different.
 const maxRemembered = 100
 
-/** Watch the returned `source`, and pass `onError` to the informer. */
+/**
+ * Wraps a source to report its failures and recoveries to `log`. Create the informer with the returned `source`, and
+ * pass its errors to `onError`.
+ */
 export function reportWatchFailures<T extends KubeObject>(
   source: ResourceSource<T>,
   log: WatchFailureLog,

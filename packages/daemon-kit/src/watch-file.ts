@@ -1,6 +1,6 @@
-// Files and folders as Observables of their content. Watches the *folder*, because the kubelet replaces ConfigMap and
-// Secret volumes by swapping a symlink, which a watch on the file never sees; a periodic look heals what a watch
-// misses. Content is compared, so touching a file is no event.
+// Observables of the content of a file or a directory. They watch the parent directory, because the kubelet updates
+// ConfigMap and Secret volumes by swapping a symlink, which a watch on the file itself misses. Polling catches any
+// other missed change. Contents are compared, so touching a file emits nothing.
 
 import { watch } from 'node:fs'
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
@@ -8,20 +8,23 @@ import { dirname, join, relative } from 'node:path'
 import { followDirectories } from '@kubewire/kube-model/internal'
 import { Observable } from 'rxjs'
 
-/** A file at one moment. */
+/** The content of a file, or `missing` if it does not exist or cannot be read. */
 export type FileState =
   | { readonly kind: 'content'; readonly path: string; readonly bytes: Buffer }
   | { readonly kind: 'missing'; readonly path: string }
 
-/** When to look. */
+/** Options of `watchFile`. */
 export interface WatchFileOptions {
-  /** A look without being told; default 2 000 ms. */
+  /** The interval at which the content is read even without a file system event. Defaults to 2 seconds. */
   readonly pollMs?: number
-  /** Quiet time after a notice, so that a half-written file is not read; default 50 ms. */
+  /** The delay between a file system event and the read, to avoid reading a half-written file. Defaults to 50 ms. */
   readonly settleMs?: number
 }
 
-/** The content of one file now and whenever it differs; `missing` while it is not there or not readable. */
+/**
+ * Emits the content of a file on subscription and whenever it changes. Emits `missing` if the file does not exist or
+ * cannot be read.
+ */
 export function watchFile(path: string, options: WatchFileOptions = {}): Observable<FileState> {
   return observeChanges(options, async () => {
     const state = await readState(path)
@@ -33,15 +36,18 @@ export function watchFile(path: string, options: WatchFileOptions = {}): Observa
   })
 }
 
-/** Bounds of a folder watch beside those of a file. */
+/** Options of `watchDirectory`. */
 export interface WatchDirectoryOptions extends WatchFileOptions {
-  /** Which files count, by path relative to the folder; default all. */
+  /** Selects files by their path relative to the directory. By default all files are included. */
   readonly match?: (relativePath: string) => boolean
-  /** Default 10 000 files; what comes after them in order of names is left out. */
+  /** The maximum number of files, in name order. Further files are ignored. Defaults to 10,000. */
   readonly maxFiles?: number
 }
 
-/** The files below a folder by relative path, now and whenever one differs, appears or goes. Hidden names are left out. */
+/**
+ * Emits the contents of all files below a directory, by relative path, on subscription and whenever a file is changed,
+ * added or removed. Names that start with a dot are ignored.
+ */
 export function watchDirectory(
   path: string,
   options: WatchDirectoryOptions = {},
@@ -63,10 +69,12 @@ export function watchDirectory(
   })
 }
 
+/** The result of one read of the watched files. */
 interface Look<T> {
   readonly value: T
-  /** Equal texts mean that nothing changed. */
+  /** A string that changes whenever the content does. */
   readonly identity: string
+  /** The directories to watch until the next read. */
   readonly folders: readonly string[]
 }
 
@@ -104,10 +112,12 @@ async function readState(path: string): Promise<FileState> {
   }
 }
 
+/** Returns the directory that contains the file once symlinks are resolved. */
 async function realFolder(path: string): Promise<string> {
   return realpath(path).then(dirname, () => dirname(path))
 }
 
+/** Lists the files below a directory recursively, and appends each directory visited to `folders`. */
 async function listFiles(folder: string, folders: string[]): Promise<string[]> {
   folders.push(folder)
   const entries = await readdir(folder).catch(() => [])

@@ -1,11 +1,11 @@
-// A file that is either the old one or the new one, whatever happens in between.
+// Replaces a file atomically, so that readers see either the old or the new content, even after a crash.
 
 import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
 /**
- * Writes `data` beside `path`, flushes it to the disk and renames it over `path`. On an error the old file is as it
- * was and the one beside it is removed.
+ * Writes `data` to a temporary file in the same directory, syncs it to disk and renames it to `path`. On an error, the
+ * old file is unchanged and the temporary file is removed.
  *
  * @param options.mode - permission bits of the new file; default 0o644
  */
@@ -31,5 +31,5 @@ export async function writeAtomic(
   }
 }
 
-// Two writers of one process must not share a name.
+// Makes temporary file names unique among concurrent writes in this process.
 let counter = 0

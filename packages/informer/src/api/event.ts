@@ -1,4 +1,5 @@
-// The two vocabularies: what a watch tells (kube-rs `watcher::Event`) and what handlers hear (client-go handlers).
+// The two event types of the package. `ResourceEvent` is the low-level output of a watch, modelled on kube-rs's
+// `watcher::Event`. `InformerEvent` describes a change of the store, like client-go's event handlers.
 
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 
@@ -10,7 +11,7 @@ import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 export type ResourceEvent<T> =
   | {
       readonly type: 'init'
-      /** Equal versions do not prove equal objects: the server may have lost part of its history. */
+      /** The server may have lost part of its history, so equal resourceVersions do not imply equal objects. */
       readonly isHistoryUncertain?: boolean
     }
   | { readonly type: 'initApply'; readonly object: T }
@@ -19,12 +20,15 @@ export type ResourceEvent<T> =
   | {
       readonly type: 'delete'
       readonly object: T
-      /** The object is still there, but its resource's transform keeps it out; `object` has only its identity. */
+      /**
+       * The object still exists, but the resource's transform filtered it out. `object` has only its name, namespace,
+       * uid and resourceVersion.
+       */
       readonly isHidden?: true
     }
   | { readonly type: 'bookmark'; readonly resourceVersion: string }
 
-/** Why an object counts as updated. */
+/** The origin of an `updated` event: a watch event, a difference found by a relist, or a periodic resync. */
 export type UpdateCause = 'watch' | 'relist' | 'resync'
 
 /** A change of one object, emitted after the store has been updated. */
@@ -36,13 +40,16 @@ export type InformerEvent<T extends KubeObject> =
       readonly object: T
       readonly previous: T
       readonly cause: UpdateCause
-      /** The uid changed: the old object was deleted and another one has its name. */
+      /** True if the uid changed, which means that the object was deleted and recreated under the same name. */
       readonly isReplaced: boolean
     }
   | {
       readonly type: 'deleted'
       readonly key: ObjectKey
       readonly object: T
-      /** Found missing by a list: `object` is the last known state, not the final one (client-go: tombstone). */
+      /**
+       * True if a relist found the object missing. `object` is then its last known state, like client-go's
+       * `DeletedFinalStateUnknown`.
+       */
       readonly isFinalStateUnknown: boolean
     }

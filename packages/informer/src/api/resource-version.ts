@@ -1,5 +1,6 @@
-// Comparing resource versions by the official rule (Kubernetes 1.35, KEP-5504): digits without a leading zero; the
-// shorter is smaller; equal lengths compare as text. They have no bound on length, so none becomes a number.
+// Compares resourceVersions for the store and the watch state machine, by the rule of KEP-5504 (Kubernetes 1.35). A
+// version consists of digits without a leading zero. A shorter version is older, and versions of equal length are
+// compared as strings. Their length is unlimited, so they are never converted to numbers.
 
 const wellFormed = /^[1-9][0-9]*$/
 
@@ -15,13 +16,13 @@ export function compareVersions(a: string | undefined, b: string | undefined): n
   return a < b ? -1 : 1
 }
 
-/** Whether `a` is certainly older than `b`. */
+/** Reports whether `a` is older than `b`. Returns false if they cannot be compared. */
 export function isOlder(a: string | undefined, b: string | undefined): boolean {
   const order = compareVersions(a, b)
   return order !== undefined && order < 0
 }
 
-/** The newer of two versions; `next` when they cannot be compared. */
+/** Returns the newer of two versions. If they cannot be compared, returns `next` unless it is empty. */
 export function newerVersion(current: string | undefined, next: string | undefined): string | undefined {
   if (next === undefined || next === '') return current
   return isOlder(next, current) ? current : next

@@ -1,27 +1,29 @@
-// What a resource is: where the API serves it and, when attached, the projection applied before anything is stored.
+// Defines `Resource`, which `Cluster.source` takes to identify what to list and watch. A resource has a group, version
+// and kind, and optionally a transform that is applied to each object before it is stored.
 
 import type { KubeObject } from '@kubewire/kube-model'
 
 /**
- * A kind of object that the API serves. Create one with `defineResource` or `transformed`. A factory shares informers
- * that use the same value.
+ * Describes an API resource, such as Services. Create one with `defineResource` or `transformed`. An informer factory
+ * shares an informer only between callers that pass the same `Resource` object.
  */
 export interface Resource<T extends KubeObject> {
-  /** API group, empty for core. */
+  /** The API group, or an empty string for the core group. */
   readonly group: string
   readonly version: string
-  /** Lower-case plural, as in the path. */
+  /** The lower-case plural name used in URL paths, such as `services`. */
   readonly plural: string
   readonly kind: string
   readonly isNamespaced: boolean
   /** Set by `transformed`. */
   readonly transform?: (raw: never) => T | undefined
-  /** Never set; carries the object type. */
+  /** Never set. It exists only so that TypeScript can infer the object type. */
   readonly __type?: T
 }
 
 /**
- * Names a resource, for instance a custom one.
+ * Defines a resource, such as a custom resource, to pass to `Cluster.source`. Its objects are plain JSON, and are not
+ * validated against `T`. Common built-in resources are predefined in `@kubewire/informer/resources`.
  *
  * @example
  * ```ts
@@ -37,12 +39,15 @@ export function defineResource<T extends KubeObject>(definition: Resource<T>): R
 }
 
 /**
- * The same resource with every object projected before it is stored, indexed or handed out; keep what you read and
- * drop the rest (most of a Pod is `managedFields`). `undefined` keeps the object out of the store; one that was stored
- * is removed. The projection runs once per object as received and must keep `metadata.name` and `namespace`;
- * `uid` and `resourceVersion` are carried along by the
- * library, which takes over the object it is given. Transforms stack: the last one sees the output of the
- * first. Call it once, at module level: factories recognise shared informers by the identity of the resource.
+ * Returns a resource whose objects pass through `transform` before they are stored, indexed or emitted. Use it to save
+ * memory by keeping only the fields that you read.
+ *
+ * The transform runs once for each object received, and must keep `metadata.name` and `metadata.namespace`. The library
+ * copies `uid` and `resourceVersion` into the result, and may modify the result to do so. If the transform returns
+ * `undefined`, the object is not stored, and a stored version is removed. Transforms can be chained: each receives the
+ * output of the previous one.
+ *
+ * Call `transformed` once, at module level, because factories share informers by the identity of the resource.
  */
 export function transformed<T extends KubeObject, S extends KubeObject>(
   resource: Resource<T>,
@@ -58,8 +63,8 @@ export function transformed<T extends KubeObject, S extends KubeObject>(
 }
 
 /**
- * Applies the resource's projection and puts `uid` and `resourceVersion` back when it dropped them, because the store
- * compares them. Throws what the projection throws.
+ * Applies the resource's transform to an object, and restores `uid` and `resourceVersion`, which the store compares. An
+ * exception of the transform is passed on.
  */
 export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: KubeObject): T | undefined {
   const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
@@ -70,7 +75,8 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   const kept = object.metadata
   if (kept !== undefined && kept.uid === uid && kept.resourceVersion === resourceVersion) return object
   const identity = { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) }
-  // What a transform made belongs to the store; copying it a hundred thousand times would be half of a list's cost.
+  // Modify the metadata in place if the transform created it. Copying it for each of 100,000 objects would be half the
+  // cost of a list.
   if (kept === undefined || kept === raw.metadata || !Object.isExtensible(kept)) {
     return { ...object, metadata: { ...kept, ...identity } }
   }
@@ -78,21 +84,24 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   return object
 }
 
-/** What identifies an object when its content is not wanted: name, namespace, uid and version. */
+/** Returns a stub of an object with only its name, namespace, uid and resourceVersion. */
 export function identityOf<T extends KubeObject>(raw: KubeObject): T {
   const { name, namespace, uid, resourceVersion } = raw.metadata ?? {}
   const metadata = { ...(name ? { name } : {}), ...(namespace ? { namespace } : {}), ...(uid ? { uid } : {}) }
   return { metadata: { ...metadata, ...(resourceVersion ? { resourceVersion } : {}) } } as T
 }
 
-/** Where a resource or one object of it is served. */
+/** Selects a namespace, an object or a subresource for `resourcePath`. */
 export interface ResourceAddress {
   readonly namespace?: string
   readonly name?: string
   readonly subresource?: string
 }
 
-/** The URL path of a collection, an object or a subresource, each part escaped. */
+/**
+ * Returns the escaped URL path of a collection, an object or a subresource, such as
+ * `/api/v1/namespaces/shop/services/web`.
+ */
 export function resourcePath(
   resource: Pick<Resource<KubeObject>, 'group' | 'version' | 'plural' | 'isNamespaced'>,
   address: ResourceAddress = {},

@@ -1,5 +1,5 @@
-// The `Status` object that the API server answers failures with (apimachinery `meta/v1` Status), reduced to what
-// decides what to do next.
+// Decodes and classifies the `Status` object (apimachinery `meta/v1`) that the API server returns for a failed request.
+// Only the fields that affect error handling are kept.
 
 /** The `Status` object of a failed API request. */
 export interface Status {
@@ -7,12 +7,12 @@ export interface Status {
   readonly code?: number
   readonly reason?: string
   readonly message?: string
-  /** From `details.retryAfterSeconds` or the `Retry-After` header, the larger. */
+  /** The larger of `details.retryAfterSeconds` and the `Retry-After` header. */
   readonly retryAfterSeconds?: number
   readonly causes?: readonly { readonly reason?: string; readonly message?: string; readonly field?: string }[]
 }
 
-/** Reads a decoded `Status` object, ignoring fields of the wrong type. */
+/** Extracts a `Status` from parsed JSON, ignoring fields of the wrong type. */
 export function statusOf(value: unknown): Status {
   const { code, reason, message, details } = record(value)
   const { retryAfterSeconds, causes } = record(details)
@@ -25,12 +25,12 @@ export function statusOf(value: unknown): Status {
   }
 }
 
-/** Whether the requested resourceVersion is too old: 410, or the reason `Expired` or `Gone`. */
+/** Reports whether the requested resourceVersion is too old: the code is 410, or the reason is `Expired` or `Gone`. */
 export function isExpired(status: Status): boolean {
   return status.code === 410 || status.reason === 'Expired' || status.reason === 'Gone'
 }
 
-/** Whether the requested resourceVersion is newer than the API server's. */
+/** Reports whether the requested resourceVersion is newer than the API server's current one. */
 export function isTooLargeVersion(status: Status): boolean {
   return (
     status.causes?.some((cause) => cause.reason === 'ResourceVersionTooLarge') === true ||

@@ -1,4 +1,5 @@
-// The one error class of this package: what was attempted, what the world answered, whether trying again can help.
+// `WatchError`, the error class used throughout this package, and the functions that create one from an API response or
+// an exception.
 
 import type { InformerCode } from '../problem-codes.ts'
 import { isExpired, isTooLargeVersion, type Status } from './status.ts'
@@ -6,7 +7,7 @@ import { isExpired, isTooLargeVersion, type Status } from './status.ts'
 /** The operation during which a `WatchError` occurred. */
 export type WatchStep = 'connect' | 'list' | 'watch' | 'frame' | 'transform' | 'index' | 'handler' | 'request'
 
-/** The parts of a `WatchError`. */
+/** The constructor argument of `WatchError`. */
 export interface WatchErrorParts {
   readonly code: InformerCode
   readonly step: WatchStep
@@ -22,9 +23,10 @@ export interface WatchErrorParts {
  */
 export class WatchError extends Error {
   override readonly name = 'WatchError'
+  /** Identifies the kind of failure, such as `INF_FORBIDDEN`. `informerCodes` describes each code. */
   readonly code: InformerCode
   readonly step: WatchStep
-  /** The server's answer, when there was one. */
+  /** The API server's response, if there was one. */
   readonly status?: Status
   /** Whether the same attempt may succeed later. */
   readonly isRetryable: boolean
@@ -41,20 +43,20 @@ export class WatchError extends Error {
   }
 }
 
-/** The same error with the delay until the next attempt. */
+/** Returns a copy of the error with `retryInMs` set. */
 export function withRetry(error: WatchError, retryInMs: number): WatchError {
   const { code, step, message, status, cause } = error
   return new WatchError({ code, step, message, retryInMs, cause, ...(status === undefined ? {} : { status }) })
 }
 
-/** Wraps whatever a source threw; a `WatchError` is returned as it is. */
+/** Wraps an exception thrown by a source as an `INF_CONNECT` error. A `WatchError` is returned unchanged. */
 export function asWatchError(thrown: unknown, step: WatchStep): WatchError {
   if (thrown instanceof WatchError) return thrown
   const message = thrown instanceof Error ? thrown.message : String(thrown)
   return new WatchError({ code: 'INF_CONNECT', step, message, cause: thrown })
 }
 
-/** The error for an answer of the server; `what` says what was asked, such as `list services`. */
+/** Creates the error for a failure response. `what` names the request in the message, such as `list services`. */
 export function errorOfStatus(status: Status, step: WatchStep, what: string): WatchError {
   const said = status.message ?? status.reason ?? 'no message'
   const text = said.length > 200 ? `${said.slice(0, 199)}…` : said
@@ -62,8 +64,8 @@ export function errorOfStatus(status: Status, step: WatchStep, what: string): Wa
 }
 
 /**
- * Whether an error is a 409 response, from this package or from client-node: the object changed since it was read, or
- * already exists. Read it again before the next attempt.
+ * Reports whether an error from this package or from client-node is a 409 response: the object has changed since it was
+ * read, or already exists. Read the object again before you retry.
  */
 export function isConflict(error: unknown): boolean {
   if (error instanceof WatchError) return error.status?.code === 409

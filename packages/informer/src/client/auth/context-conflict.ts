@@ -1,4 +1,5 @@
-// Settings of the selected context that kubectl rejects. Source: client-go `clientcmd/validation.go`, `transport.TLSConfigFor`.
+// Validates the selected kubeconfig context before connecting, and rejects the settings that kubectl rejects. Source:
+// client-go `clientcmd/validation.go`, `transport.TLSConfigFor`.
 
 import { parseProxyUrl } from '../transport/proxy-of.ts'
 import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
@@ -15,7 +16,7 @@ const exclusiveUserFields = [
   ['exec', 'auth-provider'],
 ] as const
 
-/** The first reason not to connect, which names the fields. */
+/** Returns a message for the first invalid or conflicting setting, or `undefined` if the context is valid. */
 export function contextConflict({ cluster, user }: KubeconfigContext): string | undefined {
   return clusterConflict(cluster) ?? userConflict(user) ?? (user.exec && execConflict(user.exec))
 }
@@ -43,7 +44,7 @@ function userConflict(user: UserEntry): string | undefined {
   return hasDetails && !user.as ? 'as-uid, as-groups and as-user-extra need a user in "as"' : undefined
 }
 
-// kubectl also requires apiVersion and, for v1, interactiveMode. Here they have had defaults since 0.1.0.
+// kubectl also requires apiVersion and, for v1, interactiveMode. This package has defaults for both.
 function execConflict({ command, apiVersion, interactiveMode, env }: ExecPlugin): string | undefined {
   if (!command) return 'exec.command is missing'
   if (apiVersion && !execVersions.includes(apiVersion)) return `exec.apiVersion must be ${execVersions.join(' or ')}`
