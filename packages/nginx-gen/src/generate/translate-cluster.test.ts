@@ -10,7 +10,10 @@ import { translateCluster } from './translate-cluster.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
 
-/** An Ingress of namespace shop: rules as `host path type service`, annotations without prefix. */
+/**
+ * Builds an Ingress in the namespace `shop`. Each rule is `host path type service`, and annotation names have no
+ * prefix.
+ */
 function front(
   name: string,
   age: number,
@@ -57,7 +60,7 @@ describeRequests(
 )
 
 describeRequests(
-  'one rewrite on a host',
+  'a rewrite-target on one Ingress of a host',
   treeOf(
     front('a', 0, ['t.example /foo Prefix tea']),
     front('b', 1, ['t.example /api ImplementationSpecific milk'], { 'rewrite-target': '/x' }),
@@ -81,7 +84,7 @@ describeRequests(
 )
 
 describe('conflicts', () => {
-  it('the oldest Ingress keeps host and path, the other keeps the rest of its own', () => {
+  it('the oldest Ingress wins a shared host and path, and the newer one keeps its other paths', () => {
     const { value, problems } = translate(
       front('young', 2, ['t.example /a Prefix milk', 't.example /b Prefix milk']),
       front('old', 1, ['t.example /a Prefix tea']),
@@ -93,7 +96,7 @@ describe('conflicts', () => {
     expect(problems.map(({ code }) => code)).toEqual(['NGX_CONFLICT'])
   })
 
-  it('no location is written twice, which would stop every change', () => {
+  it('overlapping Prefix paths produce no duplicate location, which nginx would reject', () => {
     const { value } = translate(
       front('a', 0, ['t.example /foo Prefix tea', 't.example /foo/ Prefix milk', 't.example / Exact tea']),
     )
@@ -105,8 +108,8 @@ describe('conflicts', () => {
   })
 })
 
-describe('one bad Ingress', () => {
-  it('is set aside and leaves the others as they are', () => {
+describe('an invalid Ingress', () => {
+  it('is rejected and does not change the configuration of the others', () => {
     const good = front('good', 1, ['t.example / Prefix tea'])
     const bad = front('bad', 0, ['b.example / Prefix milk'], { 'permanent-redirect': 'x; return 299' })
     expect(printConfig(treeOf(good, bad))).toBe(printConfig(treeOf(good)))
@@ -115,7 +118,7 @@ describe('one bad Ingress', () => {
 })
 
 describe('default backends', () => {
-  it('of an Ingress without rules take the catch-all, without its redirects', () => {
+  it('an Ingress with only a defaultBackend serves the catch-all host, and its redirect annotations are ignored', () => {
     const one = front('all', 0, [], { 'permanent-redirect': 'https://new.example', 'force-ssl-redirect': 'true' })
     const spec = { defaultBackend: { service: { name: 'tea', port: { number: 80 } } } }
     const root = translate({ ...one, spec } as Ingress).value.servers.find(({ host }) => host === '_')?.locations[0]
@@ -126,7 +129,7 @@ describe('default backends', () => {
   })
 })
 
-it('a default backend takes its balancing from the youngest Ingress that names it as such', () => {
+it('a backend takes its load balancing from the newest Ingress that has it as defaultBackend', () => {
   const withDefault = (one: Ingress): Ingress =>
     ({ ...one, spec: { ...one.spec, defaultBackend: { service: { name: 'tea', port: { number: 80 } } } } }) as Ingress
   const of = (...objects: readonly Ingress[]) =>
@@ -154,7 +157,7 @@ describe('canaries', () => {
     })
   })
 
-  it('never make locations, also where their Service is an ordinary backend elsewhere', () => {
+  it('add no location, even if another Ingress uses their Service as an ordinary backend', () => {
     const { value } = translate(
       main,
       front('o', 1, ['o.example / Prefix milk']),
@@ -171,7 +174,7 @@ describe('canaries', () => {
     expect([root?.route.backend, alternatives, problems]).toEqual(['shop-milk-80', ['shop-milk-80'], []])
   })
 
-  it('that are older, and have the Service of their main Ingress, take its path away, with a problem', () => {
+  it('that are older than their main Ingress and use the same Service disable its path', () => {
     const { value, problems } = translate(
       front('next', 0, ['t.example / Prefix tea'], weight),
       front('main', 1, ['t.example / Prefix tea']),
@@ -181,25 +184,25 @@ describe('canaries', () => {
     expect(problems.every(({ code }) => code === 'NGX_CANARY')).toBe(true)
   })
 
-  it('with nothing to attach to are dropped with a problem', () => {
+  it('without a matching main path are dropped with a problem', () => {
     const { value, problems } = translate(main, front('next', 1, ['t.example /y Prefix milk'], weight))
     expect(value.backends.some(({ name }) => name === 'shop-milk-80')).toBe(false)
     expect(problems.map(({ code }) => code)).toEqual(['NGX_CANARY'])
   })
 
-  it('with one path that attaches and another that does not are dropped for both, as ever', () => {
+  it('are dropped for all paths if one path has no matching main path', () => {
     const both = front('next', 1, ['t.example / Prefix milk', 't.example /y Prefix milk'], weight)
     const { value, problems } = translate(main, both)
     expect(value.backends.some(({ name }) => name === 'shop-milk-80')).toBe(false)
     expect(problems.map(({ path }) => path)).toEqual(['spec.rules[1].http.paths[0]'])
   })
 
-  it('do not mind a host that nobody else has', () => {
+  it('are kept if they also list a host that no other Ingress has', () => {
     const both = front('next', 1, ['t.example / Prefix milk', 'o.example / Prefix milk'], weight)
     expect(translate(main, both).value.backends.some(({ name }) => name === 'shop-milk-80')).toBe(true)
   })
 
-  it('give a Service back to a younger Ingress that has it as its default backend', () => {
+  it('lose their Service to a newer Ingress that has it as defaultBackend', () => {
     const young = front('main', 1, ['o.example / Prefix tea'], { 'load-balance': 'ewma' })
     const spec = { ...young.spec, defaultBackend: { service: { name: 'milk', port: { number: 80 } } } }
     const { value } = translate(front('next', 0, ['t.example / Prefix milk'], weight), { ...young, spec } as Ingress)
@@ -207,7 +210,7 @@ describe('canaries', () => {
     expect(milk).toMatchObject({ balancing: { kind: 'ewma' }, canary: undefined })
   })
 
-  it('keep a client by the cookie of the main backend', () => {
+  it('inherit the affinity cookie of the main backend, unless affinity-canary-behavior is legacy', () => {
     const sticky = front('main', 0, ['t.example / Prefix tea'], { affinity: 'cookie' })
     const { value } = translate(sticky, front('next', 1, ['t.example / Prefix milk'], weight))
     expect(value.backends.find(({ name }) => name === 'shop-milk-80')?.affinity?.cookieName).toBe('INGRESSCOOKIE')
@@ -227,8 +230,14 @@ describe('certificates', () => {
     translate(...objects).value.tls.hosts[host]
 
   it.each([
-    ['a listed host has the certificate of its Secret', 'tea.example', ['tea.example'], 'tls', true],
-    ['a host that is not listed has it where it covers the host', 'a.tea.example', ['tea.example'], 'tls', true],
+    ['a host listed under tls gets the certificate of its Secret', 'tea.example', ['tea.example'], 'tls', true],
+    [
+      'a host that is not listed under tls gets a certificate that covers it',
+      'a.tea.example',
+      ['tea.example'],
+      'tls',
+      true,
+    ],
     ['a certificate that does not cover the host is not served', 'milk.example', ['milk.example'], 'tls', false],
     ['a Secret that does not exist gives the default certificate', 'tea.example', ['tea.example'], 'gone', false],
     ['an empty Secret name gives the default certificate', 'tea.example', ['tea.example'], '', false],
@@ -237,22 +246,22 @@ describe('certificates', () => {
     expect(own ? found?.length : found).toBe(own ? 32 : 'default')
   })
 
-  it('a Common Name counts for a host that is listed, and for no other', () => {
+  it('a certificate with only a Common Name is used only for a host listed under tls', () => {
     const old = secret('shop/old', { 'tls.crt': pem.commonNameOnly, 'tls.key': pem.key })
     expect(certificateFor('milk.example', tls('milk.example', ['milk.example'], 'old'), old)).toHaveLength(32)
     expect(certificateFor('milk.example', tls('milk.example', ['tea.example'], 'old'), old)).toBe('default')
   })
 
-  it('a host without tls has none', () => {
+  it('a host without a tls entry has no certificate', () => {
     expect(certificateFor('tea.example', front('a', 0, ['tea.example / Prefix tea']), good)).toBeUndefined()
   })
 
-  it('a key of another certificate is refused', () => {
+  it('a Secret whose key does not match its certificate gives the default certificate', () => {
     const mixed = secret('shop/tls', { 'tls.crt': pem.certificate, 'tls.key': pem.otherKey })
     expect(certificateFor('tea.example', tls('tea.example', ['tea.example'], 'tls'), mixed)).toBe('default')
   })
 
-  it('content is no part of the text, so that a renewal needs no reload', () => {
+  it('nginx.conf does not depend on the Secret, so a renewal needs no reload', () => {
     const text = printConfig(treeOf(tls('tea.example', ['tea.example'], 'tls'), good))
     expect(text).toBe(printConfig(treeOf(tls('tea.example', ['tea.example'], 'tls'))))
   })
@@ -281,12 +290,12 @@ describe('TCP and UDP services', () => {
   })
 
   it.each([
-    ['a port that is none', { x: 'shop/tea:80' }],
-    ['a port of ours', { '443': 'shop/tea:80' }],
+    ['a non-numeric port', { x: 'shop/tea:80' }],
+    ['a port that the controller uses', { '443': 'shop/tea:80' }],
     ['a Service that does not exist', { '9000': 'shop/gone:80' }],
     ['a port that the Service lacks', { '9000': 'shop/tea:81' }],
-    ['a value that is none', { '9000': 'tea' }],
-  ])('%s is left out with a problem', (_, data) => {
+    ['a malformed value', { '9000': 'tea' }],
+  ])('an entry with %s is skipped with a problem', (_, data) => {
     const { value, problems } = streams(data as { [port: string]: string })
     expect(value.stream).toEqual([])
     expect(problems.map(({ code }) => code)).toEqual(['NGX_STREAM'])

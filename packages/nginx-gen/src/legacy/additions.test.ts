@@ -34,7 +34,7 @@ function build({ key, host, annotation }, at) {
   return { ...one, metadata: { ...one.metadata, creationTimestamp: `2026-01-0${at + 1}T00:00:00Z` } }
 }
 
-it('where the shortcut is taken, it gives the data of a full rendering', () => {
+it('a change from planAddition gives the same data as a full rendering', () => {
   const renderer = createStateRenderer({
     options: { watchWithoutClass: true },
     paths: {},

@@ -1,4 +1,5 @@
-// Order of change where hosts are data: what nginx can serve goes at once, what needs a new class waits for the reload.
+// Checks the order of updates with dynamic routing: a route that the running nginx can serve is pushed at once, and one
+// that needs a new settings class waits for the reload.
 
 import { describe, expect, it } from 'vitest'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
@@ -29,7 +30,7 @@ function state(routes: { readonly [host: string]: string }, more: Partial<NginxS
 describe('a route', () => {
   const running = state({ 'a.test': entry('a') })
 
-  it('that enters a class nginx has is data, and so is one that goes', () => {
+  it('is added or removed without a reload if nginx has its settings class', () => {
     const wanted = state({ 'b.test': entry('a') })
     expect(planUpdate(running, wanted)).toMatchObject({
       kind: 'data',
@@ -37,7 +38,7 @@ describe('a route', () => {
     })
   })
 
-  it('that enters a new class waits for the reload that brings it; all others go at once', () => {
+  it('that needs a new settings class waits for the reload, while other routes are pushed early', () => {
     const wanted = state({ 'a.test': entry('a'), 'b.test': entry('a'), 'c.test': entry('c') })
     const plan = planUpdate(running, wanted)
     expect(plan).toMatchObject({
@@ -48,20 +49,20 @@ describe('a route', () => {
     expect(plan.kind === 'reload' && plan.early.routes).not.toHaveProperty('c.test')
   })
 
-  it('that goes stays until a reload that is due anyway', () => {
+  it('is not removed early if a reload is needed anyway', () => {
     const wanted = state({}, { frame: 'f2' })
     expect(planUpdate(running, wanted)).toMatchObject({ kind: 'reload', early: { routes: {} } })
   })
 })
 
-it('a class that no route enters any more needs no reload, nor does its return', () => {
+it('needs no reload when a settings class becomes unused, or is used again', () => {
   const running = state({ 'a.test': entry('a'), 'b.test': entry('b') })
   const without = withDataOf(running, state({ 'a.test': entry('a') }))
   expect(without.rendered).toContain('@class-b')
   expect(planUpdate(without, state({ 'a.test': entry('a'), 'b.test': entry('b') })).kind).toBe('data')
 })
 
-it('what has been pushed early is not pushed again', () => {
+it('does not push data again that was already pushed early', () => {
   const running = state({ 'a.test': entry('a') })
   const wanted = state({ 'a.test': entry('a'), 'b.test': entry('a') })
   const pushed = withChange(running, { backends: {}, servers: {}, certificates: {}, routes: { 'b.test': entry('a') } })
@@ -73,11 +74,11 @@ describe('an nginx that another controller has started', () => {
   const text = (frame: string, name: string): string =>
     `# routes are data, frame ${frame}\nhttp {\n  server {\n    location @class-${name} {\n    }\n  }\n}\n`
 
-  it('is taken as it is where it has the frame and the classes', () => {
+  it('is not reloaded if it has the wanted configuration hash and settings classes', () => {
     expect(planUpdate(foundState(text('abc', 'a'), wanted), wanted).kind).toBe('nothing')
   })
 
-  it('is reloaded where it lacks a class, has another frame, or serves hosts as servers', () => {
+  it('is reloaded if it lacks a settings class, has another configuration hash, or has no dynamic routing', () => {
     for (const found of [text('abc', 'b'), text('abd', 'a'), 'http { }']) {
       expect(planUpdate(foundState(found, wanted), wanted).kind).toBe('reload')
     }

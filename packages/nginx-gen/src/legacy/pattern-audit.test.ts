@@ -18,8 +18,8 @@ function stateOf(...paths: readonly string[]): Parameters<ReturnType<typeof crea
   return { model, data }
 }
 
-describe('the audit of path expressions', () => {
-  it('asks about each once and names the field of what is refused', async () => {
+describe('createPatternAudit', () => {
+  it('compiles each regex once, and reports the Ingress field of a rejected one', async () => {
     const asked: (readonly string[])[] = []
     const audit = createPatternAudit({
       refusedPatterns: async (patterns) => {

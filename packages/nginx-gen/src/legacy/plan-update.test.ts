@@ -36,12 +36,12 @@ const state = (text: string, of: Model): NginxState => ({
   data: dynamicData(of),
 })
 
-describe('what an update takes', () => {
+describe('planUpdate', () => {
   const running = state('text', model())
   const rows: readonly (readonly [fact: string, wanted: NginxState, plan: unknown])[] = [
-    ['an equal state takes nothing', state('text', model()), { kind: 'nothing' }],
+    ['does nothing for an equal state', state('text', model()), { kind: 'nothing' }],
     [
-      'new endpoints are data',
+      'pushes changed endpoints without a reload',
       state('text', model({ backends: [backend({ endpoints: [] })] })),
       {
         kind: 'data',
@@ -54,22 +54,22 @@ describe('what an update takes', () => {
       },
     ],
     [
-      'a backend that goes is removed',
+      'removes a deleted backend without a reload',
       state('text', model({ backends: [] })),
       { kind: 'data', change: { backends: { 'shop-tea-80': null }, servers: {}, certificates: {}, routes: {} } },
     ],
     [
-      'a new host reloads and says so',
+      'reloads for a new host, and names it in the reasons',
       state('other', model({ servers: [server('a.example.org')] })),
       { kind: 'reload', reasons: ['host a.example.org added'] },
     ],
     [
-      'a changed setting reloads and says so',
+      'reloads for a changed setting, and names it in the reasons',
       state('other', model({ settings: { a: 2 } as never })),
       { kind: 'reload', reasons: ['setting a changed'] },
     ],
     [
-      'a changed text without a known reason reloads',
+      'reloads with a generic reason if only the text has changed',
       state('other', model()),
       { kind: 'reload', reasons: ['configuration changed'] },
     ],
@@ -78,7 +78,7 @@ describe('what an update takes', () => {
     expect(planUpdate(running, wanted)).toMatchObject(plan as object)
   })
 
-  it('the first state is a start', () => {
+  it('reloads with the reason "start" if nothing is running', () => {
     expect(planUpdate(undefined, running)).toMatchObject({ kind: 'reload', reasons: ['start'] })
   })
 })
@@ -89,15 +89,27 @@ describe('the data of a backend', () => {
 
   const affinity = { mode: 'persistent', cookieName: 'C', locations: {}, changeOnFailure: false } as never
   const rows: readonly (readonly [fact: string, more: Partial<Backend>, algorithm: string])[] = [
-    ['hashing without a subset', { balancing: { kind: 'hash', key: '$host', subsetSize: undefined } }, 'chash'],
-    ['hashing over subsets', { balancing: { kind: 'hash', key: '$host', subsetSize: 3 } }, 'chashsubset'],
-    ['affinity beats hashing', { affinity, balancing: { kind: 'hash', key: 'x', subsetSize: 3 } }, 'sticky_persistent'],
+    [
+      'has the algorithm chash for hashing without a subset',
+      { balancing: { kind: 'hash', key: '$host', subsetSize: undefined } },
+      'chash',
+    ],
+    [
+      'has the algorithm chashsubset for hashing with a subset',
+      { balancing: { kind: 'hash', key: '$host', subsetSize: 3 } },
+      'chashsubset',
+    ],
+    [
+      'has a sticky algorithm if both affinity and hashing are set',
+      { affinity, balancing: { kind: 'hash', key: 'x', subsetSize: 3 } },
+      'sticky_persistent',
+    ],
   ]
   it.each(rows)('%s', (_, more, algorithm) => {
     expect(data(more).algorithm).toBe(algorithm)
   })
 
-  it('an external name is replaced by its addresses', () => {
+  it('has the resolved addresses in place of an external name', () => {
     const more = { endpoints: [{ address: 'db.example.org', port: 80 }] }
     expect(data(more, () => ['192.0.2.5', '2001:db8::5']).endpoints).toEqual([
       { address: '192.0.2.5', port: '80' },

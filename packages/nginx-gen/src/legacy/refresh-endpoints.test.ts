@@ -44,11 +44,11 @@ function cluster(slices: readonly KubeObject[], more: readonly KubeObject[] = na
   return snapshotOf([...names.map(service), ...slices, ...more])
 }
 
-describe('new endpoints without a translation', () => {
+describe('refreshEndpoints', () => {
   const addresses = fc.subarray(['10.1.0.1', '10.1.0.2', '10.1.0.3'])
   const some = fc.array(addresses, { minLength: 3, maxLength: 3 })
 
-  it('give the same model, text and data as a translation', () => {
+  it('gives the same model, text and data as a full translation', () => {
     fc.assert(
       fc.property(some, some, fc.subarray(names), (before, after, changed) => {
         const old = cluster(names.map((name, at) => slice(name, before[at] ?? [])))
@@ -64,14 +64,14 @@ describe('new endpoints without a translation', () => {
     )
   })
 
-  it('leave a Service alone that is used by its cluster address', () => {
+  it('does not change a backend with service-upstream, which uses the cluster IP', () => {
     const ours = [ingress('tea', { [`${prefix}/service-upstream`]: 'true' })]
     const { value } = translateCluster(cluster([slice('tea', ['10.1.0.1'])], ours), options)
     const refreshed = refreshEndpoints(value, cluster([slice('tea', [])], ours), keys('tea'))
     expect(refreshed).toEqual(value)
   })
 
-  it('ask for a translation where a default backend may take over', () => {
+  it('returns undefined for the Services of a path with a default-backend annotation', () => {
     const ours = [ingress('tea', { [`${prefix}/default-backend`]: 'jam' })]
     for (const [was, is] of [
       [['10.1.0.1'], []],

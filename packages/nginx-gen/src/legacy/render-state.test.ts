@@ -26,13 +26,13 @@ const cluster = (...objects: readonly KubeObject[]) => snapshotOf(objects)
 const badValue = { 'nginx.ingress.kubernetes.io/server-alias': 'a;b' }
 
 describe('which version of an Ingress is served', () => {
-  it('a new one that is refused is not served', () => {
+  it('a new Ingress that is rejected is not served', () => {
     const state = renderer().render(cluster(ingress('bad', 'bad.example.org', badValue)), serveAll)
     expect(state.text).not.toContain('bad.example.org')
     expect(state.served.size).toBe(0)
   })
 
-  it('an update that is refused leaves the last good version', () => {
+  it('a rejected update leaves the last valid version in service', () => {
     const one = renderer()
     one.accept(one.render(cluster(ingress('a', 'old.example.org')), serveAll))
     const state = one.render(cluster(ingress('a', 'new.example.org', badValue)), serveAll)
@@ -40,7 +40,7 @@ describe('which version of an Ingress is served', () => {
     expect(state.text).not.toContain('new.example.org')
   })
 
-  it('one that is set aside is served in its last good version, or not at all', () => {
+  it('a quarantined Ingress is served in its last valid version, or not at all', () => {
     const one = renderer()
     one.accept(one.render(cluster(ingress('a', 'old.example.org')), serveAll))
     const now = cluster(ingress('a', 'new.example.org'), ingress('b', 'b.example.org'))
@@ -49,7 +49,7 @@ describe('which version of an Ingress is served', () => {
     expect(one.render(now, () => 'drop').served.size).toBe(0)
   })
 
-  it('those accepted before stand before the new ones', () => {
+  it('previously accepted Ingresses are listed before new ones', () => {
     const one = renderer()
     const old = ingress('z', 'z.example.org')
     one.accept(one.render(cluster(old), serveAll))
@@ -57,7 +57,7 @@ describe('which version of an Ingress is served', () => {
     expect([...state.served.keys()]).toEqual([objectKey('shop', 'z'), objectKey('shop', 'a')])
   })
 
-  it('the default certificate is a file of the state', () => {
+  it('the files of the state include the default certificate', () => {
     const state = renderer().render(cluster(), serveAll)
     expect(state.files.map(({ name }) => name)).toContain('default-own.pem')
     expect(state.text).toContain('/files/default-own.pem')

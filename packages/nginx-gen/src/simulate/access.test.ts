@@ -13,15 +13,15 @@ const steps = (directives: string): readonly string[] => {
 
 it.each<[string, string, readonly string[]]>([
   [
-    'who is in none of the ranges is told which',
+    'a denial by deny all lists the allowed ranges that the client is not in',
     'allow 10.0.0.0/8; allow 192.168.0.0/16; deny all;',
     ['refused: 192.0.2.99 is in none of 10.0.0.0/8, 192.168.0.0/16'],
   ],
-  ['who is denied is told why', 'deny 192.0.2.0/24; allow all;', ['refused: 192.0.2.99 is in 192.0.2.0/24']],
-  ['a door that is shut for all', 'deny all;', ['refused: 192.0.2.99 is in all']],
-  ['the first refusal ends the phase', 'deny all; auth_request /auth;', ['refused: 192.0.2.99 is in all']],
+  ['a denial by a range names that range', 'deny 192.0.2.0/24; allow all;', ['refused: 192.0.2.99 is in 192.0.2.0/24']],
+  ['deny all without allowed ranges denies the client', 'deny all;', ['refused: 192.0.2.99 is in all']],
+  ['auth_request does not run after a denial', 'deny all; auth_request /auth;', ['refused: 192.0.2.99 is in all']],
   [
-    'with satisfy any the others are asked',
+    'with satisfy any, auth_request still runs after a denial',
     'satisfy any; deny all; auth_request /auth;',
     ['refused: 192.0.2.99 is in all', 'unknown: the answer to /auth decides; the simulation continues'],
   ],

@@ -25,7 +25,7 @@ it.each<[string, ShopOptions, boolean]>([
   ['a host on an address that a Gateway shares', withGateway, true],
   ['a host with a server block', { annotations: { 'ssl-ciphers': 'HIGH' } }, false],
   ['a controller without Lua', { options: { balancing: 'static' } }, false],
-])('names the path and the Ingress for %s', (_name, options, isRouted) => {
+])('the trace names the path and the Ingress for %s', (_name, options, isRouted) => {
   const { model, trace, decision } = ask({ ...options, path: '/cups' }, { path: '/cups/1' })
   expect(decision.kind).toBe('proxied')
   expect('route_host' in trace.variables).toBe(isRouted)
@@ -35,23 +35,23 @@ it.each<[string, ShopOptions, boolean]>([
   expect(argumentInForce(model, trace, 'proxy_read_timeout')).toBe('60s')
 })
 
-it('fills in the subdomain of a wildcard host', () => {
+it('expands $subdomain in the rewrite-target of a wildcard host', () => {
   const options = { host: '*.example', annotations: { 'rewrite-target': '/$subdomain' } }
   expect(ask(options).trace.outcome).toMatchObject({ path: '/tea' })
 })
 
-it('redirects to the closing slash before any rule applies', () => {
+it('redirects /cups to the path /cups/ without selecting a location or backend', () => {
   const { decision } = ask({ path: '/cups/' }, { path: '/cups' })
   expect(decision).toMatchObject({ kind: 'redirected', location: undefined, targets: [] })
 })
 
-it('names the host of a malformed request', () => {
+it('names the server in the trace of a malformed request that gets 400', () => {
   const { trace } = ask({}, { path: '/../x' })
   expect(trace).toMatchObject({ outcome: { status: 400 }, server: undefined, steps: [{ what: 'server tea.example' }] })
 })
 
 it.each([{ 'use-regex': 'true' }, { 'rewrite-target': '/$uri/$1' }])(
-  'doubts only the host of a regex that it cannot evaluate, with %j',
+  'reports an unknown outcome only for the host whose regex cannot be evaluated, with %j',
   (annotations) => {
     const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
     const objects = [ingress('shop/other', { defaultBackend, rules: [{ host: 'milk.example' }] })]

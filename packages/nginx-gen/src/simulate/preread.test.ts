@@ -8,28 +8,38 @@ const proxied = { kind: 'proxy', upstream: 'shop-tea-80' }
 
 it.each([
   ['HTTPS to an ordinary host is terminated', {}, {}, proxied],
-  ['a passthrough host skips its access rules', { annotations: passing }, {}, passed],
-  ['so does a name below its wildcard', { annotations: passing, host: '*.example' }, {}, passed],
+  ['HTTPS to a passthrough host bypasses its access rules', { annotations: passing }, {}, passed],
   [
-    'another name is terminated',
+    'HTTPS to a name that matches a wildcard passthrough host is passed through',
+    { annotations: passing, host: '*.example' },
+    {},
+    passed,
+  ],
+  [
+    'HTTPS to an unknown host is terminated',
     { annotations: passing },
     { host: 'other.test' },
     { upstream: 'upstream-default-backend' },
   ],
   [
-    'so is a name that only ends like it',
+    'HTTPS to green-tea.example does not match the passthrough host tea.example',
     { annotations: passing },
     { host: 'green-tea.example' },
     { upstream: 'upstream-default-backend' },
   ],
   [
-    'plain HTTP is not passed on the HTTPS port',
+    'plain HTTP on the HTTPS port is not passed through',
     { annotations: passing },
     { scheme: 'http', port: 443 },
     { kind: 'refused' },
   ],
-  ['plain HTTP keeps the access rules', { annotations: passing }, { scheme: 'http' }, { status: 403 }],
-  ['nothing listens on another port', { annotations: passing }, { port: 444 }, { kind: 'refused' }],
+  [
+    'plain HTTP to a passthrough host is checked against its access rules',
+    { annotations: passing },
+    { scheme: 'http' },
+    { status: 403 },
+  ],
+  ['a connection to another port is refused', { annotations: passing }, { port: 444 }, { kind: 'refused' }],
 ])('with --enable-ssl-passthrough, %s', (_, test, request, expected) => {
   const { tree } = shop({ ...test, options: { sslPassthrough: true } })
   const { outcome } = simulateRequest(tree, {
@@ -45,14 +55,14 @@ it.each([
   [{}, 'proxy'],
   [{ 'use-forwarded-headers': 'true' }, 'proxy'],
   [{ 'use-forwarded-headers': 'true', 'use-proxy-protocol': 'true' }, 'proxy'],
-])('under %o, an allow list behind the stream server gives its client: %s', (configMap, kind) => {
+])('with SSL passthrough and %o, a client in the allow list gets the outcome %s', (configMap, kind) => {
   const annotations = { 'allowlist-source-range': '10.0.0.0/8' }
   const { tree } = shop({ annotations, configMap, options: { sslPassthrough: true } })
   const { outcome } = simulateRequest(tree, { scheme: 'https', host: 'tea.example', clientAddress: '10.0.0.1' })
   expect(outcome.kind).toBe(kind)
 })
 
-it('an allow list with the loopback address admits no client of the stream server', () => {
+it('with SSL passthrough, an allow list of 127.0.0.1 does not admit external clients', () => {
   const annotations = { 'allowlist-source-range': '127.0.0.1/32' }
   const { tree } = shop({
     annotations,

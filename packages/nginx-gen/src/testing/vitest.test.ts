@@ -38,13 +38,13 @@ describe('toServe', () => {
     expect(front).toServe(request, answer)
   })
 
-  it('fails with the way of the request', () => {
+  it('fails with the actual result and the steps of the trace', () => {
     expect(() => expect(front).toServe('shop.example.org/tea/cups', '404')).toThrow(
       /expected 404, found backend shop\/tea \/cups\n.*location/s,
     )
   })
 
-  it('can be turned round', () => {
+  it('can be negated with .not', () => {
     expect(front).not.toServe('shop.example.org/tea/cups', '404')
     expect(() => expect(front).not.toServe('shop.example.org/tea/cups', 'backend shop/tea')).toThrow()
   })

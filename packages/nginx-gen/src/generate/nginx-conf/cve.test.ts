@@ -1,11 +1,15 @@
-// One row per advisory of the original: the way in, and what became of it. Class of each in the reference's CVE table.
+// One row per security advisory of ingress-nginx: the attack and the expected outcome. The CVE table of the reference
+// classifies each.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
 import { locationLines, type ShopOptions, shop } from '../../testing/shop.ts'
 
-/** Refused, denied (503), or harmless: the text of the attack stands in no directive of its own. */
+/**
+ * The Ingress is rejected (`refused`), its paths answer 503 (`denied`), or the attack text does not become a directive
+ * (`harmless`).
+ */
 type Fate = 'refused' | 'denied' | 'harmless'
 
 function fateOf(test: ShopOptions): Fate {
@@ -30,19 +34,14 @@ const regexPath = (path: string): ShopOptions => ({
   annotations: { 'rewrite-target': '/x' },
 })
 
-describe('advisories of the original', () => {
+describe('security advisories of ingress-nginx', () => {
   const rows: readonly (readonly [string, string, ShopOptions, Fate])[] = [
     ['CVE-2021-25742', 'a snippet of a tenant', annotated({ 'server-snippet': 'return 299;' }), 'refused'],
     ['CVE-2021-25745', 'a path that points at the token file', { path: '/var/run/secrets/x' }, 'refused'],
     ['CVE-2021-25746', 'a directive in an annotation', annotated({ 'proxy-body-size': '1m; return 299' }), 'harmless'],
     ['CVE-2021-25748', 'a path with a line break', { path: '/x\nreturn 299;' }, 'refused'],
     ['CVE-2022-4886', 'a path with a log_format', { path: '/x;} log_format a "b"; location /y {' }, 'harmless'],
-    [
-      'CVE-2023-5043',
-      'a snippet by an annotation of another kind',
-      annotated({ 'upstream-vhost': 'a;return 299' }),
-      'refused',
-    ],
+    ['CVE-2023-5043', 'a directive in upstream-vhost', annotated({ 'upstream-vhost': 'a;return 299' }), 'refused'],
     [
       'CVE-2023-5044',
       'a directive in permanent-redirect',
@@ -52,7 +51,7 @@ describe('advisories of the original', () => {
     ['CVE-2024-7646', 'a carriage return', annotated({ 'auth-url': 'http://a.example/\rreturn 299;' }), 'refused'],
     [
       'CVE-2025-1097',
-      'a subject pattern with a directive',
+      'a directive in auth-tls-match-cn',
       annotated({ 'auth-tls-secret': 'shop/ca', 'auth-tls-match-cn': 'CN=a #(\n){}\n' }),
       'refused',
     ],
@@ -72,14 +71,14 @@ describe('advisories of the original', () => {
     ],
     [
       'CVE-2025-24513',
-      'a Secret name that climbs out of its folder',
+      'a Secret name with path traversal',
       annotated({ 'auth-type': 'basic', 'auth-secret': '../../etc/passwd' }),
       'denied',
     ],
     ['CVE-2025-24514', 'a URL with a directive', annotated({ 'auth-url': 'http://a.example/#;return 299' }), 'refused'],
     [
       'CVE-2026-1580',
-      'a method with something behind it',
+      'a directive after the value of auth-method',
       annotated({ 'auth-url': 'http://a.example', 'auth-method': 'GET;return 299' }),
       'denied',
     ],
@@ -87,7 +86,7 @@ describe('advisories of the original', () => {
     ['CVE-2026-3288', 'the same path as a rewrite pattern', regexPath('/a" /x break; return 299; #'), 'harmless'],
     ['CVE-2026-4342', 'a path that ends a comment', { path: '/x\n}return 299;#' }, 'refused'],
   ]
-  it.each(rows)('%s: %s', (_, __, test, fate) => {
+  it.each(rows)('%s: %s injects nothing into nginx.conf', (_, __, test, fate) => {
     expect(fateOf(test)).toBe(fate)
   })
 
@@ -100,7 +99,7 @@ describe('advisories of the original', () => {
     expect(fileOf({ auth: 'ada:1' })).not.toBe(fileOf({ auth: 'ada:2' }))
   })
 
-  it('CVE-2026-24513: an error page cannot turn a refusal of the authentication service into a permission', () => {
+  it('CVE-2026-24513: custom-http-errors cannot turn a denial by the auth service into access', () => {
     const built = shop({
       annotations: { 'auth-url': 'http://a.example' },
       configMap: { 'custom-http-errors': '401,403,500' },

@@ -48,23 +48,26 @@ it.each([
   ['a named TLS listener', own, [https(), tls('db.test')], ['db.test'], ['www.test']],
   ['a named HTTPS listener', own, [https('www.test'), tls()], ['default', 'db.test'], ['www.test']],
   [
-    'a wildcard HTTPS listener, which is the more specific one',
+    'a wildcard HTTPS listener that is more specific than the TLS listener',
     own,
     [https('*.test'), tls()],
     ['default'],
     ['db.test', 'www.test'],
   ],
   ['the shared address', shared, [https(), tls('db.test')], ['db.test'], ['www.test']],
-])('passes names through on an HTTPS port, with %s', (_, options, listeners, passed, terminated) => {
-  expect(serve(options, listeners)).toMatchObject({
-    passed,
-    terminated,
-    problems: '',
-    model: { gateway: { streams: [] } },
-  })
-})
+])(
+  'splits the names of an HTTPS port between passthrough and termination with %s',
+  (_, options, listeners, passed, terminated) => {
+    expect(serve(options, listeners)).toMatchObject({
+      passed,
+      terminated,
+      problems: '',
+      model: { gateway: { streams: [] } },
+    })
+  },
+)
 
-it("leads the Gateway's Service to the first hop, and applies the Gateway's allow list in the second", () => {
+it("points the Gateway's Service at the first hop, and applies the Gateway's allow list in the second hop", () => {
   const { model, stream } = serve(own, [https(), tls('db.test')], {
     parameters: { 'allowlist-source-range': '10.0.0.0/8' },
   })
@@ -76,36 +79,42 @@ it("leads the Gateway's Service to the first hop, and applies the Gateway's allo
 })
 
 it.each([
-  ['the hostname of the HTTPS listener', own, [https('*.test'), tls('*.test')], {}, 'HostnameConflict'],
   [
-    'authentication',
+    'a TLS listener that has the hostname of the HTTPS listener',
+    own,
+    [https('*.test'), tls('*.test')],
+    {},
+    'HostnameConflict',
+  ],
+  [
+    'authentication on the Gateway',
     own,
     [https(), tls('db.test')],
     { parameters: { 'auth-url': 'http://sso.test/' } },
     'cannot be applied',
   ],
-  ['a wildcard on the shared address', shared, [https(), tls('*.db.test')], {}, 'without a wildcard'],
+  ['a wildcard hostname on the shared address', shared, [https(), tls('*.db.test')], {}, 'without a wildcard'],
   [
-    'no flag on the shared address',
+    'SSL passthrough disabled on the shared address',
     { ...shared, sslPassthrough: false },
     [https(), tls('db.test')],
     {},
     '--enable-ssl-passthrough',
   ],
   [
-    'the host of an Ingress',
+    'a hostname that an Ingress serves',
     shared,
     [https(), tls('db.test')],
     { more: [site('bar/db', {}, { host: 'db.test' })] },
     'Ingress bar/db serves db.test',
   ],
-])('passes nothing through with %s, and keeps HTTPS', (_, options, listeners, more, problem) => {
+])('passes no name through with %s, and still serves HTTPS', (_, options, listeners, more, problem) => {
   const { passed, terminated, problems } = serve(options, listeners, more)
   expect([passed, terminated.includes('www.test')]).toEqual([[], true])
   expect(problems).toContain(problem)
 })
 
-it('serves the TLS listener behind trusted proxies', () => {
+it("passes a TLS listener's host through when the GatewayClass has trusted proxies", () => {
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'shop', name: 'class' }
   const named = { ...around[0], spec: { ...around[0].spec, parametersRef } }
   const passedWith = (data) =>
@@ -117,7 +126,7 @@ it('serves the TLS listener behind trusted proxies', () => {
 it.each([
   ["a Gateway's own port", own, []],
   ['the shared address', shared, [site('vault', { 'ssl-passthrough': 'true' })]],
-])('every hop on %s passes a half-close on', (_, options, more) => {
+])('enables proxy_half_close in every passthrough hop on %s', (_, options, more) => {
   const { stream } = serve(options, [https(), tls('db.test')], { more })
   const hops = stream.filter(({ name }) => name === 'server')
   expect(hops.map(({ children }) => children.find(({ name }) => name === 'proxy_half_close')?.args[0])).toEqual([

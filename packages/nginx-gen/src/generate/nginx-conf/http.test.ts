@@ -7,6 +7,6 @@ it.each([
   ['1.25.3', false],
   ['1.25.4', true],
   ['1.26.3', true],
-])('nginx %s reads files in threads: %s', (nginxVersion, hasThreads) => {
+])('the configuration for nginx %s enables aio threads: %s', (nginxVersion, hasThreads) => {
   expect(shop({ options: { nginxVersion } }).text.includes('aio threads;')).toBe(hasThreads)
 })

@@ -1,6 +1,6 @@
-// Nobody's text leaves its argument: whatever is written into an annotation, a ConfigMap key, a host, a path, a Service
-// or a Secret, the parsed file is the tree that was printed, nginx's own rules for directives hold, and the other
-// Ingress of the cluster is rendered as if the hostile one were not there.
+// Checks that user input cannot break out of its argument. For any text in an annotation, ConfigMap key, host, path,
+// Service or Secret, the printed file must parse back into the same tree and pass `checkConfig`, and the cluster's
+// other Ingress must render as if the hostile one did not exist.
 
 import { deepEqual, type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
@@ -68,7 +68,7 @@ const good: readonly KubeObject[] = [
   }),
 ]
 
-/** Lines of the server of the good Ingress. */
+/** Returns the server block of the benign Ingress as JSON. */
 function goodServer(tree: readonly PlainNode[]): string {
   const http = tree.find(({ name }) => name === 'http')
   const found = http?.children?.find(({ children }) =>
@@ -87,7 +87,8 @@ function render(objects: readonly KubeObject[], validatesAnnotations = true) {
   return renderConfig(translateCluster(snapshotOf(objects), options).value)
 }
 
-// With and without hoisted defaults; test/ingress/forms.kernel.ts shows that both behave alike.
+// The benign server with and without the location defaults moved to `http`. test/ingress/forms.kernel.ts shows that
+// both behave alike.
 const alone = [good, [...good, configMap('ingress/main', { 'http-snippet': '# none' })]].map((objects) =>
   goodServer(plainTree(render(objects))),
 )
@@ -122,7 +123,7 @@ function evil(given: {
   )
 }
 
-/** One of several hostile Ingresses, each with a host of its own. */
+/** Builds one of several hostile Ingresses, each with its own host. */
 function numbered(i: number, annotations: { readonly [name: string]: string }): KubeObject {
   return evil({ name: `evil${i}`, host: `evil${i}.example`, annotations })
 }
@@ -143,13 +144,13 @@ const companions: { readonly [name: string]: string } = {
   'limit-rps': '1',
 }
 
-/** Every row under `npm test -- --all`, and every eighth otherwise. */
+/** Selects every row under `npm test -- --all`, and every eighth row otherwise. */
 const sample = (rows) => (process.env.KUBEWIRE_THOROUGH ? rows : rows.filter((_, index) => index % 8 === 0))
 
-describe('no text leaves its argument', () => {
+describe('hostile text cannot break out of its argument', () => {
   it.each(sample(annotations.map(({ names }) => names[0])))('in the annotation %s', (name) => {
     expectHarmless(...payloads.map((value, i) => numbered(i, { [prefix + name]: value })))
-    // Together with an annotation that brings the first into force.
+    // Repeats the check with a second annotation that activates the first.
     const both = fc.array(fc.tuple(nastyText, fc.constantFrom(...Object.entries(companions))), {
       minLength: 20,
       maxLength: 20,
@@ -188,7 +189,7 @@ describe('no text leaves its argument', () => {
     },
   )
 
-  it('in the annotations of snippets, also where they are allowed', () => {
+  it('in configuration-snippet, even when snippets are allowed', () => {
     const open = configMap('ingress/main', {
       'allow-snippet-annotations': 'true',
       'annotations-risk-level': 'Critical',
@@ -205,7 +206,7 @@ describe('no text leaves its argument', () => {
     'in the ConfigMap key %s',
     (key) => {
       for (const value of payloads) {
-        // What does not parse leaves the default and so the text as it is.
+        // An invalid value leaves the default in place, so the configuration does not change.
         if (deepEqual(parseSettings({ [key]: value }).value, defaultSettings)) continue
         const tree = render([...good, configMap('ingress/main', { [key]: value })])
         const parsed = parseConfig(printConfig(tree))
@@ -216,7 +217,7 @@ describe('no text leaves its argument', () => {
     },
   )
 
-  it('in hosts, paths, names of Services, ports and Secrets', () => {
+  it('in hosts, paths, and the names of Ingresses, Services, ports and Secrets', () => {
     const fields = ['host', 'path', 'serviceName', 'portName', 'secretName', 'name'] as const
     for (const field of fields) {
       for (const annotations of [{}, { [`${prefix}rewrite-target`]: '/x' }, { [`${prefix}use-regex`]: 'true' }]) {
@@ -230,7 +231,7 @@ describe('no text leaves its argument', () => {
     )
   })
 
-  it('in Secrets and ConfigMaps that annotations name', () => {
+  it('in the Secrets and ConfigMaps that annotations refer to', () => {
     const references = { 'auth-type': 'basic', 'auth-secret': 'x', 'auth-secret-type': 'auth-map' }
     const named = (more: { readonly [name: string]: string }): KubeObject =>
       evil({ annotations: Object.fromEntries(Object.entries(more).map(([name, value]) => [prefix + name, value])) })

@@ -5,6 +5,6 @@ it.each([
   ['1.25.0', 'listen 443 ssl http2'],
   ['1.25.1', 'http2 on'],
   ['1.26.3', 'http2 on'],
-])('nginx %s gets "%s"', (nginxVersion, line) => {
+])('enables HTTP/2 for nginx %s with "%s"', (nginxVersion, line) => {
   expect(serverLines(shop({ options: { nginxVersion } })).filter((one) => one.includes('http2'))).toEqual([line])
 })

@@ -14,13 +14,16 @@ it.each([
   ['10.0.0.0/8', ['127.0.4.44']],
   ['127.0.0.0/8', ['127.0.0.1', '127.0.4.44', '127.0.4.46']],
   ['0.0.0.0/0', ['127.0.0.1', '127.0.4.44', '127.0.4.46', '203.0.113.1']],
-])('with %s, the header is believed from the hop of trusted peers only', (range, believed) => {
-  const ranges = trustedInHttp(behindHop({ 'proxy-real-ip-cidr': range }))
-  const addresses = ['127.0.0.1', '127.0.4.44', '127.0.4.45', '127.0.4.46', '203.0.113.1']
-  expect(addresses.filter((address) => ranges.some((one) => covers(one, address)))).toEqual(believed)
-})
+])(
+  'with SSL passthrough and proxy-real-ip-cidr %s, never trusts the hop address of untrusted peers',
+  (range, believed) => {
+    const ranges = trustedInHttp(behindHop({ 'proxy-real-ip-cidr': range }))
+    const addresses = ['127.0.0.1', '127.0.4.44', '127.0.4.45', '127.0.4.46', '203.0.113.1']
+    expect(addresses.filter((address) => ranges.some((one) => covers(one, address)))).toEqual(believed)
+  },
+)
 
-it('behind the hop, locations fall back on its peer, and snippets read that address', () => {
+it('with SSL passthrough, locations fall back to the PROXY protocol address, and snippets read that address', () => {
   const built = behindHop({
     'server-snippet': 'if ($remote_addr = 192.0.2.1) { return 403; } location /own { deny 192.0.2.2; }',
     'http-snippet': 'geo $office { default 0; 192.0.2.0/24 1; }',
@@ -31,13 +34,13 @@ it('behind the hop, locations fall back on its peer, and snippets read that addr
   expect(built.text).toContain('geo $kubewire_remote_addr $office')
 })
 
-it('with the PROXY protocol too, nobody is believed before nginx has filled its own header', () => {
+it('with forwarded headers and the PROXY protocol, trusts proxies in locations but not in the http block', () => {
   const built = shop({ configMap: both })
   expect(trustedInHttp(built)).toEqual([])
   expect(locationLines(built)).toContain('set_real_ip_from 10.0.0.0/8')
 })
 
-it('a snippet may still choose another header', () => {
+it('a server-snippet with its own real_ip_header keeps the trusted proxies, and locations do not override it', () => {
   const built = shop({ configMap: { ...both, 'server-snippet': 'real_ip_header CF-Connecting-IP;' } })
   expect(serverLines(built)).toContain('set_real_ip_from 10.0.0.0/8')
   expect(locationLines(built).join()).not.toContain('real_ip')

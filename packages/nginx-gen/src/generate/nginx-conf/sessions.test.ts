@@ -15,7 +15,7 @@ function textOf(annotations, data = {}, { flags = { host }, extension = undefine
   return cluster.updated().frame.textWith([])
 }
 
-describe('the protections that a request is recorded with', () => {
+describe('the access rules in a session record', () => {
   const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
   const recordIn = (text) => /server_name "?web[\s\S]*?set \$kubewire_session "@(.*?)(?:\t|\\t)/.exec(text)?.[1]
 
@@ -26,11 +26,11 @@ describe('the protections that a request is recorded with', () => {
     [{ ...basic, 'configuration-snippet': 'satisfy any;' }, 'basic any'],
     [{ 'allowlist-source-range': '10.0.0.0/8' }, rangesWord('allowed', ['10.0.0.0/8'])],
     [{ 'auth-tls-secret': 'shop/ca' }, 'certificate'],
-  ])('with %j are %s', (annotations, words) => {
+  ])('are, for the annotations %j, "%s"', (annotations, words) => {
     expect(recordIn(textOf(annotations))).toBe(words)
   })
 
-  it('have no login for an address that satisfy: any admits, unless it is denied too', () => {
+  it('include no authentication method for an address that satisfy: any allows, unless it is also denied', () => {
     const ranges = {
       'allowlist-source-range': '10.0.0.0/8, 192.0.2.7',
       'denylist-source-range': '10.1.0.0/16, 192.0.2.0/24',
@@ -45,7 +45,7 @@ describe('the protections that a request is recorded with', () => {
     ])
   })
 
-  it('are noted only for a controller that asks', () => {
+  it('are not rendered if the controller has no sessions directory', () => {
     expect(textOf(basic, {}, { flags: {} })).not.toMatch(/kubewire_(?:login|session)|session_watch/)
   })
 })
@@ -61,7 +61,7 @@ it.each([
   expect(textOf(annotations, data).includes('set $kubewire_login none;')).toBe(isLate)
 })
 
-it('the variables of a session exist although no server has a location', () => {
+it('declares the session variables even if no server has a location', () => {
   const denying = site('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
   const text = new Cluster([...tea, denying], { host }).updated().frame.textWith([])
   expect(['namespace', 'ingress_name', 'location_path'].filter((name) => !text.includes(`set $${name} `))).toEqual([])
@@ -74,18 +74,22 @@ describe('limit-connections', () => {
     /limit_conn conn_/.test(text),
   ]
 
-  it('is counted by Lua', () => {
+  it('is enforced by Lua by default', () => {
     expect(counterIn(textOf({ ...limit, 'limit-rps': '5' }))).toEqual([true, false])
   })
 
   it.each([
-    ['another key', {}, { 'limit-conn-zone-variable': '$host' }],
-    ['an address that nginx works out late', {}, { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' }],
-    ['a snippet about it', { 'configuration-snippet': 'limit_conn_dry_run on;' }, {}],
-    ['a server snippet about the address', { 'server-snippet': 'real_ip_header X-Client;' }, {}],
+    ['a custom limit-conn-zone-variable', {}, { 'limit-conn-zone-variable': '$host' }],
+    [
+      'both the PROXY protocol and forwarded headers',
+      {},
+      { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' },
+    ],
+    ['a snippet that has a limit_conn directive', { 'configuration-snippet': 'limit_conn_dry_run on;' }, {}],
+    ['a server-snippet that sets real_ip_header', { 'server-snippet': 'real_ip_header X-Client;' }, {}],
     ['an extension', {}, {}, { extension: { file: 'more.mjs', families: [] } }],
     ['a controller without Lua', {}, {}, { flags: { host, balancing: 'static' } }],
-  ])('is counted by nginx with %s', (_, annotations, data, more?) => {
+  ])('is enforced by limit_conn with %s', (_, annotations, data, more?) => {
     expect(counterIn(textOf({ ...limit, ...annotations }, data, more))).toEqual([false, true])
   })
 })

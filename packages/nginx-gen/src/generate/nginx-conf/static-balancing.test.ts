@@ -8,7 +8,7 @@ import { renderConfig } from './render.ts'
 
 const options = { balancing: 'static' } as const
 
-/** The shop with a canary by the header X-Canary on another Service. */
+/** Builds the shop fixture with a canary on another Service, selected by the header X-Canary. */
 function withCanary() {
   const backend = { service: { name: 'next', port: { number: 80 } } }
   const rules = [{ host: 'tea.example', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
@@ -27,8 +27,8 @@ describeRequests('a canary without Lua', withCanary().tree, [
   [{ host: 'tea.example', headers: { 'x-canary': 'never' } }, 'backend shop-tea-80', 'never stays'],
 ])
 
-describe('the form without Lua', () => {
-  it('needs no Lua module and has the endpoints in the text', () => {
+describe('a configuration without Lua', () => {
+  it('loads no Lua module and lists the endpoints in nginx.conf', () => {
     const { text } = shop({ options })
     expect(text).not.toMatch(/lua/)
     expect(text).toContain('server 10.244.1.5:8080;')
@@ -39,7 +39,7 @@ describe('the form without Lua', () => {
     expect(locationLines(shop({ options, objects: [endpointSlice('shop/tea', [])] }))).toContain('return 503')
   })
 
-  it('redirects to https by itself', () => {
+  it('redirects to HTTPS with a return directive for force-ssl-redirect', () => {
     const forced = shop({ options, annotations: { 'force-ssl-redirect': 'true' } })
     expect(locationLines(forced)).toContain('return 308 https://$redirect_host$slashless_uri')
     expect(locationLines(shop({ options })).join()).not.toContain('return 308')
@@ -66,7 +66,7 @@ describeRequests(
   [['tea.example/', '308', 'the redirect to HTTPS comes first']],
 )
 
-it('without Lua, a www redirect has its certificate', () => {
+it('without Lua, the server of a www redirect has the certificate for its host', () => {
   const { value } = shop({ options, annotations: { 'from-to-www-redirect': 'true' } }).translation
   const model = { ...value, tls: { ...value.tls, hosts: { 'www.tea.example': 'abc' } } }
   expect(serverLines({ tree: renderConfig(model) }, 'www.tea.example').join()).toContain('/pair-abc.pem')

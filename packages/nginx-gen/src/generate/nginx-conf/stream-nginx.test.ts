@@ -31,7 +31,7 @@ function another(value) {
   return Array.isArray(value) ? [...value, '192.0.2.1'] : typeof value === 'string' ? `${value}1` : value
 }
 
-it('is reloaded only for settings of streams, listeners, logs and workers', () => {
+it('the TCP/UDP nginx.conf depends only on the settings for streams, listeners, logs and workers', () => {
   const model = modelOf('shop/tea:80')
   const text = textOf(model)
   const reloading = Object.entries(model.settings)
@@ -43,7 +43,7 @@ it('is reloaded only for settings of streams, listeners, logs and workers', () =
   expect(reloading.filter((key) => !shared.test(key))).toEqual([])
 })
 
-it('trusts the senders of PROXY headers where a service takes those', () => {
+it('trusts proxy-real-ip-cidr if a TCP service accepts the PROXY protocol', () => {
   const model = modelOf('shop/tea:80:PROXY', { 'enable-real-ip': 'true', 'proxy-real-ip-cidr': '192.0.2.0/24' })
   expect(textOf(model)).toContain('set_real_ip_from 192.0.2.0/24;')
 })
@@ -53,7 +53,7 @@ it.each([
   { services: 1, gateway: {}, ipv6: false },
   { services: 2000, gateway: undefined, ipv6: true },
   { services: 0, gateway: { listeners: 40 }, ipv6: true },
-])('a full budget leaves nginx room for a health check, with %j', ({ services, gateway, ipv6 }) => {
+])('leaves free connections for a health check at the session limit, with %j', ({ services, gateway, ipv6 }) => {
   const model = modelOf('shop/tea:80', { 'max-worker-connections': '256' })
   const stream = Array.from({ length: services }, (_, index) => ({ ...model.stream[0], port: 10_000 + index }))
   const listener = (_, index) => ({ ...model.gateway.streams[0], localPort: 20_000 + index })

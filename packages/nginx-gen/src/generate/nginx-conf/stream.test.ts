@@ -13,7 +13,7 @@ const objects = [
   service('shop/named', { type: 'ExternalName', externalName: 'db.example.net' }),
 ]
 
-/** The stream block of one exposed port. */
+/** Returns the `stream` block for one exposed port. */
 function stream(value: string, settings: { readonly [key: string]: string }, paths: Partial<ConfigPaths>): string {
   const maps = [configMap('ingress/tcp', { '9000': value }), configMap('ingress/main', settings)]
   const options = { tcpServices: 'ingress/tcp', configMap: 'ingress/main' }
@@ -24,21 +24,21 @@ function stream(value: string, settings: { readonly [key: string]: string }, pat
 describe('TCP services', () => {
   const resolvers = { resolvers: ['192.0.2.53'] }
 
-  it('balance over their endpoints', () => {
+  it('proxy to an upstream that lists their endpoints', () => {
     const text = stream('shop/tea:80', {}, resolvers)
     expect(text).toMatch(/upstream tcp-9000 \{\s+server 10\.244\.1\.5:8080;/)
     expect(text).toContain('proxy_pass tcp-9000;')
     expect(text).not.toContain('set_real_ip_from')
   })
 
-  it('of a name look it up at each connection, so that one that does not exist stops nothing else', () => {
+  it('resolve an ExternalName for each connection, so that an unresolvable name cannot fail a reload', () => {
     const text = stream('shop/named:80', {}, resolvers)
     expect(text).toContain('resolver 192.0.2.53')
     expect(text).toMatch(/set \$stream_target "?db\.example\.net:\d+"?;\s+proxy_pass \$stream_target;/)
     expect(text).not.toContain('upstream tcp-')
   })
 
-  it('of a name are looked up by nginx when it starts where no name server is known', () => {
+  it('put an ExternalName in an upstream if no DNS server is known', () => {
     expect(stream('shop/named:80', {}, {})).toMatch(/upstream tcp-9000 \{\s+server db\.example\.net:\d+;/)
   })
 
@@ -50,19 +50,19 @@ describe('TCP services', () => {
     expect(/proxy_protocol_timeout (\w+);/.exec(stream(value, settings, resolvers))?.[1]).toBe(timeout)
   })
 
-  it('know clients by the PROXY header of trusted senders where real addresses are wanted', () => {
+  it('take the client address from the PROXY header of trusted proxies with enable-real-ip', () => {
     const settings = { 'enable-real-ip': 'true', 'proxy-real-ip-cidr': '192.0.2.0/24,198.51.100.7' }
     const text = stream('shop/tea:80:PROXY:PROXY', settings, resolvers)
     expect(text).toContain('set_real_ip_from 192.0.2.0/24;\n  set_real_ip_from 198.51.100.7;')
   })
 })
 
-describe('in the daemon', () => {
+describe('TCP services in the running controller', () => {
   const options = { tcpServices: 'ingress/tcp', host: { addresses: [], hasResolver: true } }
   const exposed = (value) =>
     translateCluster(snapshotOf([...objects, configMap('ingress/tcp', { 9000: value })]), options)
 
-  it('a port has the deprecated backend', () => {
+  it('a port still has the deprecated backend field', () => {
     expect(exposed('shop/tea:80').value.stream[0].backend).toMatchObject({
       service: { name: 'tea' },
       port: 80,

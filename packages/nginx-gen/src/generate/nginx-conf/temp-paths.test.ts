@@ -5,7 +5,7 @@ it.each([
   ['', 'client_body proxy fastcgi uwsgi scgi'],
   ['uwsgi_temp_path /tmp/own;', 'client_body proxy fastcgi scgi'],
   ['server { uwsgi_temp_path /tmp/own; } # scgi_temp_path', 'client_body proxy fastcgi uwsgi scgi'],
-])('beside the http-snippet %j, the paths of %s are set', (snippet, expected) => {
+])('with the http-snippet %j, sets the temporary paths for %s', (snippet, expected) => {
   expect(
     renderTempPaths(String, snippet)
       .map(({ name }) => name.replace('_temp_path', ''))

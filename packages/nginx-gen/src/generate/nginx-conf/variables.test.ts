@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest'
 import { locationLines, shop } from '../../testing/shop.ts'
 
-/** The map of a variable, as one line. */
+/** Returns the `map` block that defines a variable, on one line. */
 function mapOf(name: string, configMap: { readonly [key: string]: string }): string {
   const { text } = shop({ configMap })
   return new RegExp(`map \\S+ \\$${name} \\{[^}]*\\}`).exec(text)?.[0].replaceAll(/\s+/g, ' ') ?? ''
 }
 
-describe('the scheme of clients', () => {
+describe('the client scheme in $pass_access_scheme', () => {
   const rows: readonly (readonly [string, { readonly [key: string]: string }, string])[] = [
-    ['is that of the connection', {}, 'map $scheme $pass_access_scheme { default $scheme; }'],
+    ['is the scheme of the connection by default', {}, 'map $scheme $pass_access_scheme { default $scheme; }'],
     [
-      'is that of the header where it is trusted',
+      'is X-Forwarded-Proto with use-forwarded-headers',
       { 'use-forwarded-headers': 'true' },
       'map $http_x_forwarded_proto $pass_access_scheme { default $http_x_forwarded_proto; "" $scheme; }',
     ],
     [
-      'is https for port 443 of a PROXY header',
+      'is https if the PROXY header has the destination port 443',
       { 'use-proxy-protocol': 'true' },
       'map $proxy_protocol_server_port $pass_access_scheme { default $scheme; 443 https; }',
     ],
     [
-      'is https for that port whatever a trusted header says',
+      'is https for the PROXY destination port 443, regardless of X-Forwarded-Proto',
       { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' },
       'map $proxy_protocol_server_port $pass_access_scheme { default $forwarded_scheme; 443 https; }',
     ],
@@ -30,7 +30,7 @@ describe('the scheme of clients', () => {
     expect(mapOf('pass_access_scheme', configMap)).toBe(text)
   })
 
-  it('reaches backends', () => {
+  it('is sent to backends as X-Forwarded-Proto by a directive in the http block', () => {
     expect(shop({}).text).toContain('proxy_set_header X-Forwarded-Proto $pass_access_scheme;')
     expect(locationLines(shop({})).join()).not.toContain('X-Forwarded-Proto')
   })

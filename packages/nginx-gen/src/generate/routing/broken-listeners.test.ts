@@ -1,4 +1,4 @@
-// Whatever is wrong with a listener, its hostname does not fall to a broader one.
+// Checks that the hostname of an invalid listener never falls through to a less specific listener.
 
 import { describe, expect, it } from 'vitest'
 import { wholeData } from '../../control/sync/pending.ts'
@@ -27,7 +27,10 @@ const withRefs = (...certificateRefs) => ({ ...https(), tls: { certificateRefs }
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
 const withSpec = (one, spec) => ({ ...one, spec: { ...one.spec, ...spec } })
 
-/** The namespace `shop` has a route on the listener `l1`, and `blog` on the broader `l0`. Both are of either kind. */
+/**
+ * Builds an HTTPRoute and a TLSRoute each for the namespace `shop` on the listener `l1`, and for `blog` on the less
+ * specific `l0`.
+ */
 function routesOf(broader = 'shop/edge') {
   const [namespace, name] = broader.split('/')
   const onOwn = { parentRefs: [{ name: 'edge', sectionName: 'l1' }], hostnames: [host] }
@@ -38,7 +41,7 @@ function routesOf(broader = 'shop/edge') {
   ])
 }
 
-/** The namespace that gets a connection for a host on port 443. */
+/** Returns the namespace whose route gets a connection for a host on port 443. */
 function receiverOf(objects, flags, name = host) {
   const pipeline = new Cluster([...common, ...objects], flags).updated()
   const { ports, streams = [], passthrough = [] } = pipeline.model().gateway
@@ -56,7 +59,7 @@ const faults = [
   ['a missing Secret', https('absent')],
   ['a wrong key', https('wrong'), [pair('shop/wrong', pem.otherKey)]],
   ['a malformed Secret', https('junk'), [secret('shop/junk', { 'tls.crt': 'junk', 'tls.key': 'junk' })]],
-  ['a Secret without a grant', withRefs({ name: 'good', namespace: 'blog' })],
+  ['a Secret in another namespace without a ReferenceGrant', withRefs({ name: 'good', namespace: 'blog' })],
   ['a reference to another kind', withRefs({ name: 'good', kind: 'ConfigMap' })],
   ['no certificateRefs', withRefs()],
   ['HTTPS in the mode Passthrough', { ...https('good'), tls: tls.tls }],
@@ -72,7 +75,7 @@ describe.each([
   ['HTTPS on its own address', https('good'), ownAddress],
   ['TLS on its own address', tls, ownAddress],
   ['HTTPS on the shared address', https('good'), {}],
-])('beside a wildcard for %s', (_, broader, flags) => {
+])('alongside a wildcard listener for %s', (_, broader, flags) => {
   const edgeWith = (...own) =>
     gateway('shop/edge', [{ ...broader, hostname: '*.own.example' }, ...own.map((one) => ({ ...one, hostname: host }))])
   const receivers = (objects) =>
@@ -81,22 +84,22 @@ describe.each([
   it.each([
     ['HTTPS', https('good')],
     ['TLS', tls],
-  ])('a sound %s listener gets its host', (_, own) => {
+  ])('a valid %s listener gets the connections for its host', (_, own) => {
     expect(receivers([edgeWith(own)])).toEqual(['shop', 'blog'])
   })
 
-  it.each(faults)('a listener with %s refuses its host', (_, own, more = []) => {
+  it.each(faults)('the host of a listener with %s does not fall through to the wildcard', (_, own, more = []) => {
     expect(receivers([edgeWith(own), ...more])).toEqual([undefined, 'blog'])
   })
 
   it.each([
     ['HTTPS', https('good')],
     ['TLS', tls],
-  ])('two %s listeners with one hostname refuse it', (_, own) => {
+  ])('the host of two conflicting %s listeners does not fall through to the wildcard', (_, own) => {
     expect(receivers([edgeWith(own, own)])).toEqual([undefined, 'blog'])
   })
 
-  it('a listener with one usable certificate serves', () => {
+  it('a listener with one missing and one valid certificate serves its host', () => {
     expect(receivers([edgeWith(https('absent', 'good'))])).toEqual(['shop', 'blog'])
   })
 })
@@ -105,7 +108,7 @@ const validation = { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: '
 const withoutCa = { tls: { frontend: { default: { validation } } } }
 const parameters = { infrastructure: { parametersRef: { group: '', kind: 'ConfigMap', name: 'rules' } } }
 
-it('a listener whose CA is missing keeps its host from a broader TLS listener', () => {
+it('the host of a listener with a missing CA does not fall through to a wildcard TLS listener', () => {
   const edge = gateway('shop/edge', [
     { ...tls, hostname: '*.own.example' },
     { ...https('good'), hostname: host },
@@ -113,7 +116,7 @@ it('a listener whose CA is missing keeps its host from a broader TLS listener', 
   expect(receiverOf([withSpec(edge, withoutCa), ...routesOf()], ownAddress)).toBeUndefined()
 })
 
-it("a TLS listener under its Gateway's authentication keeps its host from a broader HTTPS listener", () => {
+it('the host of a TLS listener on a Gateway with auth-url does not fall through to a wildcard HTTPS listener', () => {
   const edge = gateway('shop/edge', [
     { ...https('good'), hostname: '*.own.example' },
     { ...tls, hostname: host },
@@ -122,7 +125,7 @@ it("a TLS listener under its Gateway's authentication keeps its host from a broa
   expect(receiverOf([withSpec(edge, parameters), rules, ...routesOf()], ownAddress)).toBeUndefined()
 })
 
-describe("beside another namespace's Gateway on the shared address", () => {
+describe("alongside another namespace's Gateway on the shared address", () => {
   const theirs = (hostname, minute = 5) => gateway('blog/edge', [{ ...https('good'), hostname }], minute)
   const edge = (own = https('good'), minute = 0) => gateway('shop/edge', [{}, { ...own, hostname: host }], minute)
   const set = gatewayObject('ListenerSet', 'set', {
@@ -139,12 +142,12 @@ describe("beside another namespace's Gateway on the shared address", () => {
     ['TLS without --enable-ssl-passthrough', [edge(tls)], { sslPassthrough: false }],
   ]
 
-  it.each(broken)('a listener with %s refuses its host', (_, objects, flags = {}) => {
+  it.each(broken)('the host of a listener with %s does not go to the other Gateway', (_, objects, flags = {}) => {
     for (const hostname of ['*.own.example', host])
       expect(receiverOf([...objects, theirs(hostname), ...routesOf('blog/edge')], flags)).toBeUndefined()
   })
 
-  it.each(broken)('a newer listener with %s takes no host from an older route', (_, objects, flags = {}) => {
+  it.each(broken)('a newer listener with %s does not take the host from an older route', (_, objects, flags = {}) => {
     const newer = objects.map((one) => ({
       ...one,
       metadata: { ...one.metadata, creationTimestamp: '2026-02-01T00:00:00Z' },
@@ -153,12 +156,12 @@ describe("beside another namespace's Gateway on the shared address", () => {
       expect(receiverOf([...newer, theirs(hostname), ...routesOf('blog/edge')], flags)).toBe('blog')
   })
 
-  it('a broken wildcard keeps the hosts of its routes from a newer listener', () => {
+  it('an invalid wildcard listener does not lose the hosts of its routes to a newer listener', () => {
     const broader = gateway('shop/edge', [{}, { ...https('absent'), hostname: '*.own.example' }])
     expect(receiverOf([broader, theirs(host), ...routesOf('blog/edge')], {})).toBeUndefined()
   })
 
-  it('the host is not left to an Ingress without a host that has a server block', () => {
+  it('the host of an invalid listener does not fall through to a catch-all Ingress with a server block', () => {
     const catchAll = site('blog/all', { 'ssl-ciphers': 'HIGH' }, { host: '' })
     const pipeline = new Cluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updated()
     expect(pipeline.frame.textWith([])).toContain(`server_name ${host};`)
@@ -173,12 +176,12 @@ describe('the status of a listener', () => {
     return [status, reason, listeners[0].fault === undefined]
   }
 
-  it('names a bad certificate beside a good one, and it serves', () => {
+  it('reports InvalidCertificateRef for one of two certificates, while the listener still serves', () => {
     const cluster = new Cluster([...common, gateway('shop/edge', [https('good', 'absent')])])
     expect(statusOf(cluster)).toEqual(['False', 'InvalidCertificateRef', true])
   })
 
-  it('shows a broken renewal while the last good pair is served', () => {
+  it('reports InvalidCertificateRef for an invalid renewal, while the last valid certificate is served', () => {
     const cluster = new Cluster([...common, gateway('shop/edge', [https('good')])])
     const sound = ['True', 'ResolvedRefs', true]
     expect(statusOf(cluster)).toEqual(sound)

@@ -16,7 +16,7 @@ it.each([
   [{ 'large-client-header-buffers': '4 16k' }, 'true,false'],
   [{ 'client-header-buffer-size': '64k' }, 'true,false'],
   [{ 'http-snippet': 'server { listen 80; server_name a.test; }' }, 'false,false'],
-])('with %j, the shared address admits underscores and long lines: %s', (settings, admitted) => {
+])('with %j, the shared address additionally accepts (underscores, long header lines): %s', (settings, admitted) => {
   const { head, router } = renderSharedRouter({ ...model, settings: { ...model.settings, ...settings } })
   expect([router.code, head.length]).toEqual([`kubewire.route_shared(${admitted})`, admitted.split('true').length - 1])
 })

@@ -23,6 +23,6 @@ function readsOfManagedHeaders(matchCount) {
   return reads
 }
 
-it('the reserved headers of a rule are listed once, not for each match', () => {
+it('computes the reserved headers once per rule, not once per match', () => {
   expect(readsOfManagedHeaders(50)).toBe(readsOfManagedHeaders(1))
 })

@@ -20,7 +20,7 @@ const basics = [
   configMap('shop/large', { 'proxy-body-size': '1g' }),
 ]
 
-/** The pipeline must agree with a whole translation. */
+/** Returns the cluster's model, after checking that the incremental pipeline agrees with a full translation. */
 function modelOf(cluster) {
   const [found, wanted] = withFullTranslation(cluster)
   expect(found).toEqual(wanted)
@@ -64,10 +64,13 @@ it.each(cases.filter(({ reason }) => !reason))('a GRPCRoute gets the calls along
   expect(conditionOf(model, name)).toBeUndefined()
 })
 
-it.each(cases.filter(({ reason }) => reason))('$title keeps the calls, and is named', ({ namespace, name, reason }) => {
-  expect(kindOfWinner(model, `${name}.test`, 'application/grpc')).toBe('HTTPRoute')
-  expect(conditionOf(model, name)).toMatch(new RegExp(`^HTTPRoute ${namespace}/${name} gets the calls .* ${reason}$`))
-})
+it.each(cases.filter(({ reason }) => reason))(
+  "$title keeps the gRPC calls, and the GRPCRoute's condition names it",
+  ({ namespace, name, reason }) => {
+    expect(kindOfWinner(model, `${name}.test`, 'application/grpc')).toBe('HTTPRoute')
+    expect(conditionOf(model, name)).toMatch(new RegExp(`^HTTPRoute ${namespace}/${name} gets the calls .* ${reason}$`))
+  },
+)
 
 it.each([
   ['POST', 'application/grpc+proto', 'GRPCRoute'],

@@ -1,5 +1,5 @@
-// The rules of nginx for names and locations, asked of a table. That the whole is what servers answer is shown by random
-// clusters in test/ingress/routes.test.ts; Lua reads the same table.
+// Checks nginx's rules for server names and locations against a routing table. test/ingress/routes.test.ts uses random
+// clusters to show that the table, which Lua also reads, behaves like server blocks.
 
 import { describe, expect, it } from 'vitest'
 import { matchRoute } from './match.ts'
@@ -69,40 +69,40 @@ function ask(name: string, uri: string, more: { readonly args?: string; readonly
   return [match.class.slice(-1), slash, large && 'too large', rewritten].filter(Boolean).join(' ')
 }
 
-describe('names', () => {
+describe('matching the host', () => {
   it.each([
-    ['an exact name has its own routes', 'tea.example.org', 'a'],
-    ['one label more goes to the masked name', 'x.example.org', 'b'],
-    ['two labels more do not', 'x.y.example.org', 'a'],
+    ['an exact host name gets its own routes', 'tea.example.org', 'a'],
+    ['x.example.org matches *.example.org', 'x.example.org', 'b'],
+    ['x.y.example.org does not match *.example.org', 'x.y.example.org', 'a'],
     ['an alias has the routes of its host', 'other.example.org', 'a'],
-    ['the other form of a www name redirects', 'www.example.org', '308 https://example.org'],
-    ['everybody else gets the catch-all', 'nobody.test', 'a'],
+    ['a www redirect host answers 308', 'www.example.org', '308 https://example.org'],
+    ['an unknown host gets the catch-all routes', 'nobody.test', 'a'],
   ])('%s', (_, name, found) => {
     expect(ask(name, '/')).toBe(found)
   })
 })
 
-describe('paths', () => {
+describe('matching the path', () => {
   it.each([
-    ['an exact path comes first', 'tea.example.org', '/exact', 'b'],
-    ['what is below it is not it', 'tea.example.org', '/exact/x', 'a'],
-    ['the longest prefix of elements has it', 'tea.example.org', '/foo/bar/x', 'd'],
-    ['a longer name is no longer path', 'tea.example.org', '/foobar', 'a'],
-    ['letter case counts', 'tea.example.org', '/FOO/x', 'a'],
-    ['a path that lacks the slash is sent there', 'tea.example.org', '/foo', 'c /foo/'],
-    ['an answer of the host comes before its paths', 'tea.example.org', '/start', '302 https://moved'],
-    ['the first expression has it, and its groups', 'regex.example.org', '/X/tea', 'a /tea'],
-    ['else the next one', 'regex.example.org', '/tea', 'b'],
-    ['nginx answers its own paths for hosts nobody names', 'nobody.test', '/healthz/x', 'd'],
+    ['an exact path takes precedence over a prefix', 'tea.example.org', '/exact', 'b'],
+    ['/exact/x does not match the exact path /exact', 'tea.example.org', '/exact/x', 'a'],
+    ['the longest matching prefix wins', 'tea.example.org', '/foo/bar/x', 'd'],
+    ['/foobar does not match the prefix /foo/', 'tea.example.org', '/foobar', 'a'],
+    ['prefixes are case-sensitive', 'tea.example.org', '/FOO/x', 'a'],
+    ['/foo is redirected to the prefix /foo/', 'tea.example.org', '/foo', 'c /foo/'],
+    ['a host-wide redirect takes precedence over paths', 'tea.example.org', '/start', '302 https://moved'],
+    ['the first matching regex wins, and its capture groups are filled in', 'regex.example.org', '/X/tea', 'a /tea'],
+    ['a later regex is used if the first does not match', 'regex.example.org', '/tea', 'b'],
+    ['/healthz/x on an unknown host matches the built-in health check', 'nobody.test', '/healthz/x', 'd'],
   ])('%s', (_, name, uri, found) => {
     expect(ask(name, uri)).toBe(found)
   })
 
-  it('the query goes along to the path with a slash', () => {
+  it('the trailing-slash redirect keeps the query', () => {
     expect(ask('tea.example.org', '/foo', { args: 'a=b' })).toBe('c /foo/?a=b')
   })
 
-  it('a body above the limit is answered before anything else', () => {
+  it('a body above the limit of the route is flagged as too large', () => {
     expect(ask('tea.example.org', '/', { bodyBytes: 11 })).toBe('a too large')
   })
 })

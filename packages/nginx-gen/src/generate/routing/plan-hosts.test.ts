@@ -20,7 +20,7 @@ const settings = {
   'annotations-risk-level': 'Critical',
 }
 
-/** Host → why it is static; `undefined` where it is data. */
+/** Maps each host to the reason for its server block, or to `undefined` if it is served from the routing table. */
 function plan(
   objects: readonly KubeObject[],
   data: { readonly [key: string]: string } = settings,
@@ -32,24 +32,24 @@ function plan(
   )
 }
 
-describe('a host keeps a server block where nginx only has that', () => {
+describe('choosing between a server block and the routing table', () => {
   it.each([
     ['client certificates', { 'auth-tls-secret': 'shop/authority' }, /client certificates/],
     ['ciphers', { 'ssl-ciphers': 'HIGH' }, /ciphers/],
     ['a server snippet', { 'server-snippet': 'more_set_headers "X-A: b";' }, /server-snippet/],
-    ['an alias that is an expression', { 'server-alias': '~^t[a-z]+\\.example\\.org$' }, /pattern/],
-  ])('%s', (_, annotations, reason) => {
+    ['a regex alias', { 'server-alias': '~^t[a-z]+\\.example\\.org$' }, /pattern/],
+  ])('a host with %s gets a server block', (_, annotations, reason) => {
     expect(plan([host('a.example.org', annotations)])['a.example.org']).toMatch(reason)
   })
 
-  it('a snippet that reads groups of the path', () => {
+  it('a host gets a server block if its snippet reads capture groups of the path', () => {
     const annotations = { 'use-regex': 'true', 'configuration-snippet': 'more_set_headers "X-Id: $1";' }
     expect(plan([host('a.example.org', annotations, '/x/(.*)')])['a.example.org']).toMatch(/groups/)
     const harmless = { ...annotations, 'configuration-snippet': 'more_set_headers "X-Id: $host";' }
     expect(plan([host('a.example.org', harmless, '/x/(.*)')])['a.example.org']).toBeUndefined()
   })
 
-  it('all others are data', () => {
+  it('a host with auth-url and limit-rps is served from the routing table', () => {
     const found = plan([host('a.example.org', { 'auth-url': 'http://auth.example.org/', 'limit-rps': '5' })])
     expect(found).toEqual({ _: undefined, 'a.example.org': undefined })
   })
@@ -59,12 +59,12 @@ it.each([
   ['a pattern alias', host('a.example.org', { 'server-alias': '~^b\\..*$' })],
   ['a wildcard host', host('*.example.org', { 'ssl-ciphers': 'HIGH' })],
   ['an Ingress without a host', host('', { 'ssl-ciphers': 'HIGH' })],
-])('the server block of %s gives no other host one', (_, other) => {
+])('the server block of %s does not force other hosts into server blocks', (_, other) => {
   const found = plan([other, host('b.example.org'), host('*.shop.example.org')])
   expect([found['b.example.org'], found['*.shop.example.org']]).toEqual([undefined, undefined])
 })
 
-it('the whole configuration is static where nginx must know every name', () => {
+it('every host gets a server block with ssl-reject-handshake', () => {
   const found = plan([host('a.example.org')], { 'ssl-reject-handshake': 'true' })
   expect(Object.values(found).every((reason) => reason !== undefined)).toBe(true)
 })

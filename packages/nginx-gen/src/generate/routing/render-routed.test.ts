@@ -24,16 +24,16 @@ function host(name: string, annotations: { readonly [name: string]: string } = {
 const modelOf = (...objects: readonly KubeObject[]): Model => translateIngresses(snapshotOf(objects), options).value
 const textOf = (model: Model): string => printConfig(renderRouted(model).tree)
 
-describe('what is data changes no byte of the configuration', () => {
+describe('the effect of changes on nginx.conf', () => {
   const rows: readonly (readonly [fact: string, annotations: { readonly [name: string]: string }])[] = [
     ['another host', {}],
-    ['another target of a redirect', { 'permanent-redirect': 'https://b.example.org/' }],
-    ['another rewrite', { 'rewrite-target': '/b/$1' }],
-    ['another prefix', { 'rewrite-target': '/$1', 'x-forwarded-prefix': '/b' }],
-    ['another host for the backend', { 'upstream-vhost': 'b.example.org' }],
-    ['another application root', { 'app-root': '/b' }],
+    ['another permanent-redirect', { 'permanent-redirect': 'https://b.example.org/' }],
+    ['another rewrite-target', { 'rewrite-target': '/b/$1' }],
+    ['another x-forwarded-prefix', { 'rewrite-target': '/$1', 'x-forwarded-prefix': '/b' }],
+    ['another upstream-vhost', { 'upstream-vhost': 'b.example.org' }],
+    ['another app-root', { 'app-root': '/b' }],
   ]
-  it.each(rows)('%s', (_, annotations) => {
+  it.each(rows)('%s leaves nginx.conf unchanged', (_, annotations) => {
     const other = Object.fromEntries(
       Object.entries(annotations).map(([name, value]) => [name, value.replace('b', 'a')]),
     )
@@ -42,7 +42,7 @@ describe('what is data changes no byte of the configuration', () => {
     expect(textOf(two)).toBe(textOf(one))
   })
 
-  it('other settings are another class and the same frame', () => {
+  it('a host with new settings adds a settings class and leaves the rest of nginx.conf unchanged', () => {
     const one = renderRouted(modelOf(host('a.example.org')))
     const two = renderRouted(
       modelOf(host('a.example.org'), host('b.example.org', { 'proxy-next-upstream-timeout': '77' })),
@@ -52,19 +52,19 @@ describe('what is data changes no byte of the configuration', () => {
     expect(two.classes).toEqual(expect.arrayContaining([...one.classes]))
   })
 
-  it('a setting of all hosts is another frame', () => {
+  it('a ConfigMap setting changes nginx.conf outside the settings classes', () => {
     const one = renderRouted(modelOf(host('a.example.org')))
     const two = renderRouted(modelOf(host('a.example.org'), configMap('shop/settings', { 'keep-alive': '10' })))
     expect(two.frame).not.toBe(one.frame)
   })
 })
 
-it('a text that names what changes after the route is found stays in its class', () => {
+it('a rewrite-target that reads $uri stays in the settings class instead of the routing table', () => {
   const { table } = renderRouted(modelOf(host('a.example.org', { 'rewrite-target': '/$uri/$1' })))
   expect(table['a.example.org']).not.toContain('route_uri')
 })
 
-it('the frame and the classes are read back from the text', () => {
+it('readFrame reads the configuration hash and the settings classes back from nginx.conf', () => {
   const routed = renderRouted(
     modelOf(host('a.example.org'), host('b.example.org', { 'proxy-next-upstream-timeout': '77' })),
   )
@@ -72,7 +72,7 @@ it('the frame and the classes are read back from the text', () => {
   expect(readFrame('http { }')).toBeUndefined()
 })
 
-it('the text parses back into its tree and passes the check', () => {
+it('the printed nginx.conf parses back into the same tree and passes checkConfig', () => {
   const { tree } = renderRouted(modelOf(host('a.example.org', { 'app-root': '/x', 'auth-url': 'http://auth.test/' })))
   const { value, problems } = parseConfig(printConfig(tree))
   expect(problems).toEqual([])
@@ -80,8 +80,8 @@ it('the text parses back into its tree and passes the check', () => {
   expect(checkConfig(tree)).toEqual([])
 })
 
-describe('a renderer that goes on', () => {
-  it('says what one says that begins', () => {
+describe('a renderer that is reused', () => {
+  it('gives the same result as a new renderer while hosts are added and removed', () => {
     const translator = createTranslator(options)
     const renderer = createRoutedRenderer()
     const hosts = ['a', 'b', 'c'].map((name) => host(`${name}.example.org`))
@@ -99,7 +99,7 @@ describe('a renderer that goes on', () => {
   it.each([
     ['$hsts', { hsts: 'true' }, { hsts: 'false' }],
     ['$full_x_forwarded_for', { 'use-forwarded-headers': 'true', 'compute-full-forwarded-for': 'true' }, {}],
-  ])('defines %s for as long as a kept class reads it', (variable, before, after) => {
+  ])('keeps defining %s while a kept settings class reads it', (variable, before, after) => {
     const renderer = createRoutedRenderer()
     const modelWith = (data) => modelOf(host('a.example.org'), configMap('shop/settings', data))
     const first = renderer.render(modelWith(before))
@@ -118,35 +118,38 @@ describe('a renderer that goes on', () => {
     [{}, { 'limit-conn-zone-variable': '$host' }],
     [{}, { 'upstream-keepalive-connections': '7' }],
     [{}, { 'proxy-body-size': '2m' }],
-  ])('defines nothing twice while %j %j takes effect', (annotations, settings) => {
-    const modelWith = (more, data) =>
-      translateIngresses(
-        snapshotOf([
-          gateway('shop/edge'),
-          configMap('shop/settings', { 'http-snippet': 'proxy_ssl_server_name on;', 'use-http2': 'false', ...data }),
-          host('a.example.org', {
-            'limit-rps': '5',
-            'backend-protocol': 'HTTPS',
-            'auth-url': 'http://auth.test/',
-            'auth-keepalive': '5',
-            'enable-cors': 'true',
-            'cors-allow-origin': 'https://b.test',
-            'mirror-target': 'http://mirror.test/',
-            'custom-http-errors': '404',
-            ...more,
-          }),
-        ]),
-        { ...options, gateway: { ...offlineGatewayOptions, shared: ['*'] } },
-      ).value
-    const renderer = createRoutedRenderer()
-    const first = renderer.render(modelWith({}, {}))
-    const second = renderer.render(modelWith(annotations, settings), {}, first.rendered, first.classes)
-    expect(second.rendered.length).toBeGreaterThan(second.classes.length)
-    const names = printConfig(second.tree).match(/zone=\w+:|^ *(upstream|geo|map) .*\{|location .*(@|\/_).*/gm)
-    expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
-  })
+  ])(
+    'defines no zone, upstream, map or location twice after a change to the annotations %j and settings %j',
+    (annotations, settings) => {
+      const modelWith = (more, data) =>
+        translateIngresses(
+          snapshotOf([
+            gateway('shop/edge'),
+            configMap('shop/settings', { 'http-snippet': 'proxy_ssl_server_name on;', 'use-http2': 'false', ...data }),
+            host('a.example.org', {
+              'limit-rps': '5',
+              'backend-protocol': 'HTTPS',
+              'auth-url': 'http://auth.test/',
+              'auth-keepalive': '5',
+              'enable-cors': 'true',
+              'cors-allow-origin': 'https://b.test',
+              'mirror-target': 'http://mirror.test/',
+              'custom-http-errors': '404',
+              ...more,
+            }),
+          ]),
+          { ...options, gateway: { ...offlineGatewayOptions, shared: ['*'] } },
+        ).value
+      const renderer = createRoutedRenderer()
+      const first = renderer.render(modelWith({}, {}))
+      const second = renderer.render(modelWith(annotations, settings), {}, first.rendered, first.classes)
+      expect(second.rendered.length).toBeGreaterThan(second.classes.length)
+      const names = printConfig(second.tree).match(/zone=\w+:|^ *(upstream|geo|map) .*\{|location .*(@|\/_).*/gm)
+      expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
+    },
+  )
 
-  it('keeps every class that the running routes use, however many', () => {
+  it('keeps every settings class that the running routes use, even above the limit for unused ones', () => {
     const renderer = createRoutedRenderer()
     const hosts = Array.from({ length: 70 }, (_, i) =>
       host(`h${i}.example.org`, { 'proxy-next-upstream-timeout': `${100 + i}` }),
@@ -156,7 +159,7 @@ describe('a renderer that goes on', () => {
     expect(renderer.render(modelOf(), {}, first.rendered, first.classes).rendered).toHaveLength(first.classes.length)
   })
 
-  it('keeps classes that nginx has and no route enters any more', () => {
+  it('keeps settings classes of the running nginx that no route uses any more', () => {
     const renderer = createRoutedRenderer()
     const before = renderer.render(modelOf(host('a.example.org', { 'proxy-next-upstream-timeout': '77' })))
     const after = renderer.render(modelOf(host('a.example.org')), {}, before.rendered)

@@ -32,7 +32,7 @@ const application = (at, more = {}) =>
     ...more,
   })
 
-it('applications with their own lists, origins, auth URLs and timeouts have one configuration', () => {
+it('Ingresses with different source ranges, CORS origins, auth URLs and timeouts give the same nginx.conf', () => {
   expect(textOf(application(2), application(3))).toBe(textOf(application(1)))
 })
 
@@ -53,7 +53,7 @@ it.each([
     'allow 10.1.0.0/16',
   ],
   [
-    'an address that nginx learns late',
+    'an allow list with both the PROXY protocol and forwarded headers',
     office,
     { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' },
     'allow 10.1.0.0/16',
@@ -67,18 +67,13 @@ it.each([
     'proxy_read_timeout 7s',
   ],
   [
-    'an auth URL whose port a variable could extend',
+    'an auth URL with a variable directly after the host',
     { 'auth-url': 'http://10.0.0.1$request_uri' },
     {},
     'http://10.0.0.1$request_uri',
   ],
-  [
-    'an auth URL that needs no lookup',
-    { 'auth-url': 'http://10.0.0.1/' },
-    {},
-    'set $auth_target $route_auth_direct_url',
-  ],
-])('%s has directives of its own', (_, annotations, data, line) => {
+  ['an auth URL with an IP address', { 'auth-url': 'http://10.0.0.1/' }, {}, 'set $auth_target $route_auth_direct_url'],
+])('%s needs its own directive in nginx.conf', (_, annotations, data, line) => {
   expect(textOf(site('a', annotations), settings(data))).toContain(line)
 })
 
@@ -87,7 +82,7 @@ it.each([
   ['10.1.0.9', true, 403],
   ['10.2.0.1', true, 403],
   ['10.1.0.1', false, 503],
-])('the simulator answers %s (the table has the data: %s) with %s', (clientAddress, hasData, answer) => {
+])('a simulated request from %s (route data in the table: %s) results in %s', (clientAddress, hasData, answer) => {
   const model = modelOf(application(1), ...tea)
   const { tree, table } = renderRouted(model)
   const lua = routedLua(model, (key) => (hasData || !key.startsWith('S') ? lookupIn(table)(key) : undefined))
@@ -98,7 +93,7 @@ it.each([
 })
 
 it.each([{}, { 'custom-http-errors': '503' }])(
-  'with default-backend and %j, endpoints change no settings class',
+  'with default-backend and %j, the settings classes do not depend on endpoints',
   (more) => {
     const states = [[], ['10.0.0.1']]
     const one = site('a', { 'default-backend': 'sorry', ...more })
@@ -111,7 +106,7 @@ it.each([{}, { 'custom-http-errors': '503' }])(
   },
 )
 
-it('without the option, the table of Ingresses has only hosts', () => {
+it('without the routeData option, the routing table has only host entries', () => {
   const { value } = translateCluster(snapshotOf([application(1)]), { watchWithoutClass: true })
   expect(Object.keys(renderRouted(value).table).sort()).toEqual(['_', 'app1.example.org'])
 })

@@ -14,7 +14,7 @@ const solver = (annotations = {}) => site('solver', annotations, { host, path: t
 const route = (...hostnames) => httpRoute('r', { hostnames })
 const modules = { modsecurity: { rules: '/rules.conf' } }
 
-/** What the simulator, the problems and nginx.conf say about the host. */
+/** Returns how the host is served, according to the simulator, the problems and nginx.conf. */
 function served(objects) {
   const snapshot = snapshotOf([...around, ...objects])
   const { value: model, problems } = translateCluster(snapshot, { ...simulatedOptions, modules })
@@ -35,7 +35,7 @@ const kept = { routedPaths: [], isShadowed: true }
 const inBlock = { servers: ['own'], hasEntry: false }
 
 describe.each([
-  ['with the router', {}, []],
+  ['with the default settings', {}, []],
   ['with ssl-reject-handshake', { 'ssl-reject-handshake': 'true' }, ['router']],
   ['with ModSecurity', { 'enable-modsecurity': 'true' }, ['router']],
   ['with a server snippet', { 'server-snippet': 'location /metrics { return 410; }' }, ['router']],
@@ -46,11 +46,11 @@ describe.each([
     expect(beside(solver(), route(...hostnames))).toEqual({ ...shared, servers })
   })
 
-  it('an Ingress with another path keeps the host', () => {
+  it('an Ingress with a path other than a challenge takes the whole host from a route', () => {
     expect(beside(solver(), site('page', {}, { host, path: '/page' }), route(host))).toMatchObject(kept)
   })
 
-  it('a solver that needs a server block keeps the host, and the route is told', () => {
+  it('a solver Ingress that needs a server block takes the whole host, and the route gets a problem', () => {
     const firewall = { 'enable-modsecurity': String(!('enable-modsecurity' in data)) }
     for (const annotations of [{ 'ssl-ciphers': 'HIGH' }, firewall])
       expect(beside(solver(annotations), route(host))).toEqual({ ...kept, ...inBlock })
@@ -64,16 +64,16 @@ describe('where Ingress hosts have server blocks', () => {
   it.each([
     ['an Ingress without a host', hostless],
     ['a wildcard alias', site('alias', { 'server-alias': '*.example.org' }, { host: 'other.test' })],
-  ])('a solver and a route share their host beside %s', (_, other) => {
+  ])('a solver Ingress and a route share their host alongside %s', (_, other) => {
     expect(beside(route(host), other)).toEqual({ ...shared, servers: ['router'] })
   })
 
   it.each([
     ['no route has its host', [route('b.example.org')]],
-    ['a wildcard Ingress keeps the host from the route', [route(host), site('wild', {}, { host: '*.example.org' })]],
-    ['an Ingress without a host keeps it from a route without one', [route(), hostless]],
+    ['a wildcard Ingress takes the host from the route', [route(host), site('wild', {}, { host: '*.example.org' })]],
+    ['a catch-all Ingress takes the host from a route without hostnames', [route(), hostless]],
     ['no Gateway is served', [route(host), settings({ 'server-snippet': 'include more.conf;' })]],
-  ])('a solver has one too if %s', (_, objects) => {
+  ])('a solver Ingress gets a server block if %s', (_, objects) => {
     expect(beside(...objects)).toMatchObject({ routedPaths: [], ...inBlock })
   })
 })

@@ -12,7 +12,10 @@ const solver = (namespace, minute = 2, rules = [rule(token)]) =>
   httpRoute(`${namespace}/solver`, { hostnames: [host], rules }, minute)
 const moved = httpRoute('team/site', { hostnames: [host] }, 1)
 
-/** The namespace whose route gets the request. The pipeline must agree with a whole translation. */
+/**
+ * Returns the namespace whose route gets the request, after checking that the incremental pipeline agrees with a full
+ * translation.
+ */
 function answering(cluster, request = {}) {
   const [found, wanted] = withFullTranslation(cluster)
   expect(found).toEqual(wanted)
@@ -20,11 +23,11 @@ function answering(cluster, request = {}) {
 }
 
 describe.each([
-  ['a routed host', site('team/a'), false],
-  ['a server block, with host ownership', site('team/a', { 'ssl-ciphers': 'HIGH' }), true],
-  ['a wildcard, with host ownership', site('team/a', {}, { host: '*.example.org' }), true],
-])('a solver route beside %s', (_, ingress, hostOwnership) => {
-  it('answers only from the namespace of the Ingress, or of the Gateway of its route', () => {
+  ['an Ingress in the routing table', site('team/a'), false],
+  ['an Ingress with a server block, under host ownership', site('team/a', { 'ssl-ciphers': 'HIGH' }), true],
+  ['a wildcard Ingress, under host ownership', site('team/a', {}, { host: '*.example.org' }), true],
+])('an ACME solver route alongside %s', (_, ingress, hostOwnership) => {
+  it('gets challenges only if it is in the namespace of the Ingress, or of the Gateway that the host is moving to', () => {
     const cluster = new Cluster([...around, ingress, solver('third', 1), solver('shop')], { hostOwnership })
     expect(answering(cluster)).toBeUndefined()
     expect(answering(cluster.put(moved))).toBe('shop')
@@ -39,11 +42,11 @@ describe.each([
   })
 })
 
-it('gives nothing to a route that has another path too', () => {
+it('a route with both a challenge path and another path gets no challenges for the host of an Ingress', () => {
   expect(answering(new Cluster([...around, site('a'), solver('shop', 2, [rule(token), rule('/b')])]))).toBeUndefined()
 })
 
-it('agrees with a whole translation while solvers, Ingresses and listeners come and go', () => {
+it('the pipeline agrees with a full translation while solvers, Ingresses and listeners are added and removed', () => {
   const objects = [
     site('team/a'),
     site('team/a', { 'ssl-ciphers': 'HIGH' }),

@@ -34,7 +34,10 @@ const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const sso = { 'auth-url': 'http://sso.example.org/' }
 const office = { 'allowlist-source-range': '10.0.0.0/8' }
 
-/** One rule for a.test. `policy` is the ConfigMap of the Gateway, and `extension` that of the rule. */
+/**
+ * Simulates a request to one rule for a.test. `policy` is the data of the Gateway's ConfigMap, and `extension` that of
+ * the rule's ExtensionRef.
+ */
 function serve({ policy, extension, settings = {}, rule, more = [], listeners, request, modules = {} }) {
   const parametersRef = { group: '', kind: 'ConfigMap', name: 'policy' }
   const objects = [
@@ -77,20 +80,20 @@ function serve({ policy, extension, settings = {}, rule, more = [], listeners, r
 describe.each([
   ["the controller's allow list", { settings: { 'whitelist-source-range': '10.0.0.0/8' } }, 403],
   ["a Gateway's allow list", { policy: office }, 403],
-  ["a Gateway's password", { policy: basic }, 401],
+  ["a Gateway's basic authentication", { policy: basic }, 401],
 ])('an ACME challenge under %s', (_, protection, denial) => {
   it.each([
-    ['a solver', {}, {}, 200],
-    ['a prefix', { matches: [{ path: { type: 'PathPrefix', value: token } }] }, {}, denial],
-    ['a rule with other paths', { matches: [exact(token), exact('/admin')] }, {}, denial],
-    ['a rule without matches', { matches: [] }, {}, denial],
-    ['a rewrite', { filters: [rewrite] }, {}, denial],
-    ['a changed header', { filters: [header] }, {}, denial],
-    ['an ExtensionRef', { filters: [own] }, {}, denial],
-    ['a query', {}, { path: `${token}?page=admin` }, 403],
-    ['a dot segment', {}, { path: `/admin/..${token}` }, 403],
-    ['a POST', {}, { method: 'POST' }, 403],
-  ])('with %s', (_, rule, request, answer) => {
+    ['is allowed on a solver rule', {}, {}, 200],
+    ['is denied on a PathPrefix rule', { matches: [{ path: { type: 'PathPrefix', value: token } }] }, {}, denial],
+    ['is denied on a rule that also has other paths', { matches: [exact(token), exact('/admin')] }, {}, denial],
+    ['is denied on a rule without matches', { matches: [] }, {}, denial],
+    ['is denied on a rule with a URLRewrite', { filters: [rewrite] }, {}, denial],
+    ['is denied on a rule with a RequestHeaderModifier', { filters: [header] }, {}, denial],
+    ['is denied on a rule with an ExtensionRef', { filters: [own] }, {}, denial],
+    ['is denied if it has a query', {}, { path: `${token}?page=admin` }, 403],
+    ['is denied if its path has a dot segment', {}, { path: `/admin/..${token}` }, 403],
+    ['is denied if it is a POST', {}, { method: 'POST' }, 403],
+  ])('%s', (_, rule, request, answer) => {
     expect(
       serve({ ...protection, rule: { matches: [exact(token)], ...rule }, request: { path: token, ...request } }).answer,
     ).toBe(answer)
@@ -104,30 +107,43 @@ it.each(['settings', 'policy'])('a deny list in the %s applies to challenges', (
 
 describe("a Gateway's parameters", () => {
   it.each([
-    ['the Gateway alone', undefined, ['10.1.0.1', '10.2.0.1', '2001:db8::1']],
+    ['no list', undefined, ['10.1.0.1', '10.2.0.1', '2001:db8::1']],
     ['a wider list', '0.0.0.0/0', ['10.1.0.1', '10.2.0.1']],
     ['a narrower list', '10.1.0.0/16,10.1.0.0/24,192.0.2.1', ['10.1.0.1']],
     ['one IPv6 address', '2001:db8::1', ['2001:db8::1']],
     ['a disjoint list', '192.0.2.0/24', []],
-  ])('admit only the clients that the route admits too: %s', (_, list, admitted) => {
-    const policy = { 'whitelist-source-range': '10.0.0.0/8,2001:db8::/32' }
-    const extension = list && { 'allowlist-source-range': list }
-    const clients = ['10.1.0.1', '10.2.0.1', '192.0.2.1', '2001:db8::1']
-    expect(
-      clients.filter((clientAddress) => serve({ policy, extension, request: { clientAddress } }).answer === 200),
-    ).toEqual(admitted)
-  })
+  ])(
+    "allow only clients in both the Gateway's and the route's allow list, if the route has %s",
+    (_, list, admitted) => {
+      const policy = { 'whitelist-source-range': '10.0.0.0/8,2001:db8::/32' }
+      const extension = list && { 'allowlist-source-range': list }
+      const clients = ['10.1.0.1', '10.2.0.1', '192.0.2.1', '2001:db8::1']
+      expect(
+        clients.filter((clientAddress) => serve({ policy, extension, request: { clientAddress } }).answer === 200),
+      ).toEqual(admitted)
+    },
+  )
 
   it.each([
     [
-      'deny lists add up',
+      'the deny lists of the Gateway and the route both apply',
       { 'denylist-source-range': '10.0.0.0/8' },
       { 'denylist-source-range': '11.0.0.0/8' },
       { denied: ['10.0.0.0/8', '11.0.0.0/8'] },
     ],
-    ['enable-global-auth lifts nothing', sso, { 'enable-global-auth': 'false' }, { authUrl: sso['auth-url'] }],
-    ['the route may repeat the authentication', sso, sso, { authUrl: sso['auth-url'] }],
-    ['the route may add another kind', sso, basic, { authUrl: sso['auth-url'], basicAuth: expect.any(String) }],
+    [
+      "enable-global-auth: false on a route does not remove the Gateway's auth-url",
+      sso,
+      { 'enable-global-auth': 'false' },
+      { authUrl: sso['auth-url'] },
+    ],
+    ['a route may have the same auth-url as the Gateway', sso, sso, { authUrl: sso['auth-url'] }],
+    [
+      "a route may add basic authentication to the Gateway's auth-url",
+      sso,
+      basic,
+      { authUrl: sso['auth-url'], basicAuth: expect.any(String) },
+    ],
     [
       'satisfy: any applies to a route without access rules',
       { ...office, ...basic, satisfy: 'any' },
@@ -141,12 +157,17 @@ describe("a Gateway's parameters", () => {
       { satisfiesAny: false },
     ],
     [
-      "compression leaves the controller's authentication",
+      'use-gzip on the Gateway leaves global-auth-url in effect',
       { 'use-gzip': 'true' },
       undefined,
       { authUrl: 'http://global.example.org/' },
     ],
-    ['the Gateway may opt out of it', { 'enable-global-auth': 'false' }, undefined, { authUrl: undefined }],
+    [
+      'enable-global-auth: false on the Gateway disables global-auth-url',
+      { 'enable-global-auth': 'false' },
+      undefined,
+      { authUrl: undefined },
+    ],
   ])('%s', (_, policy, extension, expected) => {
     const { protections, problems } = serve({
       policy,
@@ -156,7 +177,7 @@ describe("a Gateway's parameters", () => {
     expect([protections, problems]).toMatchObject([expected, ''])
   })
 
-  it('ask for authentication also below no-auth-locations', () => {
+  it('require authentication even for a path in no-auth-locations', () => {
     const path = '/.well-known/acme-challenge'
     const rule = { matches: [{ path: { value: path } }], filters: [rewrite] }
     const { directives, protections } = serve({ policy: sso, rule, request: { path } })
@@ -165,22 +186,34 @@ describe("a Gateway's parameters", () => {
   })
 
   it.each([
-    ['another auth-url', { policy: sso, extension: { 'auth-url': 'http://open.example.org/' } }],
-    ['ExternalAuth under auth-url', { policy: sso, rule: { filters: [asks()] } }],
-    ['other passwords', { policy: basic, extension: { ...basic, 'auth-secret': 'others' } }],
+    [
+      'different auth-url values on the Gateway and the route',
+      { policy: sso, extension: { 'auth-url': 'http://open.example.org/' } },
+    ],
+    ['ExternalAuth on a Gateway with auth-url', { policy: sso, rule: { filters: [asks()] } }],
+    [
+      'different auth-secret values on the Gateway and the route',
+      { policy: basic, extension: { ...basic, 'auth-secret': 'others' } },
+    ],
     [
       'satisfy: any on the route',
       { policy: basic, extension: { 'allowlist-source-range': '0.0.0.0/0', satisfy: 'any' } },
     ],
-    ['a password under satisfy: any', { policy: { ...office, satisfy: 'any' }, extension: basic }],
-    ['ExternalAuth under satisfy: any', { policy: { ...office, satisfy: 'any' }, rule: { filters: [asks()] } }],
+    [
+      'basic authentication on a Gateway with satisfy: any',
+      { policy: { ...office, satisfy: 'any' }, extension: basic },
+    ],
+    [
+      'ExternalAuth on a Gateway with satisfy: any',
+      { policy: { ...office, satisfy: 'any' }, rule: { filters: [asks()] } },
+    ],
     ['ExternalAuth with auth-url', { extension: sso, rule: { filters: [asks(), own] } }],
     ['ExternalAuth with satisfy: any', { extension: { ...office, satisfy: 'any' }, rule: { filters: [asks(), own] } }],
     [
-      'ExternalAuth under a snippet with satisfy',
+      'ExternalAuth with satisfy in a server-snippet',
       { settings: { 'server-snippet': 'satisfy any;' }, rule: { filters: [asks()] } },
     ],
-  ])('what cannot be combined denies: %s', (_, world) => {
+  ])('cause 500 and IncompatibleFilters for %s', (_, world) => {
     expect(serve(world)).toMatchObject({ answer: 500, problems: expect.stringContaining('IncompatibleFilters') })
   })
 
@@ -194,7 +227,7 @@ describe("a Gateway's parameters", () => {
     { 'gzip-level': '10' },
     { 'gzip-min-length': '2000000000' },
     { 'gzip-types': `text/${'x'.repeat(42)}` },
-  ])('%o rejects the Gateway', (policy) => {
+  ])('make the Gateway invalid if they are %o', (policy) => {
     expect(serve({ policy })).toMatchObject({
       answer: undefined,
       problems: expect.stringContaining('InvalidParameters'),
@@ -206,7 +239,7 @@ describe("a Gateway's parameters", () => {
     [{ 'use-gzip': 'false' }, { 'use-gzip': 'true' }, ['gzip off']],
     [{ 'gzip-level': '5' }, { 'use-gzip': 'true' }, ['gzip on', 'gzip_comp_level 5']],
     [{ 'use-gzip': 'true' }, { 'location-snippet': 'gzip_comp_level 9;' }, ['gzip on', 'gzip_comp_level 9']],
-  ])('compress with %o under %o', (policy, settings, expected) => {
+  ])('set the gzip directives from %o, with the ConfigMap settings %o', (policy, settings, expected) => {
     expect(
       serve({ policy, settings })
         .directives.filter((one) => /^gzip(_comp_level)? /.test(one))
@@ -215,14 +248,14 @@ describe("a Gateway's parameters", () => {
   })
 
   it.each([[{ 'enable-brotli': 'true' }], [{ 'enable-brotli': 'true', 'use-gzip': 'true' }]])(
-    'tell caches that the encoding varies with %o',
+    'enable gzip_vary along with brotli for %o',
     (policy) => {
       const { directives } = serve({ policy, modules: { brotli: true } })
       expect(directives.filter((one) => /^(brotli|gzip_vary) /.test(one)).sort()).toEqual(['brotli on', 'gzip_vary on'])
     },
   )
 
-  it('restrict the clients of a TCP listener, and reject it if they ask for authentication', () => {
+  it('apply an allow list to a TCP listener, and invalidate that listener if they require authentication', () => {
     const listeners = [{}, { name: 'db', protocol: 'TCP', port: 5432 }]
     const { model } = serve({ policy: { ...office, 'ip-families': 'IPv4' }, listeners })
     expect(printConfig(renderRouted(model).tree)).toMatch(/\nstream \{.*allow "?10\.0\.0\.0\/8"?;\s+deny all;/s)
@@ -248,7 +281,7 @@ describe('the ExternalAuth filter', () => {
     to: [{ group: '', kind: 'Service' }],
   })
 
-  it("asks a Service in place of the controller's authentication, and drops the client's copy of its headers", () => {
+  it("replaces global-auth-url with its Service, and removes the client's values for allowedResponseHeaders", () => {
     const filter = asks({
       ...far,
       forwardBody: { maxSize: 0 },
@@ -268,27 +301,27 @@ describe('the ExternalAuth filter', () => {
   })
 
   it.each([
-    ['gRPC', [asks({ protocol: 'GRPC' })], 'UnsupportedValue'],
-    ['a body', [asks({ forwardBody: { maxSize: 1 } })], 'UnsupportedValue'],
+    ['the GRPC protocol', [asks({ protocol: 'GRPC' })], 'UnsupportedValue'],
+    ['forwardBody', [asks({ forwardBody: { maxSize: 1 } })], 'UnsupportedValue'],
     ['no backendRef', [asks({ backendRef: undefined })], 'UnsupportedValue'],
     ['no settings', [{ type: 'ExternalAuth' }], 'UnsupportedValue'],
     ['a path with a space', [asks({ http: { path: '/a b' } })], 'UnsupportedValue'],
-    ['a header that names a variable', [asks({ http: { allowedHeaders: ['a$uri'] } })], 'UnsupportedValue'],
+    ['a header name that contains a variable', [asks({ http: { allowedHeaders: ['a$uri'] } })], 'UnsupportedValue'],
     ['a missing Service', [asks({ backendRef: { name: 'absent', port: 80 } })], 'BackendNotFound'],
     ['a missing port', [asks({ backendRef: { name: 'sso', port: 81 } })], 'BackendNotFound'],
-    ['another kind', [asks({ backendRef: { kind: 'Backend', name: 'sso' } })], 'InvalidKind'],
+    ['a backendRef that is not a Service', [asks({ backendRef: { kind: 'Backend', name: 'sso' } })], 'InvalidKind'],
     ['no ReferenceGrant', [asks(far)], 'RefNotPermitted'],
     ['two filters', [asks(), asks()], 'IncompatibleFilters'],
-  ])('denies with %s', (_, filters, reason) => {
+  ])('answers 500 and reports a reason for %s', (_, filters, reason) => {
     expect(serve({ rule: { filters } })).toMatchObject({ answer: 500, problems: expect.stringContaining(reason) })
   })
 
-  it('takes no path with a dot segment', () => {
+  it('answers 400 for a path with a dot segment', () => {
     expect(serve({ rule: { filters: [asks()] }, request: { path: '/a%2Fb/../../ping' } }).answer).toBe(400)
   })
 })
 
-describe('HTTPS without verification', () => {
+describe('backend HTTPS with proxy-ssl-verify: off', () => {
   const extension = { 'backend-protocol': 'HTTPS', 'proxy-ssl-verify': 'off' }
 
   it('applies to a Service that declares HTTPS', () => {
@@ -314,7 +347,7 @@ describe('HTTPS without verification', () => {
     { 'proxy-ssl-verify': 'off' },
     { ...extension, 'proxy-ssl-verify': 'on' },
     { ...extension, 'backend-protocol': 'FCGI' },
-  ])('denies with %o', (extension) => {
+  ])('answers 500 for the incomplete or conflicting settings %o', (extension) => {
     expect(serve({ extension })).toMatchObject({ answer: 500, problems: expect.stringContaining('needs both') })
   })
 })
@@ -322,11 +355,32 @@ describe('HTTPS without verification', () => {
 const moves = { type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }
 
 it.each([
-  ["a client outside the Gateway's allow list", office, [moves], '192.0.2.1', 403, false],
-  ['one inside, without a password', { ...office, ...basic, ...sso }, [moves], '10.0.0.1', 302, false],
-  ['a client of an ExternalAuth filter before it', undefined, [asks(), moves], '10.0.0.1', 302, true],
-  ['a client of one after it', undefined, [moves, asks()], '10.0.0.1', 302, false],
-])('a redirect answers %s', (_, policy, filters, clientAddress, status, isAsked) => {
+  ["gets 403 outside the Gateway's allow list", office, [moves], '192.0.2.1', 403, false],
+  [
+    "is redirected without authentication inside the Gateway's allow list",
+    { ...office, ...basic, ...sso },
+    [moves],
+    '10.0.0.1',
+    302,
+    false,
+  ],
+  [
+    'is authenticated first if an ExternalAuth filter precedes the redirect',
+    undefined,
+    [asks(), moves],
+    '10.0.0.1',
+    302,
+    true,
+  ],
+  [
+    'is not authenticated if an ExternalAuth filter follows the redirect',
+    undefined,
+    [moves, asks()],
+    '10.0.0.1',
+    302,
+    false,
+  ],
+])('the client of a RequestRedirect rule %s', (_, policy, filters, clientAddress, status, isAsked) => {
   const { answer, directives } = serve({ policy, rule: { filters, backendRefs: [] }, request: { clientAddress } })
   expect([answer, directives.some((line) => line.startsWith('auth_request'))]).toEqual([status, isAsked])
 })
@@ -334,7 +388,7 @@ it.each([
 it.each([
   ['X-App', 1],
   ['CF-Connecting-IP', 0],
-])('a change of %s before an ExternalAuth filter runs early %d times', (name, count) => {
+])('a change to %s that precedes an ExternalAuth filter gives changesBefore %d', (name, count) => {
   const filters = [{ ...header, requestHeaderModifier: { set: [{ name, value: '10.0.0.1' }] } }, asks(), header]
   const { model } = serve({ rule: { filters }, settings: { 'forwarded-for-header': 'CF-Connecting-IP' } })
   expect(Object.values(renderRouted(model).table).join()).toContain(`"changesBefore":${count}`)

@@ -4,13 +4,13 @@ import { fillTemplate, parseTemplate } from './template.ts'
 const values: { readonly [name: string]: string } = { scheme: 'https', host: 'tea.example.org' }
 
 const rows: readonly (readonly [fact: string, text: string, filled: string])[] = [
-  ['text without variables is itself', '/start', '/start'],
-  ['variables are filled in', '$scheme://$host/x', 'https://tea.example.org/x'],
-  ['braces end a name', '${host}port', 'tea.example.orgport'],
-  ['unknown ones are empty', 'a$nothing/b', 'a/b'],
-  ['groups are one digit, as in nginx', '/$1/$10', '/one/one0'],
-  ['groups may stand in braces', '/${2}x', '/twox'],
-  ['a lone dollar stays', 'a$-b', 'a$-b'],
+  ['leaves text without variables unchanged', '/start', '/start'],
+  ['expands variables', '$scheme://$host/x', 'https://tea.example.org/x'],
+  ['ends a variable name at its closing brace', '${host}port', 'tea.example.orgport'],
+  ['expands an unknown variable to the empty string', 'a$nothing/b', 'a/b'],
+  ['reads only one digit as a group number, as nginx does', '/$1/$10', '/one/one0'],
+  ['expands a capture group in braces', '/${2}x', '/twox'],
+  ['keeps a $ that is not followed by a name', 'a$-b', 'a$-b'],
 ]
 it.each(rows)('%s', (_, text, filled) => {
   const groups = ['', 'one', 'two']

@@ -5,7 +5,7 @@ import { coversHost, keyMatches, readCertificate } from './certificate.ts'
 describe('a certificate', () => {
   const facts = readCertificate(pem.certificate)
 
-  it('is read without a library', () => {
+  it('is parsed into its names, issuer, key algorithm and validity', () => {
     expect(facts).toMatchObject({
       commonName: 'tea.example',
       dnsNames: ['tea.example', '*.tea.example'],
@@ -28,7 +28,7 @@ describe('a certificate', () => {
     expect(facts !== undefined && coversHost(facts, host)).toBe(covered)
   })
 
-  it('belongs to its key and to no other', () => {
+  it('matches its own key, but not another key or invalid text', () => {
     expect(keyMatches(pem.certificate, pem.key)).toBe(true)
     expect(keyMatches(pem.certificate, pem.otherKey)).toBe(false)
     expect(keyMatches(pem.certificate, 'no key')).toBe(false)
@@ -38,7 +38,7 @@ describe('a certificate', () => {
     ['nothing'],
     ['-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----'],
     [pem.certificate.slice(0, 200)],
-  ])('is not what does not parse', (text) => {
+  ])('is undefined for text that cannot be parsed', (text) => {
     expect(readCertificate(text)).toBeUndefined()
   })
 })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { hashText } from './hash.ts'
 
-it('is 32 hex digits that differ where texts differ', () => {
+it('hashText returns 32 hex digits, which differ for different texts', () => {
   fc.assert(
     fc.property(fc.string(), fc.string(), (a, b) => {
       expect(hashText(a)).toMatch(/^[0-9a-f]{32}$/)
@@ -11,6 +11,6 @@ it('is 32 hex digits that differ where texts differ', () => {
   )
 })
 
-it('is a prefix of SHA-256 (FIPS 180-2, appendix B.1)', () => {
+it('hashText returns a prefix of the SHA-256 digest (FIPS 180-2, appendix B.1)', () => {
   expect(hashText('abc')).toBe('ba7816bf8f01cfea414140de5dae2223')
 })

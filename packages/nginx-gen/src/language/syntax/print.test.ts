@@ -19,33 +19,33 @@ import { printConfig } from './print.ts'
 
 describe('printing a tree', () => {
   const rows: readonly (readonly [what: string, tree: ConfigTree, text: string])[] = [
-    ['words stand bare', [directive('worker_processes', 2)], 'worker_processes 2;\n'],
+    ['a plain argument is not quoted', [directive('worker_processes', 2)], 'worker_processes 2;\n'],
     ['a text with a space is quoted', [directive('x', literal('a b'))], 'x "a b";\n'],
     ['an empty text is quoted', [directive('x', literal(''))], 'x "";\n'],
     ['quotes and backslashes are escaped', [directive('x', literal('a"\\'))], 'x "a\\"\\\\";\n'],
     ['braces and semicolons cannot end an argument', [directive('x', literal('};{'))], 'x "};{";\n'],
     ['a line break is written as an escape', [directive('x', literal('a\nb'))], 'x "a\\nb";\n'],
-    ['a number sign at the start is quoted', [directive('x', literal('#a'))], 'x "#a";\n'],
+    ['a leading # is quoted', [directive('x', literal('#a'))], 'x "#a";\n'],
     [
-      'a literal dollar is spelled by its variable where variables expand',
+      'a literal $ becomes $literal_dollar where nginx expands variables',
       [directive('return', 200, literal('$uri'))],
       'return 200 "${literal_dollar}uri";\n'.replaceAll('"', ''),
     ],
-    ['a literal dollar stays itself in a location', [block('location', [literal('/$x')], [])], 'location /$x {\n}\n'],
-    ['a variable in braces stays bare', [directive('set', '$a', interpolated('${b}c'))], 'set $a ${b}c;\n'],
-    ['a pattern keeps its dollar', [directive('rewrite', regex('^/a$'), '/b')], 'rewrite ^/a$ /b;\n'],
+    ['a literal $ is unchanged in a location path', [block('location', [literal('/$x')], [])], 'location /$x {\n}\n'],
+    ['a variable in braces is not quoted', [directive('set', '$a', interpolated('${b}c'))], 'set $a ${b}c;\n'],
+    ['the $ of a regex is unchanged', [directive('rewrite', regex('^/a$'), '/b')], 'rewrite ^/a$ /b;\n'],
     [
       'parts of a list form one argument',
       [directive('x', list('', 'X: ', literal('$')))],
       'x "X: ${literal_dollar}";\n',
     ],
-    ['a condition has its parentheses', [block('if', ['$uri', '=', '/'], [])], 'if ($uri = /) {\n}\n'],
+    ['an if condition gets parentheses', [block('if', ['$uri', '=', '/'], [])], 'if ($uri = /) {\n}\n'],
     [
-      'a name is quoted where it is a key',
+      'a map key with a space is quoted',
       [block('map', ['$a', '$b'], [directive('x y', 1)])],
       'map $a $b {\n  "x y" 1;\n}\n',
     ],
-    ['a comment cannot end early', [comment('a\nload_module x;')], '# a load_module x;\n'],
+    ['a line break in a comment becomes a space', [comment('a\nload_module x;')], '# a load_module x;\n'],
     ['Lua code is indented', [lua('content_by_lua_block', 'a()\nb()')], 'content_by_lua_block {\n  a()\n  b()\n}\n'],
   ]
   it.each(rows)('%s', (_, tree, text) => {
@@ -72,7 +72,7 @@ describe('round trip', () => {
     tree: fc.array(tie('node'), { maxLength: 4 }),
   }))
 
-  it('a printed tree is read back with the same names and arguments, whatever the arguments hold', () => {
+  it('a printed tree parses back to the same names and arguments, for arbitrary argument text', () => {
     fc.assert(
       fc.property(tree, (wanted) => {
         const { value, problems } = parseConfig(printConfig(wanted))
@@ -83,7 +83,7 @@ describe('round trip', () => {
     )
   })
 
-  it('a parsed text is printed to itself', () => {
+  it('parsing and printing a formatted file gives the same text', () => {
     const file =
       'events {\n}\nhttp {\n\n  server {\n    listen 80;\n    location ~* "^/a{2}" {\n      return 200 "a b";\n    }\n  }\n}\n'
     expect(printConfig(parseConfig(file).value)).toBe(file)

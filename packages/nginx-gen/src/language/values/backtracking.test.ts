@@ -10,7 +10,7 @@ it.each([
   '^/api(/|$)(.*)',
   '^/(?!admin|api)(.*)',
   '^(dev|stage|prod)\\.(.+)\\.(.+)\\.test$',
-])('%s has a small bound', (pattern) => {
+])('%s has a small bound on its backtracking steps', (pattern) => {
   expect(nativePattern(pattern, true).steps(64)).toBeLessThan(1e8)
 })
 
@@ -24,7 +24,7 @@ it.each([
   '^(\\w+\\d*)*x',
   '(?=(a+)+b)',
   '^(A|a)*x',
-])('%s never runs on a backtracking engine', (pattern) => {
+])('%s is not evaluated on a long subject, and is reported as possibly hitting the match limit', (pattern) => {
   expect(compiles(pattern)).toBe(true)
   expect(compilePattern(pattern, true)?.test('a'.repeat(60))).toBe(false)
   expect(mayHitMatchLimit(pattern, 'a'.repeat(60))).toBe(true)

@@ -15,7 +15,7 @@ it.each([
   [setting('tx.paranoia_level'), '4.22.0', 'only core rule set 3 reads tx.paranoia_level'],
   [setting('tx.restricted_headers_basic'), '4.22.0', undefined],
   [setting('tx.paranoia_level'), undefined, undefined],
-])('%s under version %s', (rules, version, name) => {
+])('checks whether %s has an effect under core rule set %s', (rules, version, name) => {
   expect(whyUnread(rules, version)).toEqual(name && expect.stringContaining(name))
 })
 
@@ -24,9 +24,9 @@ it.each([
   ['4.22.0', 1],
   ['4.25.1', 0],
   ['5.0.0', 0],
-  // What the offline tools assume.
+  // The version that the offline tools assume.
   ['3.3', 0],
-])('under version %s, each use of the core rules gets %i warnings of its end of life', (coreRulesVersion, count) => {
+])('under version %s, each use of the core rule set gets %i end-of-life warnings', (coreRulesVersion, count) => {
   const snippets = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
   const include = { 'modsecurity-snippet': `Include ${imageModsecurity.coreRules}` }
   const warnings = (annotations, configMap) =>
@@ -40,7 +40,7 @@ it.each([
   expect([warnings({}, { 'enable-owasp-modsecurity-crs': 'true' }), warnings({}, include)]).toEqual([count, count])
 })
 
-it('is reported for the ConfigMap and for an Ingress, whose rules still apply', () => {
+it('warns about a version 4 variable in the ConfigMap and in an Ingress, and still applies their rules', () => {
   const snippet = { 'enable-modsecurity': 'true', 'modsecurity-snippet': setting('tx.blocking_paranoia_level') }
   const { problems, text } = shop({
     annotations: snippet,
@@ -60,11 +60,14 @@ it.each([
   ['an Ingress', 'annotations', 'enable-owasp-core-rules', 'DetectionOnly', 'warning', 'proxy'],
   ['the ConfigMap', 'configMap', 'enable-owasp-modsecurity-crs', 'On', 'error', 'answer'],
   ['the ConfigMap', 'configMap', 'enable-owasp-modsecurity-crs', 'DetectionOnly', 'warning', 'proxy'],
-])('core rules that %s asks for by %s %s are missing, with the engine %s', (_, place, key, engine, severity, kind) => {
-  const test = { configMap: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } }
-  const asked = { 'enable-modsecurity': 'true', [key]: 'true', 'modsecurity-snippet': `SecRuleEngine ${engine}` }
-  const modules = { modsecurity: { rules: '/rules.conf', coreRules: undefined } }
-  const { problems, tree } = shop({ ...test, [place]: asked, options: { modules } })
-  expect(problems).toContainEqual(expect.objectContaining({ severity, path: expect.stringContaining(key) }))
-  expect(simulateRequest(tree, { host: 'tea.example' }).outcome.kind).toBe(kind)
-})
+])(
+  'reports a missing core rule set that %s enables (%s, %s) with SecRuleEngine %s',
+  (_, place, key, engine, severity, kind) => {
+    const test = { configMap: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } }
+    const asked = { 'enable-modsecurity': 'true', [key]: 'true', 'modsecurity-snippet': `SecRuleEngine ${engine}` }
+    const modules = { modsecurity: { rules: '/rules.conf', coreRules: undefined } }
+    const { problems, tree } = shop({ ...test, [place]: asked, options: { modules } })
+    expect(problems).toContainEqual(expect.objectContaining({ severity, path: expect.stringContaining(key) }))
+    expect(simulateRequest(tree, { host: 'tea.example' }).outcome.kind).toBe(kind)
+  },
+)

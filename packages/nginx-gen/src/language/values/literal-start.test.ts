@@ -2,15 +2,15 @@ import { expect, it } from 'vitest'
 import { literalEnd, literalStart } from './literal-start.ts'
 
 const rows: readonly (readonly [fact: string, pattern: string, start: string])[] = [
-  ['a plain path is all constant, in lower case', '/Tea/Cup', '/tea/cup'],
-  ['it ends where a group begins', '/tea(/|$)(.*)', '/tea'],
-  ['a character that may be missing is not part of it', '/teas?', '/tea'],
-  ['neither is one that may come several times or not at all', '/tea*/x', '/te'],
-  ['a dot is any character', '/tea.cup', '/tea'],
-  ['a choice at the top level has no start', '/tea|/milk', ''],
-  ['one in a group or a class does not matter', '/a[|](x|y)', '/a'],
-  ['switches may change everything', '(?x) / tea', ''],
-  ['so may quoted text', '/tea\\Q(\\E|/milk', ''],
+  ['the prefix of a plain path is the whole path in lower case', '/Tea/Cup', '/tea/cup'],
+  ['the prefix ends before a group', '/tea(/|$)(.*)', '/tea'],
+  ['the prefix excludes a character followed by ?', '/teas?', '/tea'],
+  ['the prefix excludes a character followed by *', '/tea*/x', '/te'],
+  ['the prefix ends before a dot', '/tea.cup', '/tea'],
+  ['a top-level alternation has no prefix', '/tea|/milk', ''],
+  ['a | inside a group or class does not remove the prefix', '/a[|](x|y)', '/a'],
+  ['a pattern with inline options has no prefix', '(?x) / tea', ''],
+  ['a pattern with a quoted run has no prefix', '/tea\\Q(\\E|/milk', ''],
 ]
 it.each(rows)('%s', (_, pattern, start) => {
   expect(literalStart(pattern)).toBe(start)

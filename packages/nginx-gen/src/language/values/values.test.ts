@@ -31,7 +31,7 @@ describe('value parsers', () => {
   })
 })
 
-describe('what PCRE2 compiles', () => {
+describe('compiles', () => {
   it.each([
     ['^/a(b|c)?$', true],
     ['(?i)/x', true],
@@ -49,7 +49,7 @@ describe('what PCRE2 compiles', () => {
     ['[[:nothing:]]', false],
     ['(*ACCEPT)', false],
     ['a'.repeat(2000), false],
-  ])('%s: %s', (pattern, good) => {
+  ])('predicts whether PCRE2 accepts %s: %s', (pattern, good) => {
     expect(compiles(pattern)).toBe(good)
   })
 })
