@@ -23,8 +23,8 @@ const packet = {
 } as const
 const machine = { localAddresses: [parseCidr('192.0.2.11/32') as Cidr] }
 
-describe('an explanation', () => {
-  it('names the Service, the endpoints with their probabilities, and what changed', () => {
+describe('explainPacket', () => {
+  it('names the Service, each endpoint with its probability, and the DNAT', () => {
     const trace = simulatePacket(ruleset, packet, machine)
     const text = printExplanation(explainPacket(trace))
     expect(text).toContain('tcp 10.244.1.9:40000 → 10.96.4.4:80')
@@ -39,7 +39,7 @@ describe('an explanation', () => {
     expect(tracedObjects(simulatePacket(saved, packet, machine))).toEqual(['Service shop/web'])
   })
 
-  it('says beside each end what had to be assumed, for chances sum up among these ends alone', () => {
+  it('shows on each result the assumptions that its probability depends on', () => {
     const text = '*filter\n:FORWARD DROP [0:0]\n-A FORWARD -i eth0 -j ACCEPT\nCOMMIT\n'
     const trace = simulatePacket(parseSave(text).value, packet, machine)
     const ends = (explainPacket(trace).steps ?? []).flatMap((step) => [step, ...(step.steps ?? [])])
@@ -49,7 +49,7 @@ describe('an explanation', () => {
     ])
   })
 
-  it('says when nothing touches the packet', () => {
+  it('reports that a packet to an unrelated address continues untranslated', () => {
     const elsewhere = { ...packet, destination: parseIp('203.0.113.1') as Ip }
     expect(explainPacket(simulatePacket(ruleset, elsewhere, machine)).what).toBe(
       'continues untranslated with its own source',

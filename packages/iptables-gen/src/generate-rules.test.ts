@@ -9,7 +9,7 @@ const slice = endpointSlice('shop/web', ['10.244.0.1'])
 const options = proxyOptions({ family: 4, nodeName: 'a' })
 const { kind: _, ...copy } = web
 
-it('has the jumps at first, and nothing once the rules are installed', () => {
+it('writes the jumps on the first load, and nothing once the rules are installed', () => {
   expect(generateRules([web, slice])).toMatchObject({
     text: expect.stringMatching(/^-I OUTPUT .* KUBE-SERVICES$/m),
     problems: [],
@@ -18,20 +18,20 @@ it('has the jumps at first, and nothing once the rules are installed', () => {
   expect(generateRules([web, slice], { installed }).text).toBe('')
 })
 
-it('masquerades what comes from outside the Pod network', () => {
+it('masquerades traffic from outside clusterCidr', () => {
   expect(generateRules([web, slice], { clusterCidr: '10.244.0.0/16' }).text).toContain('! -s 10.244.0.0/16')
 })
 
 it.each([
-  ['a copied list item', [copy], 'MODEL_NOT_AN_OBJECT'],
-  ['a manifest without a cluster IP', [{ ...web, spec: { ports: [{ port: 80 }] } }], 'IPT_SERVICE_NO_ADDRESS'],
-  ['forgotten EndpointSlices', [web], 'IPT_SERVICE_NO_ENDPOINTS'],
+  ['an object without a kind', [copy], 'MODEL_NOT_AN_OBJECT'],
+  ['a Service without a cluster IP', [{ ...web, spec: { ports: [{ port: 80 }] } }], 'IPT_SERVICE_NO_ADDRESS'],
+  ['a Service without EndpointSlices', [web], 'IPT_SERVICE_NO_ENDPOINTS'],
   [
     'a Local policy without nodeName',
     [service('shop/web', { ...addressed, internalTrafficPolicy: 'Local' }), slice],
     'IPT_SERVICE_NO_ENDPOINTS',
   ],
-])('names %s', (_, objects, code) => {
+])('reports a problem for %s', (_, objects, code) => {
   expect(generateRules(objects).problems).toMatchObject([{ code, object: { name: 'web' } }])
 })
 
@@ -40,15 +40,15 @@ it.each([
   [{ family: 'IPv4' }, 'family'],
   [{ clusterCidr: 'fd00::/64' }, 'clusterCidr'],
   [{ installed: "# Table `nat' is incompatible, use 'nft' tool.\n" }, 'table nat'],
-])('rejects %j', (given, text) => {
+])('throws for the options %j', (given, text) => {
   expect(() => generateRules([], given)).toThrow(text)
 })
 
-it('buildRuleset names an object without a kind, also from a copied snapshot', () => {
+it('buildRuleset reports an object without a kind, even from a copied snapshot', () => {
   expect(buildRuleset({ ...snapshotOf([copy]) }, options).problems).toMatchObject([{ code: 'MODEL_NOT_AN_OBJECT' }])
 })
 
-it('buildNftTable takes the options of proxyOptions', () => {
+it('buildNftTable accepts the result of proxyOptions as its options', () => {
   expect(planNftLoad(undefined, buildNftTable([], options))).toContain('add table ip kube-proxy')
 })
 
@@ -65,13 +65,13 @@ it.each([
   [['fd00::/64'], [], ['IPT_SOURCE_RANGE']],
   [['fd00::/64', '0.0.0.0/0'], [], []],
   [undefined, [], ['IPT_SOURCE_RANGE']],
-])('the source ranges %j restrict to %j', (ranges, admitted, codes) => {
+])('turns loadBalancerSourceRanges %j into rules that allow %j', (ranges, admitted, codes) => {
   const { text, problems } = generateRules([balancer(ranges), slice])
   expect([...text.matchAll(/^-A KUBE-FW-.* -s (\S+)/gm)].map(([, range]) => range)).toEqual(admitted)
   expect(problems.map(({ code }) => code)).toEqual(codes)
 })
 
-it('does the same for IPv6', () => {
+it('admits no client for an invalid IPv6 source range, and warns about IPv4-only ranges', () => {
   const spec = { clusterIP: 'fd00:96::4', clusterIPs: ['fd00:96::4'], ipFamilies: ['IPv6'] }
   const generate = (range) =>
     generateRules([balancer([range], spec, 'fd00:5::5'), endpointSlice('shop/web', ['fd00:244::1'])], { family: 6 })
@@ -85,11 +85,11 @@ it('does the same for IPv6', () => {
   expect(generate('::/0').problems).toEqual([])
 })
 
-it('says nothing of ranges where there is no load balancer address', () => {
+it('does not warn about source ranges of a Service without a load balancer IP', () => {
   expect(generateRules([{ ...balancer(['fd00::/64']), status: {} }, slice]).problems).toEqual([])
 })
 
-it('removes the jumps that loads without installed have repeated', () => {
+it('deletes duplicate jumps left by earlier loads without `installed`', () => {
   const saved = printSave(buildRuleset(snapshotOf([web, slice]), options).ruleset)
   const installed = saved.replace(/^-A OUTPUT .* KUBE-SERVICES\n/m, '$&$&$&')
   expect(generateRules([web, slice], { installed }).text).toMatch(/^\*\w+\n(-D OUTPUT .* KUBE-SERVICES\n){2}COMMIT\n$/)
@@ -118,7 +118,7 @@ describe('in nftables mode', () => {
     [listing('ip6 kube-proxy', '-100'), true],
     ['\n', true],
     [undefined, true],
-  ])('after %j, replacing the table is %s', (installed, isReplaced) => {
+  ])('with the installed listing %j, replaces the table: %s', (installed, isReplaced) => {
     const { text, command, problems } = generate(installed)
     expect([text.includes('delete table'), command, problems]).toEqual([isReplaced, ['nft', '-f', '-'], []])
   })
@@ -128,7 +128,7 @@ describe('in nftables mode', () => {
     expect(generate('*nat\nCOMMIT\n', [web, slice]).problems).toEqual([])
   })
 
-  it('drops what goes to an unused address of a ServiceCIDR of its family', () => {
+  it('drops traffic to unallocated addresses of the ServiceCIDRs in its own family only', () => {
     const cidr = {
       kind: 'ServiceCIDR',
       metadata: { name: 'a' },
@@ -139,7 +139,7 @@ describe('in nftables mode', () => {
   })
 })
 
-it('cannot plan without the filter table, but without one that it does not use', () => {
+it('throws if iptables-save could not print the filter table, but not for the mangle table', () => {
   const unprinted = (table) => ({ installed: `# Table \`${table}' is incompatible, use 'nft' tool.\n` })
   expect(() => generateRules([], unprinted('filter'))).toThrow('table filter')
   expect(generateRules([], unprinted('mangle')).command[0]).toBe('iptables-restore')
@@ -152,10 +152,18 @@ it('gives no rules to a Service whose source ranges are outside its spec', () =>
 })
 
 it.each([
-  ['in a port', { ports: [{ port: 80, loadBalancerSourceRanges: ['10.0.0.0/8'] }] }, false],
-  ['misspelt', { loadBalancerSourceRange: ['10.0.0.0/8'] }, false],
-  ['misspelt and empty', { loadBalancerSourceRange: [] }, true],
-])('source ranges that are %s', (_, spec, isServed) => {
+  [
+    'withholds the rules of a Service whose source ranges are inside a port',
+    { ports: [{ port: 80, loadBalancerSourceRanges: ['10.0.0.0/8'] }] },
+    false,
+  ],
+  [
+    'withholds the rules of a Service whose source ranges key is misspelt',
+    { loadBalancerSourceRange: ['10.0.0.0/8'] },
+    false,
+  ],
+  ['generates the rules of a Service whose misspelt source ranges are empty', { loadBalancerSourceRange: [] }, true],
+])('%s', (_, spec, isServed) => {
   const open = balancer(undefined)
   expect(generateRules([{ ...open, spec: { ...open.spec, ...spec } }, slice]).text.includes('KUBE-SVC-')).toBe(isServed)
 })

@@ -6,30 +6,30 @@ import { nodeBasis, nodeFault } from './restart-reasons.ts'
 const here = node('edge-1', ['192.0.2.11'], { 'topology.kubernetes.io/zone': 'a' })
 const withCidrs = (podCIDRs: readonly string[]): Node => ({ ...here, spec: { podCIDRs } })
 
-describe('a proxy that was set up from a node', () => {
+describe('a proxy that watches its Node', () => {
   it.each([
-    ['goes on when nothing changed', here, here, undefined],
+    ['keeps running when the Node is unchanged', here, here, undefined],
     [
-      'goes on in another zone',
+      'keeps running when the zone label changes',
       here,
       node('edge-1', ['192.0.2.11'], { 'topology.kubernetes.io/zone': 'b' }),
       undefined,
     ],
-    ['ends when the address changed', here, node('edge-1', ['192.0.2.12']), 'node-ips-changed'],
+    ['restarts when the node IP changes', here, node('edge-1', ['192.0.2.12']), 'node-ips-changed'],
     [
-      'ends when an address of the other family came',
+      'restarts when the Node gains an IPv6 address',
       here,
       node('edge-1', ['192.0.2.11', '2001:db8::11']),
       'node-ips-changed',
     ],
-    ['ends when an address came that it had waited for in vain', node('edge-1', []), here, 'node-ips-changed'],
-    ['ends when the node came that it had waited for in vain', undefined, here, 'node-ips-changed'],
-    ['goes on while there is no node', undefined, undefined, undefined],
-    ['ends when the node was deleted', here, undefined, 'node-deleted'],
-    ['ends when the pod CIDRs changed', withCidrs(['10.1.0.0/24']), withCidrs(['10.2.0.0/24']), 'pod-cidrs-changed'],
+    ['restarts when a Node without addresses gets one', node('edge-1', []), here, 'node-ips-changed'],
+    ['restarts when the Node is created after startup', undefined, here, 'node-ips-changed'],
+    ['keeps running while the Node still does not exist', undefined, undefined, undefined],
+    ['restarts when the Node is deleted', here, undefined, 'node-deleted'],
+    ['restarts when the Pod CIDRs change', withCidrs(['10.1.0.0/24']), withCidrs(['10.2.0.0/24']), 'pod-cidrs-changed'],
   ] as const)('%s', (_what, before, after, wanted) => expect(nodeFault(nodeBasis(before), after, true)).toBe(wanted))
 
-  it('does not care for pod CIDRs in other modes', () => {
+  it('keeps running when the Pod CIDRs change but are not used', () => {
     expect(nodeFault(nodeBasis(withCidrs(['10.1.0.0/24'])), withCidrs(['10.2.0.0/24']), false)).toBeUndefined()
   })
 })

@@ -1,5 +1,5 @@
-// One table for all matches: what is written in restore form, what iptables-save prints, and for which packets it
-// holds. A match that can be written can be read back and decided, or a row here fails.
+// Tests every match from one table: its iptables-restore form, its iptables-save form, and its result for a sample
+// packet. A registered match without a row fails the test.
 
 import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
@@ -28,7 +28,7 @@ const state: PacketState = {
   hook: 'PREROUTING',
 }
 
-/** File, restore form, save form, and what it says about the packet above. */
+/** The match's source file, restore form, save form, and result for the packet above. */
 const rows: readonly (readonly [string, string, string, MatchResult])[] = [
   ['address', '-s 10.244.0.0/16', '-s 10.244.0.0/16', true],
   ['address', '! -s 10.244.1.9', '! -s 10.244.1.9/32', false],
@@ -93,7 +93,7 @@ const rows: readonly (readonly [string, string, string, MatchResult])[] = [
 const read = (text: string): Rule => parseRuleWords(splitWords(text), () => false)
 
 describe('every match', () => {
-  it.each(rows)('%s: %s', (_file, restore, save, holds) => {
+  it.each(rows)('%s: parses, prints and evaluates `%s`', (_file, restore, save, holds) => {
     const rule = read(restore)
     expect(printSaveRule(rule, 4)).toBe(save)
     expect(printSaveRule(read(save), 4)).toBe(save)
@@ -103,12 +103,12 @@ describe('every match', () => {
     expect(matchDefinition(match).describe(match).length).toBeGreaterThanOrEqual(0)
   })
 
-  it('has a row', () => {
+  it('has a row in the table of this test', () => {
     const seen = new Set(rows.map(([, text]) => read(text).matches[0]?.kind))
     expect(matches.map(({ kind }) => kind).filter((kind) => !seen.has(kind))).toEqual([])
   })
 
-  it('keeps options that it does not know as they stood', () => {
+  it('keeps unsupported options unchanged, as an opaque match', () => {
     const text = '-m conntrack --ctorigdst 10.96.0.10/32 --ctdir ORIGINAL'
     expect(read(text).matches[0]?.kind).toBe('opaque')
     expect(printSaveRule(read(text), 4)).toBe(text)

@@ -1,6 +1,5 @@
-// The incremental path is held to the pure one: after any sequence of changes the planned transactions lead to the table
-// that is built from nothing, and each of them is one that the kernel would take.
-// Files covered here: 'build-table', 'shared-content', 'changes', 'diff-tables', 'nft-load-model', 'changing-cluster'.
+// Checks the incremental builder against a fresh build. After any sequence of changes, the planned transactions must
+// give the same table, and a model of the kernel must accept each of them.
 
 import { parseCidr } from '@kubewire/kube-model'
 import fc from 'fast-check'
@@ -25,14 +24,14 @@ function loaded(model: NftLoadModel, ...texts: readonly string[]): string {
   return printNftLoadModel(model)
 }
 
-describe('a builder that is told what changed', () => {
+describe('the incremental nftables table builder', () => {
   it.each([
     ['kube-proxy', true],
     ['kube-proxy', false],
     ['flat', true],
     ['flat', false],
   ] as const)(
-    'leads to the table that is built from nothing, layout %s, rules in chains: %s',
+    'gives the same table as a fresh build after random changes (layout %s, rules in chains: %s)',
     (layout, takesRulesInChains) => {
       const options = { ...defaults, layout }
       const plan = { family: 4, takesRulesInChains, batchPorts: 1 } as const
@@ -62,7 +61,7 @@ describe('a builder that is told what changed', () => {
     },
   )
 
-  it('knows nothing of tables that it did not make last, and of other options', () => {
+  it('returns changes only since its previous table, and none after the options change', () => {
     const options = defaults
     const cluster = new ChangingCluster()
     const [rulesets, tables] = [createRulesetBuilder(), createNftTableBuilder()]

@@ -1,5 +1,4 @@
-// What the kernel lists against what is wanted: the plan of a full sync, and the audit.
-// Files covered here: 'parse-listing', 'diff-listing', 'list-table'.
+// Compares a kernel listing with the desired table, as a full sync and the audit do.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
@@ -17,7 +16,7 @@ const sticky = service('shop/web', { clusterIP: '10.96.4.4', sessionAffinity: 'C
 const objects = [sticky, endpointSlice('shop/web', ['10.244.1.5']), service('shop/idle', { clusterIP: '10.96.4.5' })]
 const wanted = buildNftTable(buildRuleset(snapshotOf(objects), options).ports, options)
 
-/** The listing of a table as nft 1.0.6 prints it. */
+/** Prints the desired table as nft 1.0.6 lists it. */
 function print(more: readonly string[] = []): string {
   const { chains, sets, maps } = listNftTable(wanted)
   const blocks = [
@@ -49,50 +48,51 @@ const faultsOf = (listed: Parameters<typeof auditNftListing>[0]): string =>
     .map(({ what }) => what)
     .join('; ')
 
-describe('a listing against what is wanted', () => {
-  it('is read as it would be made', () => expect(parseNftListing(rightText)).toEqual(listNftTable(wanted)))
+describe('comparing an nft listing with the desired table', () => {
+  it('parses a listing into the same form that listNftTable returns', () =>
+    expect(parseNftListing(rightText)).toEqual(listNftTable(wanted)))
 
   const element = '10.96.4.4 . tcp . 80 : goto '
   it.each([
-    ['nothing', (text: string) => text, undefined, ''],
+    ['finds no difference in an unchanged listing', (text: string) => text, undefined, ''],
     [
-      'a client that stuck to an endpoint',
+      'ignores a client in an affinity set',
       (text: string) => text.replace('timeout 3h\n', 'timeout 3h\n\t\telements = { 192.0.2.7 expires 2h59m }\n'),
       undefined,
       '',
     ],
     [
-      'a rule that somebody added',
+      'reports an added rule and rewrites its chain',
       (text: string) => text.replace('\t\treject\n', '\t\treject\n\t\taccept\n'),
       'chain reject-chain has different rules',
       'flush chain ip kube-proxy reject-chain',
     ],
     [
-      'an element that somebody took out',
+      'reports a deleted map element and adds it again',
       (text: string) => text.replace(/(map service-ips[^}]*)elements = \{[^}]*\}/, '$1'),
       `map service-ips lacks ${element}`,
       'add map ip kube-proxy service-ips',
     ],
     [
-      'a verdict that somebody changed',
+      'reports and replaces an element with a changed verdict',
       (text: string) => text.replace(`${element}service-`, `${element}other-`),
       'map service-ips holds 10.96.4.4 . tcp . 80',
       'delete element ip kube-proxy service-ips { 10.96.4.4 . tcp . 80 }',
     ],
     [
-      'a comment that somebody changed',
+      'reports and replaces an element with a changed comment',
       (text: string) => text.replace('comment "shop/idle:http"', 'comment "other"'),
       'map no-endpoint-services holds 10.96.4.5 . tcp . 80',
       'delete element ip kube-proxy no-endpoint-services { 10.96.4.5 . tcp . 80 }',
     ],
     [
-      'a chain that is not ours',
+      'reports and deletes an unknown chain',
       (text: string) => text.replace(/\}\n$/, `${block('chain', 'x/y', ['accept'])}}\n`),
       'x/y is unexpected',
       'delete chain ip kube-proxy x/y',
     ],
     [
-      'a set with another timeout',
+      'reports a set with a changed timeout and redeclares it',
       (text: string) => text.replace('timeout 3h', 'timeout 5s'),
       ' has a different timeout',
       'flags dynamic,timeout; timeout 10800s;',
@@ -111,21 +111,21 @@ describe('a listing against what is wanted', () => {
   })
 
   it.each([
-    ['a base chain of another priority', (text: string) => text.replace('priority -110', 'priority -111')],
+    ['a base chain with a different priority', (text: string) => text.replace('priority -110', 'priority -111')],
     [
-      'a map of another type',
+      'a map of a different type',
       (text: string) => text.replace('type inet_proto . inet_service : verdict', 'type mark : verdict'),
     ],
     [
-      'a base chain where none is wanted',
+      'a hook on a regular chain',
       (text: string) =>
         text.replace('chain services {\n', 'chain services {\n\t\ttype nat hook input priority 0; policy accept;\n'),
     ],
-  ])('cannot be mended in place with %s', (_what, change) => {
+  ])('cannot repair a table in place that has %s', (_what, change) => {
     expect(change(rightText)).not.toBe(rightText)
     expect(diffNftListing(parseNftListing(change(rightText)), wanted)).toBeUndefined()
     expect(faultsOf(parseNftListing(change(rightText)))).toContain('different type')
   })
 
-  it('is missing when the table is', () => expect(faultsOf(undefined)).toBe('the table is missing'))
+  it('reports a missing table', () => expect(faultsOf(undefined)).toBe('the table is missing'))
 })

@@ -43,7 +43,7 @@ describe('the flat layout', () => {
     },
   )
 
-  it('misses every even draw for fewer than 0.05% of packets, at any count up to 150,000', () => {
+  it('sends fewer than 0.05% of packets to the non-uniform last draw, with up to 150,000 endpoints', () => {
     // The worst counts are just above a power of two.
     for (const count of Array.from({ length: 14 }, (_, i) => 2 ** (i + 4) + 1)) {
       const rungs = classLadder(sizeClassOf(count))
@@ -57,12 +57,12 @@ describe('the flat layout', () => {
     [3000, 1500],
     [3000, 2999],
     [2049, 0],
-  ])('moves few of %i endpoints when number %i is removed', (count, missing) => {
+  ])('moves fewer than 50 of %i endpoints when the one at index %i is removed', (count, missing) => {
     const moved = planNftLoad(withEndpoints(count), withEndpoints(count, missing)).match(/^delete element/gm)
     expect(moved.length).toBeLessThan(50)
   })
 
-  it('changes only elements, none of them a jump, for Services without affinity', () => {
+  it('changes only elements without a jump or goto when Services without affinity change', () => {
     const cluster = new ChangingCluster()
     const build = () => buildNftTable(buildRuleset(cluster.snapshot(), options).ports, options)
     let text = ''
@@ -77,7 +77,7 @@ describe('the flat layout', () => {
   })
 
   it.each(['None', 'ClientIP'] as const)(
-    'gives a shared address wholly to the last Service, with affinity %s on the first',
+    'sends all traffic for a shared external IP to the last Service when the first has affinity %s',
     (sessionAffinity) => {
       const objects = [
         service('shop/a', { clusterIP: '10.96.4.4', externalIPs: ['192.0.2.200'], sessionAffinity }),

@@ -24,16 +24,16 @@ const tableOf = (timeoutSeconds: number, addresses: readonly string[], ranges?: 
 }
 const one = tableOf(300, ['10.244.1.5'])
 
-describe('what is loaded', () => {
+describe('planNftLoad', () => {
   it.each([
-    ['nothing, when nothing differs', tableOf(300, ['10.244.1.5']), []],
+    ['writes nothing for an unchanged table', tableOf(300, ['10.244.1.5']), []],
     [
-      'an affinity set once more, when its timeout changed',
+      'redeclares an affinity set whose timeout changed',
       tableOf(10, ['10.244.1.5']),
       ['add set ip kube-proxy affinity-'],
     ],
     [
-      'a chain and a set, when an endpoint came, and the set that the rules named before',
+      'adds a chain and a set for a new endpoint, and redeclares the existing set',
       tableOf(300, ['10.244.1.5', '10.244.1.6']),
       ['add set ', 'add set ', 'add chain '],
     ],
@@ -45,7 +45,7 @@ describe('what is loaded', () => {
     if (starts.length === 0) expect(lines).toEqual([''])
   })
 
-  it('source ranges with their lengths, also those inside of others', () => {
+  it('keeps overlapping source ranges, each with its prefix length', () => {
     const text = planNftLoad(undefined, tableOf(300, ['10.244.1.5'], ['203.0.113.0/24', '203.0.113.7/32']))
     expect(text).toContain('ip saddr != { 203.0.113.0/24, 203.0.113.7/32 } drop')
   })

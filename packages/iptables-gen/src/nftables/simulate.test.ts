@@ -1,4 +1,4 @@
-// What nftables mode does with packets, by rows; and how it differs from iptables mode.
+// Simulates packets against a generated nftables table, and checks the planned updates to that table.
 
 import { type Cidr, type Ip, joinHostPort, parseCidr, parseIp, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
@@ -90,22 +90,37 @@ describe('nftables mode', () => {
     ['10.244.1.3', '10.96.200.1:80', 'drop', 'an unallocated cluster IP is dropped'],
     ['10.244.1.3', '10.96.4.8:80', 'reject', 'a service without endpoints is rejected'],
     ['203.0.113.9', '198.51.100.80:80', '10.244.1.6:8080', 'a client in the ranges reaches the local endpoint'],
-    ['198.51.100.9', '198.51.100.80:80', 'drop', 'another is dropped before it is translated'],
-    ['198.51.100.9', '192.0.2.11:30080', '10.244.1.6:8080', 'node ports are not guarded by the ranges'],
+    [
+      'a client outside the ranges is dropped before DNAT',
+      '198.51.100.80:80',
+      'drop',
+      'another is dropped before it is translated',
+    ],
+    [
+      'source ranges do not apply to NodePorts',
+      '192.0.2.11:30080',
+      '10.244.1.6:8080',
+      'node ports are not guarded by the ranges',
+    ],
     [
       '192.0.2.11',
       '192.0.2.11:30080',
       '10.244.1.6:8080 masqueraded, 10.244.2.6:8080 masqueraded',
       'the node itself may use every endpoint',
     ],
-    ['10.244.1.3', '10.96.4.9:80', '10.244.1.9:8080, 10.244.2.9:8080', 'affinity starts with any endpoint'],
-  ])('%s → %s lands on %s: %s', (from, to, wanted) => expect(lands(from, to)).toBe(wanted))
+    [
+      'a new client of a Service with affinity may reach any endpoint',
+      '10.96.4.9:80',
+      '10.244.1.9:8080, 10.244.2.9:8080',
+      'affinity starts with any endpoint',
+    ],
+  ])('%s → %s gives %s: %s', (from, to, wanted) => expect(lands(from, to)).toBe(wanted))
 })
 
 describe('a plan for nft', () => {
   it('is empty when nothing differs', () => expect(planNftLoad(table, table)).toBe(''))
 
-  it('makes the table anew when nothing is known of it', () => {
+  it('replaces the table when the installed one is unknown', () => {
     const text = planNftLoad(undefined, table)
     expect(text.split('\n').slice(0, 2)).toEqual(['add table ip kube-proxy', 'delete table ip kube-proxy'])
     expect(text).toContain('add element ip kube-proxy cluster-ips { 10.96.4.4 }')
@@ -122,7 +137,7 @@ describe('a plan for nft', () => {
     ])
   })
 
-  it('removes the chains and elements of a service that went', () => {
+  it('removes the chains and elements of a deleted Service', () => {
     const rest = objects.filter((object) => object.metadata?.name !== 'gone' && object.metadata?.name !== 'web')
     const next = buildNftTable(buildRuleset(snapshotOf(rest), options).ports, options)
     const text = planNftLoad(table, next)
@@ -130,7 +145,7 @@ describe('a plan for nft', () => {
     expect(text).toMatch(/delete chain ip kube-proxy service-[A-Z2-7]{8}-shop\/web/)
   })
 
-  it('cuts comments of elements to what the kernel takes', () => {
+  it("truncates an element's comment to the kernel's limit of 128 bytes", () => {
     const name = 'x'.repeat(63)
     const long = [
       service(`${name}/${name}`, {

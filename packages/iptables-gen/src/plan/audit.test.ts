@@ -21,36 +21,41 @@ const listed = ({ chain }: AuditedChain): readonly string[] =>
   chain.rules.map((rule) => `-A ${chain.name} ${printSaveRule(rule, 4)}`)
 const listing = (rules: readonly string[]): string => `-N CHAIN\n${rules.join('\n')}\n`
 
-describe('a turn of the audit', () => {
-  it('looks at chains of Services, and the next one goes on behind them until the round is over', () => {
+describe('auditTurn', () => {
+  it('continues with the next Services in each turn, and returns to 0 after the last', () => {
     const first = auditTurn(ruleset, 0, 6)
     const second = auditTurn(ruleset, first.next, 6)
     expect([first.next, own(first.due).length, second.next, own(second.due).length]).toEqual([2, 6, 0, 3])
     expect(own(first.due).filter((name) => own(second.due).includes(name))).toEqual([])
   })
 
-  it('looks at the shared chains of a small cluster every time', () => {
+  it('includes the shared chains in every turn in a small cluster', () => {
     const shared = auditTurn(ruleset, 1, 1).due.map(nameOf)
     expect(shared).toEqual(expect.arrayContaining(['nat KUBE-SERVICES', 'filter INPUT', 'nat KUBE-MARK-MASQ']))
   })
 })
 
-describe('a chain in the kernel', () => {
+describe('auditChain', () => {
   const rules = listed(dispatch)
   it.each([
-    ['is as it was installed', dispatch, listing(rules), undefined],
-    ['is gone', dispatch, undefined, 'the chain is missing'],
-    ['lost a rule', dispatch, listing(rules.slice(1)), 'a rule is missing'],
+    ['accepts an unchanged chain', dispatch, listing(rules), undefined],
+    ['reports a missing chain', dispatch, undefined, 'the chain is missing'],
+    ['reports a missing rule', dispatch, listing(rules.slice(1)), 'a rule is missing'],
     [
-      'has a rule of somebody else',
+      'reports a rule that another process added',
       dispatch,
       listing([...rules, `-A ${dispatch.chain.name} -j DROP`]),
       'unexpected rule',
     ],
-    ['has a rule twice', dispatch, listing([...rules, ...rules.slice(0, 1)]), 'a rule is duplicated'],
-    ['was put in another order', dispatch, listing(rules.toReversed()), 'the rules are out of order'],
-    ['is built in and holds rules of others', input, listing([...listed(input), '-A INPUT -j ACCEPT']), undefined],
-    ['is built in and lost a jump', input, listing(listed(input).slice(1)), 'a rule is missing'],
+    ['reports a duplicated rule', dispatch, listing([...rules, ...rules.slice(0, 1)]), 'a rule is duplicated'],
+    ['reports reordered rules', dispatch, listing(rules.toReversed()), 'the rules are out of order'],
+    [
+      'accepts the rules of other programs in a built-in chain',
+      input,
+      listing([...listed(input), '-A INPUT -j ACCEPT']),
+      undefined,
+    ],
+    ['reports a missing jump in a built-in chain', input, listing(listed(input).slice(1)), 'a rule is missing'],
   ])('%s', (_what, audited, text, wanted) => {
     const found = auditChain(audited, text, 4)
     expect(wanted === undefined ? found : (found ?? 'nothing').includes(wanted)).toBe(

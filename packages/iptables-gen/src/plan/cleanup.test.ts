@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { planIpSetCleanup, planIpvsCleanup } from './cleanup.ts'
 
-it('deletes the virtual servers of both families, but not excluded ones or those of firewall marks', () => {
+it('deletes IPv4 and IPv6 virtual servers, except excluded and firewall-mark ones', () => {
   const saved = `-A -t 10.96.0.1:443 -s rr
 -a -t 10.96.0.1:443 -r 192.0.2.10:6443 -m -w 1
 -A -u [fd00::a]:53 -s rr -p 10800

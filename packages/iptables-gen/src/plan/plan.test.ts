@@ -1,5 +1,5 @@
-// What a plan promises: small changes are one transaction, large ones come in an order that interrupts no service,
-// equal rulesets cost nothing, and applying the steps gives what was wanted.
+// Checks the planner's guarantees: a small change is one transaction, a large one is ordered so that no Service is
+// interrupted, equal rulesets need no step, and applying the steps gives the desired rules.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
@@ -23,14 +23,14 @@ function objects(count: number, change: (i: number) => readonly string[] = (i) =
   ]).flat()
 }
 
-describe('a plan', () => {
-  it('writes nothing when the kernel already holds what is wanted', () => {
+describe('planRestore', () => {
+  it('writes nothing when the installed rules equal the desired ones', () => {
     const wanted = createRulesetBuilder().build(snapshotOf(objects(3)), options).ruleset
     const installed = parseSave(printSave(wanted)).value
     expect(planRestore(installed, wanted, nft).map(printStep)).toEqual([])
   })
 
-  it('is one transaction for a small first sync, with sorted chain lines and every jump', () => {
+  it('uses one transaction for a small first sync, with sorted chain declarations and every jump', () => {
     const wanted = createRulesetBuilder().build(snapshotOf(objects(2)), options).ruleset
     const steps = planRestore(emptyRuleset(4), wanted, nft)
     expect(steps.map((step) => step.kind)).toEqual(['switch'])
@@ -43,7 +43,7 @@ describe('a plan', () => {
     expect(text.match(/^-I (INPUT|FORWARD|OUTPUT|PREROUTING|POSTROUTING) /gm)).toHaveLength(14)
   })
 
-  it('makes the chains of many services first, in batches that nothing leads to, and switches at the end', () => {
+  it('creates the chains of many Services in batches before one final switch', () => {
     const wanted = createRulesetBuilder().build(snapshotOf(objects(40)), options).ruleset
     const steps = planRestore(emptyRuleset(4), wanted, { ...nft, batchRules: 30 })
     const kinds = steps.map((step) => step.kind)
@@ -64,7 +64,7 @@ describe('a plan', () => {
     expect(sortedLines(kernel)).toEqual(sortedLines(whole))
   })
 
-  it('can be written piece by piece, which leaves the same behind and counts the same', () => {
+  it('gives the same rules and rule count when a step is printed in chunks', () => {
     const wanted = createRulesetBuilder().build(snapshotOf(objects(40)), options).ruleset
     const [step] = planRestore(emptyRuleset(4), wanted, { backend: 'legacy' }) as [RestoreStep]
     const parts = [...printStepParts(step, 20)]
@@ -80,7 +80,7 @@ describe('a plan', () => {
     expect(rules).toBe(countRules(wanted.tables.nat) + 3)
   })
 
-  it('is one transaction always with the legacy variant', () => {
+  it('always uses one transaction for legacy iptables', () => {
     const wanted = createRulesetBuilder().build(snapshotOf(objects(40)), options).ruleset
     expect(planRestore(emptyRuleset(4), wanted, { backend: 'legacy', batchRules: 30 })).toHaveLength(1)
   })
@@ -100,7 +100,7 @@ describe('a plan', () => {
     expect(text.split('\n').length).toBeLessThan(15)
   })
 
-  it('inserts one rule for a new service and deletes one for a service that went, in a large dispatch chain', () => {
+  it('edits a large KUBE-SERVICES by one rule when a Service is added or deleted', () => {
     const builder = createRulesetBuilder()
     const before = builder.build(snapshotOf(objects(200)), options).ruleset
     const after = builder.build(snapshotOf(objects(201)), options).ruleset
@@ -112,7 +112,7 @@ describe('a plan', () => {
     expect(gone).toContain('-X KUBE-SVC-')
   })
 
-  it('leaves rules of other agents in built-in chains and their own chains alone', () => {
+  it('leaves the chains of other programs and their rules in built-in chains alone', () => {
     const wanted = createRulesetBuilder().build(snapshotOf(objects(1)), options).ruleset
     const foreign = parseSave('*filter\n:INPUT ACCEPT [0:0]\n:MINE - [0:0]\n-A INPUT -j MINE\nCOMMIT\n').value
     const text = planRestore(foreign, wanted, nft).map(printStep).join('')
@@ -120,7 +120,7 @@ describe('a plan', () => {
     expect(text).not.toMatch(/^:INPUT/m)
   })
 
-  it('does not clear the firewall chain of the kubelet when it has no rule to put there', () => {
+  it("does not flush the kubelet's KUBE-FIREWALL when localhostNodePorts is off", () => {
     const wanted = createRulesetBuilder().build(snapshotOf([]), { ...options, localhostNodePorts: false }).ruleset
     const kubelet = '*filter\n:INPUT ACCEPT [0:0]\n:KUBE-FIREWALL - [0:0]\n-A KUBE-FIREWALL -j DROP\nCOMMIT\n'
     const text = planRestore(parseSave(kubelet).value, wanted, nft).map(printStep).join('')

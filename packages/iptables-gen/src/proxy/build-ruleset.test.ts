@@ -1,6 +1,5 @@
-// The incremental path is held to the pure function: after any sequence of changes the builder's ruleset is the one
-// that is built from nothing, the planned transactions lead to it, and between any two of them every Service is whole.
-// Files covered here: 'part-table', 'service-rules', 'frames', 'tally', 'diff-table', 'restore-model', 'build-ruleset'.
+// Checks the incremental builder against a fresh build. After any sequence of changes, both must give the same ruleset,
+// the planned transactions must produce it, and every Service must work between any two transactions.
 
 import { type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import fc from 'fast-check'
@@ -22,8 +21,8 @@ const options = proxyOptions({ family: 4, nodeName: 'edge-1', detector })
 const change = fc.nat(changeCount - 1).map(changeOf)
 const rounds = fc.array(fc.array(change, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 6 })
 
-describe('a builder that is told what changed', () => {
-  it('gives what is built from nothing, after any sequence of changes', () => {
+describe('the incremental ruleset builder', () => {
+  it('gives the same result as a fresh build after any sequence of changes', () => {
     fc.assert(
       fc.property(rounds, fc.boolean(), (sequence, isLarge) => {
         const cluster = new ChangingCluster()
@@ -53,7 +52,7 @@ describe('a builder that is told what changed', () => {
     )
   })
 
-  it('looks at no other service, and keeps the facts of all that it did not have to touch', () => {
+  it('recomputes only the changed Service, and reuses the static chains', () => {
     const cluster = new ChangingCluster()
     const shape = { type: 'NodePort', isLocal: false, isSticky: false, hasTwoPorts: false, endpoints: [1, 2] } as const
     for (let index = 0; index < serviceCount; index++)
@@ -72,8 +71,8 @@ describe('a builder that is told what changed', () => {
   })
 })
 
-describe('a plan', () => {
-  it('is accepted transaction by transaction, leads to what is wanted, and leaves every service whole in between', () => {
+describe('the plan for a sequence of changes', () => {
+  it('produces the desired rules, and keeps each Service in its old or new state after every transaction', () => {
     fc.assert(
       fc.property(rounds, fc.constantFrom(1, 4, 2000), (sequence, batchRules) => {
         const cluster = new ChangingCluster()
@@ -102,7 +101,7 @@ describe('a plan', () => {
   })
 })
 
-// The kernel after one transaction with everything; order within a chain that lists services is free.
+// Returns the kernel model after loading the whole ruleset in one transaction. Callers ignore rule order.
 function fromNothing(ruleset: Ruleset): RestoreModel {
   const kernel = emptyRestoreModel()
   for (const step of planRestore(emptyRuleset(4), ruleset, { backend: 'legacy' })) applyRestore(kernel, printStep(step))
@@ -120,7 +119,7 @@ const fronts: readonly (readonly [string, number])[] = Array.from({ length: serv
   [`198.51.100.${i + 1}`, 80] as const,
 ]).flat()
 
-/** Where a packet to each front end ends up, by front end. */
+/** Returns the outcomes of a packet to each Service address and NodePort. */
 function reached(kernel: RestoreModel): ReadonlyMap<string, string> {
   const { value } = parseSave(printRestoreModel(kernel))
   const machine = { localAddresses: [parseCidr('192.0.2.11/32') as never] }

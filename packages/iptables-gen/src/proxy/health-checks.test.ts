@@ -27,13 +27,17 @@ const check = (ports: NonNullable<EndpointSlice['ports']>) => {
 
 describe('a health check node port', () => {
   it.each([
-    ['counts local ready endpoints, not those that terminate', slice.ports ?? [], 1],
-    ['counts an address of two ports once', [...(slice.ports ?? []), { name: 'other', port: 9, protocol: 'UDP' }], 1],
-    ['counts ports that the Service does not name', [{ name: 'other', port: 9, protocol: 'UDP' }], 1],
-    ['counts nothing without ports', [], 0],
+    ['counts local ready endpoints, but not terminating ones', slice.ports ?? [], 1],
+    [
+      'counts an address once although it has two ports',
+      [...(slice.ports ?? []), { name: 'other', port: 9, protocol: 'UDP' }],
+      1,
+    ],
+    ['counts endpoints on a port that the Service does not have', [{ name: 'other', port: 9, protocol: 'UDP' }], 1],
+    ['counts no endpoints in a slice without ports', [], 0],
   ])('%s', (_what, ports, wanted) => expect(check(ports as never)?.localEndpoints).toBe(wanted))
 
-  it('answers 503 when there is nobody, or when the proxy is late', () => {
+  it('responds with 503 without local endpoints or when the proxy is unhealthy', () => {
     const status = (count: number, isHealthy: boolean) =>
       healthCheckAnswer({ namespace: 'shop', name: 'edge' }, count, isHealthy).status
     expect([status(1, true), status(0, true), status(1, false)]).toEqual([200, 503, 503])

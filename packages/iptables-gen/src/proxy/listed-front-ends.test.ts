@@ -50,7 +50,7 @@ it.each([
   ['ip6tables', ip6tables, ['[fd00:96::a]:53', 30_053], '[fd00:244::5]:5353'],
   ['nftables', nftables, ['10.96.0.10:53', 30_053], '10.244.1.5:5353'],
   ['the flat layout', flat, ['10.96.0.10:53', 30_054, 30_053], '10.244.1.5:5353'],
-])('reads the UDP destinations of %s', (_name, listing, destinations, endpoint) => {
+])('finds the UDP destinations in a listing of %s', (_name, listing, destinations, endpoint) => {
   const found = listedFrontEnds(listing)
   expect([...found.keys()]).toEqual(destinations)
   expect(found.get(30_053)[0].serving).toContain(endpoint)

@@ -29,30 +29,54 @@ const flow = (destination, destinationPort, replySource, protocol = 'udp') => ({
 })
 
 it.each([
-  ['to a serving endpoint', flow('10.96.0.1', 5060, '10.244.1.1'), undefined],
-  ['to an endpoint that is gone', flow('10.96.0.1', 5060, '10.244.9.9'), 'shop/blue:sip endpoint-gone'],
-  ['to an endpoint that stopped serving', flow('10.96.0.2', 5060, '10.244.2.9'), 'shop/green:sip endpoint-gone'],
-  ['to a Service without endpoints', flow('10.96.0.3', 5060, '10.244.9.9'), 'shop/idle:sip no-serving-endpoint'],
-  ['over TCP', flow('10.96.0.1', 5060, '10.244.9.9', 'tcp'), undefined],
-  ['to the number of a TCP port', flow('10.96.0.4', 5060, '10.244.9.9'), undefined],
-  ['to the first Service on a shared address', flow('198.51.100.7', 5060, '10.244.1.1'), undefined],
-  ['to the second Service on a shared address', flow('198.51.100.7', 5060, '10.244.2.1'), undefined],
-  ['to an address shared with an idle Service', flow('198.51.100.8', 5060, '10.244.1.1'), undefined],
-  ['to neither Service on a shared address', flow('198.51.100.8', 5060, '10.244.9.9'), 'shop/blue:sip endpoint-gone'],
-  ['through a NodePort to a serving endpoint', flow('192.0.2.1', 30_001, '10.244.1.1'), undefined],
+  ['keeps a flow to a serving endpoint', flow('10.96.0.1', 5060, '10.244.1.1'), undefined],
+  ['deletes a flow to a removed endpoint', flow('10.96.0.1', 5060, '10.244.9.9'), 'shop/blue:sip endpoint-gone'],
   [
-    'through a NodePort to an endpoint that is gone',
+    'deletes a flow to an endpoint that stopped serving',
+    flow('10.96.0.2', 5060, '10.244.2.9'),
+    'shop/green:sip endpoint-gone',
+  ],
+  [
+    'deletes a flow to a Service without endpoints',
+    flow('10.96.0.3', 5060, '10.244.9.9'),
+    'shop/idle:sip no-serving-endpoint',
+  ],
+  ['keeps a TCP flow to a removed endpoint', flow('10.96.0.1', 5060, '10.244.9.9', 'tcp'), undefined],
+  ['keeps a UDP flow to the port number of a TCP Service', flow('10.96.0.4', 5060, '10.244.9.9'), undefined],
+  [
+    'keeps a flow to an endpoint of the first Service on a shared address',
+    flow('198.51.100.7', 5060, '10.244.1.1'),
+    undefined,
+  ],
+  [
+    'keeps a flow to an endpoint of the second Service on a shared address',
+    flow('198.51.100.7', 5060, '10.244.2.1'),
+    undefined,
+  ],
+  [
+    'keeps a flow to an address that is shared with a Service without endpoints',
+    flow('198.51.100.8', 5060, '10.244.1.1'),
+    undefined,
+  ],
+  [
+    'deletes a flow to a shared address whose endpoint belongs to neither Service',
+    flow('198.51.100.8', 5060, '10.244.9.9'),
+    'shop/blue:sip endpoint-gone',
+  ],
+  ['keeps a flow through a NodePort to a serving endpoint', flow('192.0.2.1', 30_001, '10.244.1.1'), undefined],
+  [
+    'deletes a flow through a NodePort to a removed endpoint',
     flow('192.0.2.1', 30_001, '10.244.9.9'),
     'shop/blue:sip endpoint-gone',
   ],
-  ['through a NodePort without endpoints', flow('192.0.2.1', 30_003, '10.244.9.9'), undefined],
-  ['to the number of a NodePort on another host', flow('203.0.113.9', 30_001, '203.0.113.9'), undefined],
-])('judges a flow %s', (_name, one, verdict) => {
+  ['keeps a flow through a NodePort without endpoints', flow('192.0.2.1', 30_003, '10.244.9.9'), undefined],
+  ["keeps a flow to a NodePort's number on another host", flow('203.0.113.9', 30_001, '203.0.113.9'), undefined],
+])('%s', (_name, one, verdict) => {
   const [stale] = staleFlows([one], ports, (address) => address === '192.0.2.1')
   expect(stale && `${stale.servicePort} ${stale.reason}`).toBe(verdict)
 })
 
-it("knows a NodePort by its number if the node's addresses are not given", () => {
+it("matches a NodePort by its number alone if the node's addresses are not given", () => {
   expect(staleFlows([flow('203.0.113.9', 30_001, '10.244.9.9')], ports)).toHaveLength(1)
 })
 
@@ -64,7 +88,7 @@ it.each([
   [all, false, ['192.0.2.1', '192.0.2.2']],
   [some('192.0.2.1', '127.0.0.1'), true, ['192.0.2.1', '127.0.0.1']],
   [some('192.0.2.1', '127.0.0.1', '::1'), false, ['192.0.2.1']],
-])('finds the addresses of NodePorts, case %#', (nodePortAddresses, localhostNodePorts, served) => {
+])('selects the local addresses that serve NodePorts, case %#', (nodePortAddresses, localhostNodePorts, served) => {
   const local = ['192.0.2.1', '192.0.2.2', '127.0.0.1', '::1']
   const serves = servesNodePorts({ nodePortAddresses, localhostNodePorts }, (address) => local.includes(address))
   expect([...local, '127.0.0.53', '203.0.113.9'].filter(serves)).toEqual(served)

@@ -26,49 +26,73 @@ function start() {
 }
 
 it.each([
-  ['the Service is deleted', [dns(), pod], [pod], toPod, true],
-  ['the Service appears late', [pod], [dns(), pod], flow('10.96.0.10', 53, '10.96.0.10'), true],
+  ['deletes a flow to a deleted Service', [dns(), pod], [pod], toPod, true],
   [
-    'an address appears late',
+    'deletes a flow that started before its Service existed',
+    [pod],
+    [dns(), pod],
+    flow('10.96.0.10', 53, '10.96.0.10'),
+    true,
+  ],
+  [
+    'deletes a flow that started before its external IP was added',
     [dns(), pod],
     [dns({ externalIPs: ['192.0.2.7'] }), pod],
     flow('192.0.2.7', 53, '192.0.2.7'),
     true,
   ],
-  ['a NodePort is removed', [withNodePort, pod], [dns(), pod], flow('192.0.2.1', 30_053, '10.244.1.5'), true],
   [
-    'another program translates that port',
+    'deletes a flow through a removed NodePort',
+    [withNodePort, pod],
+    [dns(), pod],
+    flow('192.0.2.1', 30_053, '10.244.1.5'),
+    true,
+  ],
+  [
+    'keeps a flow that another program DNATs on a removed NodePort',
     [withNodePort, pod],
     [dns(), pod],
     flow('192.0.2.1', 30_053, '172.17.0.2'),
     false,
   ],
-  ['a removed address is reached directly', [dns(), pod], [pod], flow('10.96.0.10', 53, '10.96.0.10'), false],
   [
-    'a removed NodePort is used on another host',
+    'keeps a flow without DNAT to a removed cluster IP',
+    [dns(), pod],
+    [pod],
+    flow('10.96.0.10', 53, '10.96.0.10'),
+    false,
+  ],
+  [
+    "keeps a flow to a removed NodePort's number on another host",
     [withNodePort, pod],
     [dns(), pod],
     flow('203.0.113.9', 30_053, '10.244.1.5'),
     false,
   ],
   [
-    'a NodePort loses its last endpoint',
+    'keeps a flow through a NodePort that lost its last endpoint',
     [withNodePort, pod],
     [withNodePort],
     flow('192.0.2.1', 30_053, '10.244.1.5'),
     false,
   ],
-  ['a TCP connection has the address of a deleted Service', [dns(), pod], [pod], { ...toPod, protocol: 'tcp' }, false],
-  ['the endpoint is replaced', [dns(), pod], [dns(), pods('10.244.1.6')], toPod, true],
-  ['the endpoint stays', [withNodePort, pod], [dns(), pod], toPod, false],
-])('when %s', (_name, before, after, one, isStale) => {
+  [
+    'keeps a TCP connection to the address of a deleted Service',
+    [dns(), pod],
+    [pod],
+    { ...toPod, protocol: 'tcp' },
+    false,
+  ],
+  ['deletes a flow to a replaced endpoint', [dns(), pod], [dns(), pods('10.244.1.6')], toPod, true],
+  ['keeps a flow to an unchanged endpoint when the Service changes', [withNodePort, pod], [dns(), pod], toPod, false],
+])('%s', (_name, before, after, one, isStale) => {
   const { tracker, install } = start()
   install(before, true)
   expect(install(after)).toBe(true)
   expect(tracker.staleFinder(isOnNode)(one)).toBe(isStale ? 'shop/dns:dns' : undefined)
 })
 
-it('asks for a clean-up after a full sync, but not after a change of a TCP Service', () => {
+it('requests a cleanup after a full sync, but not after a TCP Service is added', () => {
   const { install } = start()
   const objects = [dns(), pod]
   const web = service('shop/web', { clusterIP: '10.96.4.4' })
@@ -79,13 +103,13 @@ it('asks for a clean-up after a full sync, but not after a change of a TCP Servi
   ])
 })
 
-it('waits for the endpoints of a new Service', () => {
+it('requests a cleanup for a new Service only once it has endpoints', () => {
   const { install } = start()
   const early = dns()
   expect([install([], true), install([early]), install([early, pod])]).toEqual([false, false, true])
 })
 
-it('forgets a removed address only after a clean-up that began later', () => {
+it('forgets a removed address only after a cleanup that started after the removal', () => {
   const { tracker, install } = start()
   install([dns(), pod], true)
   const early = tracker.beginCleanUp()
@@ -96,18 +120,18 @@ it('forgets a removed address only after a clean-up that began later', () => {
   expect(tracker.staleFinder(isOnNode)(toPod)).toBeUndefined()
 })
 
-it('asks for a clean-up after a full sync even if a Service has no endpoints', () => {
+it('requests a cleanup after a full sync even if a Service has no endpoints', () => {
   expect(start().install([dns()], true)).toBe(true)
 })
 
-it('does not ask for a clean-up after a change of a TCP Service with endpoints', () => {
+it('does not request a cleanup when the endpoints of a TCP Service change', () => {
   const { install } = start()
   const web = service('shop/web', { clusterIP: '10.96.4.4' })
   const webPods = (address) => endpointSlice('shop/web', [address])
   expect([install([web, webPods('10.244.1.7')], true), install([web, webPods('10.244.1.8')])]).toEqual([false, false])
 })
 
-it('keeps an address that was removed again during a clean-up', () => {
+it('remembers an address that was removed again during a cleanup', () => {
   const { tracker, install } = start()
   install([dns(), pod], true)
   install([])
@@ -120,7 +144,7 @@ it('keeps an address that was removed again during a clean-up', () => {
 
 const savedRule = (address) => `-A KUBE-SERVICES -d ${address}/32 -p udp -m udp --dport 53 -j KUBE-SVC-A\n`
 
-it('finds the flows of a Service that was deleted while no proxy ran, and leaves those of the others', () => {
+it('deletes only the flows of a Service that was deleted while the proxy was down', () => {
   const { tracker, install } = start()
   tracker.inherit(savedRule('10.96.0.10') + savedRule('10.96.0.11'))
   install([dns(), pod], true)
@@ -128,13 +152,13 @@ it('finds the flows of a Service that was deleted while no proxy ran, and leaves
   expect(flows.map(tracker.staleFinder(isOnNode))).toEqual([undefined, '10.96.0.11:53', undefined])
 })
 
-it('cleans up after the last UDP Service was deleted while no proxy ran', () => {
+it('requests a cleanup if the last UDP Service was deleted while the proxy was down', () => {
   const { tracker, install } = start()
   tracker.inherit(savedRule('10.96.0.10'))
   expect([install([], true), install([])]).toEqual([true, false])
 })
 
-it('remembers the newest 10,000 removed addresses while clean-ups fail', () => {
+it('remembers only the newest 10,000 removed addresses while cleanups fail', () => {
   const { tracker } = start()
   const addresses = Array.from({ length: 10_001 }, (_, i) => `10.96.${i >> 8}.${i & 255}`)
   tracker.inherit(addresses.map(savedRule).join(''))

@@ -1,4 +1,4 @@
-// The simulator knows netfilter: these rulesets have nothing to do with Kubernetes.
+// The simulator models netfilter in general, so these rulesets are unrelated to Kubernetes.
 
 import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
@@ -29,22 +29,22 @@ const verdicts = (text: string, packet?: Partial<Packet>) =>
 const filter = (rules: string): string =>
   `*filter\n:INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\n:OUTPUT ACCEPT [0:0]\n:A - [0:0]\n:B - [0:0]\n${rules}COMMIT\n`
 
-describe('a packet', () => {
-  it('that is forwarded meets the policy of FORWARD', () => {
+describe('simulatePacket', () => {
+  it('applies the FORWARD policy to a forwarded packet that no rule accepts', () => {
     expect(verdicts(filter(''))).toEqual(['drop forward'])
     expect(verdicts(filter('-A FORWARD -j ACCEPT\n'))).toEqual(['accept forward'])
   })
 
-  it('to an address of the machine goes to INPUT', () => {
+  it('sends a packet for a local address through INPUT', () => {
     expect(verdicts(filter('-A INPUT -j DROP\n'), { destination: parseIp('192.0.2.1') as Ip })).toEqual(['drop input'])
   })
 
-  it('that a process sends to its own machine passes OUTPUT and INPUT', () => {
+  it('sends a local packet for 127.0.0.1 through INPUT', () => {
     const text = filter('-A INPUT -p tcp -m tcp --dport 80 -j REJECT\n')
     expect(verdicts(text, { entry: 'local', destination: parseIp('127.0.0.1') as Ip })).toEqual(['reject input'])
   })
 
-  it('returns to the calling chain, and after a goto to the caller of that', () => {
+  it('resumes in the calling chain after RETURN, and in its caller after a goto', () => {
     expect(verdicts(filter('-A FORWARD -j A\n-A FORWARD -j ACCEPT\n-A A -j RETURN\n-A A -j DROP\n'))).toEqual([
       'accept forward',
     ])
@@ -52,7 +52,7 @@ describe('a packet', () => {
     expect(verdicts(text)).toEqual(['accept forward'])
   })
 
-  it('picked at random goes every way, with exact probabilities', () => {
+  it('follows both branches of a random match, with exact probabilities', () => {
     const rules = [
       '-A PREROUTING -m statistic --mode random --probability 0.25 -j DNAT --to-destination 203.0.113.7:1',
       '-A PREROUTING -j DNAT --to-destination 203.0.113.8:1',
@@ -64,12 +64,12 @@ describe('a packet', () => {
     ])
   })
 
-  it('of a known connection does not meet the nat table', () => {
+  it('skips the nat table for an established connection', () => {
     const text = '*nat\n:PREROUTING ACCEPT [0:0]\n-A PREROUTING -j DNAT --to-destination 203.0.113.7:1\nCOMMIT\n'
     expect(ask(text, { connection: 'ESTABLISHED' }).outcomes[0]?.packet.isDnat).toBe(false)
   })
 
-  it('meets an unknown match both ways, and the assumption is named', () => {
+  it('follows both branches of an unsupported match, and reports the assumption', () => {
     const trace = ask(filter('-A FORWARD -m geoip --src-cc AU -j ACCEPT\n'))
     expect(trace.outcomes.map(({ verdict, assumptions }) => [verdict, assumptions.length])).toEqual([
       ['drop', 0],
@@ -78,7 +78,7 @@ describe('a packet', () => {
     expect(trace.outcomes[1]?.assumptions[0]).toContain('geoip')
   })
 
-  it('does not make the simulation endless when very many matches are unknown', () => {
+  it('limits the number of paths when 40 matches are unsupported', () => {
     const rules = Array.from(
       { length: 40 },
       (_, i) => `-A FORWARD -m geoip --src-cc A${i} -j MARK --set-xmark 0x${i + 1}/0x0\n`,
@@ -88,7 +88,7 @@ describe('a packet', () => {
     expect(trace.outcomes.length).toBeLessThan(5000)
   })
 
-  it('keeps its mark through tables, and the mark decides about masquerading', () => {
+  it('masquerades a packet in POSTROUTING that was marked in PREROUTING', () => {
     const text = [
       '*nat',
       ':PREROUTING ACCEPT [0:0]',

@@ -1,4 +1,5 @@
-// One table for all targets: restore form, save form, and what becomes of a packet.
+// Tests every target from one table: its iptables-restore form, its iptables-save form, and its effect on a sample
+// packet.
 
 import { type Ip, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
@@ -21,7 +22,7 @@ const packet = enterPacket(
   { localAddresses: [] },
 )
 
-/** File, restore form, save form, and the effect: what goes on, and what changed. */
+/** The target's source file, restore form, save form, and expected effect on the packet above. */
 const rows: readonly (readonly [string, string, string, object])[] = [
   ['jump', '-j KUBE-SVC-A', '-j KUBE-SVC-A', { kind: 'jump', chain: 'KUBE-SVC-A', returns: true }],
   ['jump', '-g KUBE-SVC-A', '-g KUBE-SVC-A', { kind: 'jump', chain: 'KUBE-SVC-A', returns: false }],
@@ -78,7 +79,7 @@ const rows: readonly (readonly [string, string, string, object])[] = [
 const read = (text: string): Rule => parseRuleWords(splitWords(text), (name) => name.startsWith('KUBE-'))
 
 describe('every target', () => {
-  it.each(rows)('%s: %s', (_file, restore, save, effect) => {
+  it.each(rows)('%s: parses, prints and simulates `%s`', (_file, restore, save, effect) => {
     const rule = read(restore)
     expect(printSaveRule(rule, 4)).toBe(save)
     expect(printSaveRule(read(save), 4)).toBe(save)
@@ -88,12 +89,12 @@ describe('every target', () => {
     expect(targetDefinition(target).describe(target)).not.toBe('')
   })
 
-  it('has a row', () => {
+  it('has a row in the table of this test', () => {
     const seen = new Set(rows.map(([, text]) => read(text).target?.kind))
     expect(targets.map(({ kind }) => kind).filter((kind) => !seen.has(kind))).toEqual([])
   })
 
-  it('translates to an IPv6 address in brackets', () => {
+  it('parses and prints a DNAT to a bracketed IPv6 address', () => {
     const rule = read('-j DNAT --to-destination [2001:db8::5]:8080')
     expect(rule.target).toEqual({ kind: 'dnat', address: '2001:db8::5', port: 8080 })
     expect(printSaveRule(rule, 6)).toBe('-j DNAT --to-destination [2001:db8::5]:8080')

@@ -12,18 +12,18 @@ const shop = {
 }
 
 describe('toDeliver', () => {
-  it('holds for all endpoints of a Service, in any order', () => {
+  it('passes when all endpoints of a Service are listed, in any order', () => {
     expect(shop).toDeliver('10.244.1.9', '10.96.4.4:80', '10.244.1.12:8080 10.244.1.11:8080')
   })
 
-  it('holds for what is rejected, and looks at the source only when asked to', () => {
+  it('passes for a rejected packet, and checks masquerading only with isSourceRewritten', () => {
     expect(shop).toDeliver('10.244.1.9', '10.96.4.5:80', 'rejected')
     expect(shop).toDeliver('203.0.113.9', '10.96.4.4:80', '10.244.1.11:8080 10.244.1.12:8080', {
       isSourceRewritten: true,
     })
   })
 
-  it('fails with the way of the packet', () => {
+  it('fails with the actual targets and the rules that matched', () => {
     expect(() => expect(shop).toDeliver('10.244.1.9', '10.96.4.4:80', 'dropped')).toThrow(
       /10\.244\.1\.9 → 10\.96\.4\.4:80: wanted dropped, found 10\.244\.1\.11:8080 .*KUBE-SVC-/s,
     )
@@ -32,7 +32,7 @@ describe('toDeliver', () => {
     ).toThrow()
   })
 
-  it('can be turned round', () => {
+  it('inverts its result with .not', () => {
     expect(shop).not.toDeliver('10.244.1.9', '10.96.4.4:80', 'dropped')
     expect(() => expect(shop).not.toDeliver('10.244.1.9', '10.96.4.5:80', 'rejected')).toThrow(
       /wanted anything but rejected/,
