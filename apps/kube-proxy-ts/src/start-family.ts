@@ -19,7 +19,7 @@ import { createFamilyProxier, type FamilyProxier } from './family-proxier.ts'
 import { createHealthPorts } from './health/health-ports.ts'
 import { healthQueued, healthUpdated, isHealthy } from './health/proxy-health.ts'
 import { chooseConntrack } from './kernel/choose-conntrack.ts'
-import { cleanUpOtherModes } from './kernel/cleanup.ts'
+import { cleanUpOtherModes, listsObsoleteChains } from './kernel/cleanup.ts'
 import { mayBeActive } from './kernel/cleanup-table.ts'
 import { interfaceAddresses } from './kernel/interface-addresses.ts'
 import { createIptablesBackend } from './kernel/iptables-backend.ts'
@@ -113,9 +113,10 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   shutdown.defer(`health check node ports ${name}`, () => healthPorts.close())
   const flows = createUdpFlowTracker()
   let areOldRulesActive = true
+  let mayHaveObsoleteChains = true
   const removal = createLeftoverRemoval(async () => {
     const listings: string[] = []
-    const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing))
+    const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
     if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: name })
@@ -132,7 +133,11 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     proxier.forceFull()
     runner.request()
   }
-  const listeners = { onFirstListing: flows.inherit, onNatReadable: resync }
+  const onFirstListing = (listing: string): void => {
+    flows.inherit(listing)
+    mayHaveObsoleteChains = listsObsoleteChains(listing)
+  }
+  const listeners = { onFirstListing, onNatReadable: resync }
   const backend = removingAfterApply(backendOf(shared, usable, watched, listeners), removal)
   let onSuccess = (): void => {}
   const firstSuccess = new Promise<void>((resolve) => {

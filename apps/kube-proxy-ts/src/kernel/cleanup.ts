@@ -10,9 +10,6 @@ import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
 import { throwIfUnanswered } from './unanswered.ts'
 
-// nat comes last, because its chains show that there is something to remove.
-const tables = ['filter', 'mangle', 'nat'] as const
-
 /** Removes the proxy's jumps and chains from the tables of one family and variant. */
 export async function cleanUpIptables(
   iptables: Iptables,
@@ -20,9 +17,15 @@ export async function cleanUpIptables(
   scope: CleanupScope,
   onListed?: OnListed,
 ): Promise<readonly Leftover[]> {
-  const leftovers: Leftover[] = []
-  for (const table of tables) leftovers.push(...(await cleanUpTable({ iptables, variant, table, scope }, onListed)))
-  return leftovers
+  const cleanUp = (table: string) => cleanUpTable({ iptables, variant, table, scope }, onListed)
+  const [filter, mangle] = await Promise.all([cleanUp('filter'), cleanUp('mangle')])
+  // nat comes last. Its chains show that an obsolete mode has run, so an interrupted cleanup is repeated at the next start.
+  return [...filter, ...mangle, ...(await cleanUp('nat'))]
+}
+
+/** Reports whether the output of iptables-save for the nat table has chains of IPVS or userspace mode. */
+export function listsObsoleteChains(natListing: string): boolean {
+  return obsoleteModeMarkers.some((marker) => natListing.includes(`\n:${marker} `))
 }
 
 /** Removes the chains of IPVS and userspace mode and keeps those of iptables mode. */
@@ -56,15 +59,21 @@ async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promi
 /**
  * Removes the rules of one family that the running proxy did not write: those of the other mode, of the other iptables
  * variant, and of IPVS and userspace mode. Until its first successful sync, they may be all that serves the node.
+ *
+ * @param mayHaveObsoleteChains - false if the first sync has read the nat table and found no chain of IPVS or userspace mode
  */
-export async function cleanUpOtherModes(used: UsableFamily, onListed: OnListed): Promise<readonly Leftover[]> {
+export async function cleanUpOtherModes(
+  used: UsableFamily,
+  onListed: OnListed,
+  mayHaveObsoleteChains = true,
+): Promise<readonly Leftover[]> {
   const { family } = used
   if (used.kind === 'nftables') return cleanUpBothVariants(family, onListed)
   const other = used.variant === 'nft' ? 'legacy' : 'nft'
   return [
     ...(await cleanUpNftables(family, onListed)),
     ...(await cleanUpIptables(createIptables(family, other), other, 'all', onListed)),
-    ...(await cleanUpObsoleteChains(used.iptables, used.variant).catch(failedRemoval)),
+    ...(mayHaveObsoleteChains ? await cleanUpObsoleteChains(used.iptables, used.variant).catch(failedRemoval) : []),
   ]
 }
 

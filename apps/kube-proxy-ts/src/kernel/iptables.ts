@@ -90,8 +90,9 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     turn = end
     return next
   }
-  const run = (program: string, args: readonly string[], more: CommandOptions = {}): Promise<CommandResult> =>
-    inTurn(() => asIptables(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...more })))
+  const runNow = (program: string, args: readonly string[], more: CommandOptions = {}): Promise<CommandResult> =>
+    asIptables(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...more }))
+  const run: typeof runNow = (program, args, more) => inTurn(() => runNow(program, args, more))
   const standing = createStandingProgram(`${name}-restore`, restoreWords, { doneLine, timeoutMs: commandLimitMs })
   let isStaying: Promise<boolean> | undefined
   const restore = async (pieces: Iterable<string>): Promise<void> => {
@@ -131,7 +132,9 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
         throw failure('IPT_COMMAND', `${name} -t nat -S POSTROUTING`, result)
     },
     async save(table) {
-      const result = await run(`${name}-save`, ['-t', table])
+      // A save must see the writes that were queued before it. It takes no lock, so several tables are read at once.
+      if (turn !== undefined) await turn
+      const result = await runNow(`${name}-save`, ['-t', table])
       if (result.exitCode === 0) return result.stdout
       throw failure(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
     },

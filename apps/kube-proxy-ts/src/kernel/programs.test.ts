@@ -7,7 +7,7 @@ import { invalidCounter } from '@kubewire/iptables-gen'
 import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { restartObstacles } from '../restart-obstacles.ts'
-import { cleanUpEverything, cleanUpNftables, cleanUpOtherModes } from './cleanup.ts'
+import { cleanUpEverything, cleanUpNftables, cleanUpOtherModes, listsObsoleteChains } from './cleanup.ts'
 import { createConntrackProgram } from './conntrack-program.ts'
 import { createIptables, unprintable } from './iptables.ts'
 import { hintedVariant } from './iptables-variant.ts'
@@ -176,6 +176,15 @@ describe('a clean-up', () => {
     const calls = install({ ...variant('iptables', 'KUBE-NODE-PORT'), iptables: '' })
     await cleanUpOtherModes({ kind: 'iptables', variant: 'nft', family: 4, iptables: createIptables(4) })
     expect(new Set(calls().match(/-X .*/g))).toEqual(new Set(['-X KUBE-NODE-PORT']))
+  })
+
+  it('does not look for chains of IPVS mode if the first listing of nat had none', async () => {
+    const calls = install({ ...variant('iptables'), iptables: '' })
+    const used = { kind: 'iptables', variant: 'nft', family: 4, iptables: createIptables(4) }
+    await cleanUpOtherModes(used, undefined, listsObsoleteChains('*nat\n:KUBE-SERVICES - [0:0]\n'))
+    expect(calls()).not.toContain('KUBE-LOAD-BALANCER')
+    await cleanUpOtherModes(used, undefined, listsObsoleteChains('*nat\n:KUBE-LOAD-BALANCER - [0:0]\n'))
+    expect(calls()).toContain('-S KUBE-LOAD-BALANCER')
   })
 
   it('of everything covers both families', async () => {
