@@ -372,20 +372,21 @@ export interface Ports {
 }
 
 /**
- * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration.
+ * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration. Custom
+ * plugins use the public `definePlugin` of extension/define-plugin.ts instead, as in this example.
  *
  * @example
  * ```ts
  * import { definePlugin, pluginKit as dns } from '@kubewire/dns-core'
  *
  * const mail = definePlugin({
- *  name: 'mail',
- *  create: () => ({
- *    handle({ name, type }) {
- *      if (type !== dns.rrType.MX) return dns.next
- *      return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
- *    },
- *  }),
+ *   name: 'mail',
+ *   create: () => ({
+ *     handle({ name, type }) {
+ *       if (type !== dns.rrType.MX) return dns.next
+ *       return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
+ *     },
+ *   }),
  * })
  * ```
  */
