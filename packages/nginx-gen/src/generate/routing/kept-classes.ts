@@ -1,5 +1,5 @@
 // Decides which settings classes (named locations that routes with equal settings share) stay in nginx.conf although
-// the new routes no longer use them. Used by render-routed.ts and by the controller.
+// the new routes no longer use them. Called by render-routed.ts.
 //
 // Routes are pushed after a reload, so the new workers first serve the old routes and need their classes. Old and new
 // classes therefore coexist, and anything that a class defines outside its location, such as a zone or an upstream,
