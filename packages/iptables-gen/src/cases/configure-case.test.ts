@@ -9,6 +9,6 @@ it.each([
   [{ mode: 'nftables', iptables: { masqueradeAll: true } }, { masqueradeAll: false }],
   [{ iptables: { masqueradeAll: true, syncPeriod: 30 } }, { masqueradeAll: true }],
   [{ clusterCIDR: 'fd00::/48, 10.244.0.0/16' }, { detector: { cidr: { text: '10.244.0.0/16' } } }],
-])('a scenario with %j gets the options of the daemon', (config, options) => {
+])('derives the same generator options as the daemon from the scenario config %j', (config, options) => {
   expect(configureCase({ nodeName: 'a', ...config })(undefined, 4)).toMatchObject(options)
 })

@@ -8,21 +8,26 @@ const settings = (values: Readonly<Record<string, FieldValue>>, cpus: number) =>
   conntrackSettings(withDefaults(new Map(Object.entries(values))).conntrack, cpus)
 const timeouts = { nf_conntrack_tcp_timeout_established: 86_400, nf_conntrack_tcp_timeout_close_wait: 3600 }
 
-describe('the settings of connection tracking', () => {
+describe('conntrackSettings', () => {
   it.each([
-    ['grow with the CPUs', {}, 8, { nf_conntrack_max: 262_144, ...timeouts }],
-    ['have a floor', {}, 2, { nf_conntrack_max: 131_072, ...timeouts }],
+    ['scales nf_conntrack_max with 8 CPUs', {}, 8, { nf_conntrack_max: 262_144, ...timeouts }],
+    ['raises nf_conntrack_max to the default minimum with 2 CPUs', {}, 2, { nf_conntrack_max: 131_072, ...timeouts }],
     [
-      'keep a minimum above the ceiling',
+      'uses a conntrack.min above the cap with 2 CPUs',
       { 'conntrack.min': 2_097_152 },
       2,
       { nf_conntrack_max: 2_097_152, ...timeouts },
     ],
-    ['keep that minimum on many CPUs too', { 'conntrack.min': 3e6 }, 128, { nf_conntrack_max: 3e6, ...timeouts }],
-    ['have a ceiling', {}, 128, { nf_conntrack_max: 1_048_576, ...timeouts }],
-    ['leave the limit alone', { 'conntrack.maxPerCore': 0 }, 8, timeouts],
     [
-      'leave timeouts of 0 alone and can be liberal',
+      'uses a conntrack.min above the cap with 128 CPUs',
+      { 'conntrack.min': 3e6 },
+      128,
+      { nf_conntrack_max: 3e6, ...timeouts },
+    ],
+    ['caps nf_conntrack_max at 1,048,576 with 128 CPUs', {}, 128, { nf_conntrack_max: 1_048_576, ...timeouts }],
+    ['omits nf_conntrack_max when maxPerCore is 0', { 'conntrack.maxPerCore': 0 }, 8, timeouts],
+    [
+      'omits a timeout of 0, and sets tcpBeLiberal and the UDP timeout',
       { 'conntrack.tcpEstablishedTimeout': 0, 'conntrack.tcpBeLiberal': true, 'conntrack.udpTimeout': 30_000 },
       8,
       {
@@ -34,19 +39,21 @@ describe('the settings of connection tracking', () => {
     ],
   ])('%s', (_what, values, cpus, wanted) => expect(settings(values as never, cpus)).toEqual(wanted))
 
-  it('ask for a hash table of a quarter of the limit', () => {
+  it('grows the hash table only if it is below a quarter of the limit', () => {
     expect([wantedHashSize(262_144, 65_535), wantedHashSize(262_144, 65_536)]).toEqual([65_536, undefined])
   })
 })
 
-describe('the list of online CPUs', () => {
+describe('countCpus', () => {
   it.each([
     ['0', 1],
     ['0-3\n', 4],
     ['0-3,8,10-11', 7],
     ['', undefined],
     ['none', undefined],
-  ])('%j', (list, wanted) => expect(countCpus(list)).toBe(wanted))
+  ])('counts the CPUs in %j, or gives undefined if it is not a CPU list', (list, wanted) =>
+    expect(countCpus(list)).toBe(wanted),
+  )
 })
 
 it.each([
@@ -54,7 +61,7 @@ it.each([
   [999, true],
   [1000, false],
   [2000, false],
-])('with a table of %s entries, raises it to 1,000: %s', (present, isRaised) => {
+])('with a current nf_conntrack_max of %s, sets it to 1,000: %s', (present, isRaised) => {
   expect(planSysctls({ nf_conntrack_max: 1000, nf_conntrack_udp_timeout: 30 }, present)).toEqual([
     ...(isRaised ? [['net/netfilter/nf_conntrack_max', 1000]] : []),
     ['net/netfilter/nf_conntrack_udp_timeout', 30],
@@ -67,7 +74,7 @@ it.each([
   [{ mode: 'nftables', nodePortAddresses: ['0.0.0.0/0'] }, [4], false],
   [{ 'iptables.localhostNodePorts': false }, [4], false],
   [{ nodePortAddresses: ['192.0.2.0/24'] }, [4], false],
-])('with %j and the families %j, routes 127.0.0.0/8: %s', (values, families, expected) => {
+])('with %j and the families %j, needs route_localnet: %s', (values, families, expected) => {
   expect(
     needsRouteLocalnet(withDefaults(new Map(Object.entries(values))), detectNodeIps([], '0.0.0.0'), families),
   ).toBe(expected)

@@ -1,5 +1,6 @@
 // Checks the incremental builder against a fresh build. After any sequence of changes, the planned transactions must
 // give the same table, and a model of the kernel must accept each of them.
+// Files covered here: 'build-table', 'shared-content', 'changes', 'diff-tables', 'nft-load-model', 'changing-cluster'.
 
 import { parseCidr } from '@kubewire/kube-model'
 import fc from 'fast-check'

@@ -1,4 +1,5 @@
 // Compares a kernel listing with the desired table, as a full sync and the audit do.
+// Files covered here: 'parse-listing', 'diff-listing', 'list-table'.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'

@@ -90,18 +90,8 @@ describe('nftables mode', () => {
     ['10.244.1.3', '10.96.200.1:80', 'drop', 'an unallocated cluster IP is dropped'],
     ['10.244.1.3', '10.96.4.8:80', 'reject', 'a service without endpoints is rejected'],
     ['203.0.113.9', '198.51.100.80:80', '10.244.1.6:8080', 'a client in the ranges reaches the local endpoint'],
-    [
-      'a client outside the ranges is dropped before DNAT',
-      '198.51.100.80:80',
-      'drop',
-      'another is dropped before it is translated',
-    ],
-    [
-      'source ranges do not apply to NodePorts',
-      '192.0.2.11:30080',
-      '10.244.1.6:8080',
-      'node ports are not guarded by the ranges',
-    ],
+    ['198.51.100.9', '198.51.100.80:80', 'drop', 'a client outside the ranges is dropped before DNAT'],
+    ['198.51.100.9', '192.0.2.11:30080', '10.244.1.6:8080', 'source ranges do not apply to NodePorts'],
     [
       '192.0.2.11',
       '192.0.2.11:30080',
@@ -109,10 +99,10 @@ describe('nftables mode', () => {
       'the node itself may use every endpoint',
     ],
     [
-      'a new client of a Service with affinity may reach any endpoint',
+      '10.244.1.3',
       '10.96.4.9:80',
       '10.244.1.9:8080, 10.244.2.9:8080',
-      'affinity starts with any endpoint',
+      'a new client of a Service with affinity may reach any endpoint',
     ],
   ])('%s → %s gives %s: %s', (from, to, wanted) => expect(lands(from, to)).toBe(wanted))
 })

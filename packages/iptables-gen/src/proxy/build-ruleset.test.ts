@@ -1,5 +1,6 @@
 // Checks the incremental builder against a fresh build. After any sequence of changes, both must give the same ruleset,
 // the planned transactions must produce it, and every Service must work between any two transactions.
+// Files covered here: 'part-table', 'service-rules', 'frames', 'tally', 'diff-table', 'restore-model', 'build-ruleset'.
 
 import { type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import fc from 'fast-check'

@@ -3,18 +3,18 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { hashName } from './hash.ts'
 
-describe('hashed names', () => {
+describe('hashName', () => {
   it.each([
     ['ns1/svc1:p80tcp', 'XPGD46QRK7WJZT7O'],
     ['ns1/svc1:p80tcp10.180.0.1:80', 'SXIVWICOYRO3J4NJ'],
     ['six/web:httptcp[fd00:244:0:1::140]:8080', 'HYKP2WDP6WHWN4V5'],
     ['default/kubernetes:httpstcp', 'NPX46M4PTMTKRN6Y'],
-  ])('%s', (text, name) => {
+  ])('hashes %s to the same name as kube-proxy', (text, name) => {
     expect(hashName(text, 16)).toBe(name)
     expect(hashName(text, 16, (one) => hash('sha256', one, 'binary'))).toBe(name)
   })
 
-  it('are the same with a digest of the platform, whatever the letters', () => {
+  it("gives the same name with Node's SHA-256 for any Unicode text", () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 400 })
     fc.assert(
       fc.property(text, (one) => {

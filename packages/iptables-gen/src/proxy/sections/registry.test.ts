@@ -1,4 +1,6 @@
 // Runs the packet tables against the generated rules, and checks the rule order. Files covered here: 'cluster-ip',
+// 'endpoint-chains', 'external-ip', 'forward', 'health-check', 'load-balancer', 'localnet-guard', 'masquerade',
+// 'no-endpoints', 'node-port', 'section', 'source-ranges', 'traffic-policy'.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
