@@ -6,6 +6,7 @@ export const cliProblemCodes = {
   CLI_ASSUMED_ENDPOINTS:
     'A Service has no EndpointSlice. Endpoints are inferred from Pods, workloads or the v1 Endpoints of the same name.',
   CLI_COREFILE: 'The Corefile is invalid, so `kubewire ui` cannot trace DNS queries.',
+  CLI_DUPLICATE_KEY: 'A YAML or JSON mapping repeats a key with another value. The last value is used, as by kubectl.',
   CLI_DUPLICATE_OBJECT: 'Two documents define the same kind, namespace and name. The last definition is used.',
   CLI_NOT_OURS: 'An Ingress has no class, or the class of another controller. It is ignored.',
   CLI_NOT_RENDERED: 'No kustomization of a directory renders. Their bases are read without the overlays.',

@@ -1,7 +1,7 @@
 // YAML or JSON text → objects and problems with file and line.
 
 import { decodeDocuments } from './decode/decode-documents.ts'
-import type { FieldPath } from './decode/document.ts'
+import type { FieldPath, RepeatedKey } from './decode/document.ts'
 import { pasteHint } from './decode/paste-hint.ts'
 import type { KubeObject } from './objects/meta.ts'
 import type { Position, Problem } from './problem.ts'
@@ -19,6 +19,12 @@ export interface ManifestObject {
   readonly position: Position
   /** The position of the field at a path, or of its nearest existing parent. */
   readonly positionOf: (path: FieldPath) => Position
+  /** The keys that are repeated with another value, if there are any. The object has the last value. */
+  readonly duplicateKeys?: readonly {
+    readonly path: FieldPath
+    readonly position: Position
+    readonly earlier: Position
+  }[]
 }
 
 /** What a manifest file holds. */
@@ -47,9 +53,17 @@ export function parseManifests(text: string, fileName: string): Manifests {
       continue
     }
     const { offsetOf } = document
-    for (const { item, way } of flattenLists(document.value, [])) {
+    const items = flattenLists(document.value, [])
+    const repeated = groupByItem(document.repeatedKeys?.() ?? [], items)
+    for (const { item, way } of items) {
+      const duplicateKeys = repeated.get(way.join())?.map(({ path, offset, earlierOffset }) => ({
+        path,
+        position: positionAt(offset),
+        earlier: positionAt(earlierOffset),
+      }))
+      const positionOf = (path: FieldPath): Position => positionAt(offsetOf([...way, ...path]))
       if (isKubeObject(item))
-        placed.push({ object: item, position, positionOf: (path) => positionAt(offsetOf([...way, ...path])) })
+        placed.push({ object: item, position, positionOf, ...(duplicateKeys && { duplicateKeys }) })
       else
         problems.push(manifestProblem('MODEL_NOT_AN_OBJECT', 'expected an object with apiVersion and kind', position))
     }
@@ -93,6 +107,23 @@ function flattenLists(value: unknown, way: FieldPath): readonly { readonly item:
       ? { apiVersion, kind: kind.slice(0, -'List'.length), ...item }
       : item
   return items.flatMap((item, at) => flattenLists(typed(item), [...way, 'items', at]))
+}
+
+/** The keys by the path of their item, and relative to it. Those of a `List` itself go to its first item. */
+function groupByItem(
+  keys: readonly RepeatedKey[],
+  items: readonly { readonly way: FieldPath }[],
+): ReadonlyMap<string, readonly RepeatedKey[]> {
+  const groups = new Map<string, RepeatedKey[]>()
+  const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ way }) => way.join()))
+  for (const key of keys) {
+    const depth = key.path.findIndex((_, at) => itemPaths.has(key.path.slice(0, at).join()))
+    const itemPath = (depth < 0 ? (items[0]?.way ?? []) : key.path.slice(0, depth)).join()
+    const group = groups.get(itemPath) ?? []
+    group.push({ ...key, path: key.path.slice(Math.max(depth, 0)) })
+    groups.set(itemPath, group)
+  }
+  return groups
 }
 
 function manifestProblem(code: string, message: string, position: Position): Problem {

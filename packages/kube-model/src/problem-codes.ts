@@ -3,6 +3,10 @@
 /** What each code means, one line each; `docs/errors.md` is generated from it. */
 export const modelProblemCodes = {
   MODEL_ASSUMED: 'The objects have Namespaces or IngressClasses, but lack one that is in use. It is assumed to exist.',
+  MODEL_DUPLICATE_KEY:
+    'A YAML or JSON mapping repeats a key with another value. The last value is used, as by kubectl.',
+  MODEL_DUPLICATE_OBJECT:
+    'Two objects of the same kind, namespace and name differ. The last one is used, as by `kubectl apply`.',
   MODEL_FIELD_TYPE:
     'A field has the wrong type or is not one of its allowed values, such as an annotation that is not a string; or the kind or API version does not exist. The object is skipped.',
   MODEL_FIELD_UNKNOWN:

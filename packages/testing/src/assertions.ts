@@ -8,14 +8,66 @@ import { requestMatchers } from '@kubewire/nginx-gen/testing'
 import type { ClusterUnderTest } from './load-cluster.ts'
 import { toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 
-/** All matchers, for jest: `expect.extend(matchers)`. */
-export const matchers: typeof dnsMatchers &
-  typeof packetMatchers &
-  typeof requestMatchers & {
-    readonly toReach: typeof toReach
-    readonly toIsolate: typeof toIsolate
-    readonly toRequireLogin: typeof toRequireLogin
-  } = {
+/**
+ * All matchers, for jest. Importing this package declares their types. With vitest, import `@kubewire/testing/vitest`.
+ *
+ * A matcher throws, also under `.not`, for a malformed argument, an unknown name, or an answer that the input cannot decide.
+ *
+ * @example
+ * expect.extend(matchers)
+ * expect(loadCluster('k8s/')).toServe('https://shop.example.org/api', 'svc/shop/api:80')
+ */
+export const matchers: {
+  /**
+   * Asserts the reply of cluster DNS to the query `NAME. TYPE`. It must be awaited. The expectation is the object whose
+   * addresses are the answer, a response code such as `NXDOMAIN`, or the records in any order.
+   *
+   * @example
+   * await assertThat(cluster).toAnswer('api.shop.svc.cluster.local. A', 'svc/shop/api')
+   */
+  readonly toAnswer: typeof dnsMatchers.toAnswer
+  /**
+   * Asserts where kube-proxy's rules send a new connection, without NetworkPolicy. The client is a workload, a Pod, an
+   * address or `node`. It lands on workloads or `ADDRESS:PORT`, separated by spaces, or is `rejected`, `dropped` or
+   * `untouched`.
+   *
+   * @example
+   * assertThat(cluster).toDeliver('deploy/shop/web', 'svc/shop/api:80', 'deploy/shop/api:8080')
+   */
+  readonly toDeliver: typeof packetMatchers.toDeliver
+  /**
+   * Asserts what the ingress controller does with `[METHOD] URL`. The answer is a backend, optionally followed by the path
+   * that it receives; a status such as `404`; a redirect such as `308 https://…`; or `refused`.
+   *
+   * @example
+   * assertThat(cluster).toServe('https://shop.example.org/api/cups', 'svc/shop/api:80 /cups')
+   */
+  readonly toServe: typeof requestMatchers.toServe
+  /**
+   * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes; with `.not`, that it
+   * certainly fails. It must be awaited. The client is a workload, a Pod, an address, or `''` for the internet.
+   *
+   * @example
+   * await assertThat(cluster).toReach('deploy/shop/web', 'svc/shop/db:5432')
+   */
+  readonly toReach: typeof toReach
+  /**
+   * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or route. Use it
+   * for security rules: `.not.toReach` checks only one connection.
+   *
+   * @example
+   * assertThat(cluster).toIsolate('deploy/shop/web', 'sts/shop/db')
+   */
+  readonly toIsolate: typeof toIsolate
+  /**
+   * Asserts that a URL denies a client without a password, session or client certificate. Under `satisfy: any`, give the
+   * client's address as the option `from`.
+   *
+   * @example
+   * assertThat(cluster).toRequireLogin('https://shop.example.org/admin')
+   */
+  readonly toRequireLogin: typeof toRequireLogin
+} = {
   toReach,
   toIsolate,
   toRequireLogin,

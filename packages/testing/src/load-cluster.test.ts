@@ -124,3 +124,48 @@ it('reads an environment of kubewire.yaml, and rejects options that cannot apply
   expect(() => loadCluster(manifests, { env: 'production' })).toThrow('kubewire.yaml')
   expect(() => loadCluster(manifests, { values: ['a.yaml'] })).toThrow('the chart itself')
 })
+
+describe('objects and text', () => {
+  const service = (name, port = 80) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name },
+    spec: { ports: [{ port }] },
+  })
+  const yaml = (name, port = 80) =>
+    `apiVersion: v1\nkind: Service\nmetadata: { name: ${name} }\nspec: { ports: [{ port: ${port} }] }\n`
+  const namesOf = (source) => loadCluster(source).objects.map(({ metadata }) => metadata.name)
+
+  it.each([
+    ['nested arrays', [[service('a')], [[service('b')]]]],
+    ['YAML text', `${yaml('a')}---\n${yaml('b')}`],
+    ['text between objects', [[], service('a'), [yaml('b')]]],
+    ['bytes and one line of JSON', [Buffer.from(yaml('a')), JSON.stringify(service('b'))]],
+    [
+      'a list response in a Set',
+      new Set([{ kind: 'ServiceList', items: ['a', 'b'].map((name) => ({ ...service(name), kind: undefined })) }]),
+    ],
+  ])('loads %s', (_, source) => {
+    expect(namesOf(source)).toEqual(['a', 'b'])
+  })
+
+  it('uses the last definition, whether it is text or an object', () => {
+    const portOf = (source) => loadCluster(source).input.snapshot.services.get('a', 'default').spec.ports[0].port
+    expect([portOf([yaml('a', 1), service('a', 2)]), portOf([service('a', 2), yaml('a', 1)])]).toEqual([2, 1])
+  })
+
+  it('reads an existing path that looks like text as a path', () => {
+    const path = join(scratch, 'two\nlines.yaml')
+    writeFileSync(path, yaml('a'))
+    expect([namesOf(path), namesOf([[path]])]).toEqual([['a'], ['a']])
+  })
+
+  it.each([
+    ['a missing path', 'absent.yaml', 'absent.yaml'],
+    ['a path among objects', ['k8s/', service('a')], 'either paths or objects'],
+    ['text without an object', '# nothing\n', 'found none'],
+    ['invalid text, with its line', yaml('a', 'http'), 'manifests:4'],
+  ])('throws for %s', (_, source, message) => {
+    expect(() => loadCluster(source)).toThrow(message)
+  })
+})

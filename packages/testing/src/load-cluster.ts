@@ -1,8 +1,7 @@
 // A user's own files as the subject of every matcher.
 
-import { type ExplainOptions, type IngressOptions, type Input, InputError, readManifests } from '@kubewire/analysis'
+import { type ExplainOptions, type IngressOptions, type Input, InputError } from '@kubewire/analysis'
 import {
-  builtInVersions,
   corefileOf,
   findController,
   isReadKind,
@@ -14,12 +13,12 @@ import {
 } from '@kubewire/analysis/internal'
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
-import { type AnyObject, type KubeObject, printProblem, sortedObjects } from '@kubewire/kube-model'
-import { definedOptions, receivedObjects } from '@kubewire/kube-model/internal'
-import type { ManifestOptions } from '@kubewire/manifests'
-import { controllerOptionsIn, loadPaths, validateObject } from '@kubewire/manifests/internal'
+import { type KubeObject, type ObjectSource, printProblem, sortedObjects } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
+import { controllerOptionsIn } from '@kubewire/manifests/internal'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
 import { answerDoubt, servingDoubt } from './doubts.ts'
+import { readSource } from './read-source.ts'
 import { printNginx, printRules, printZones } from './snapshots.ts'
 
 /** How files are read, and the parts of the cluster that they do not describe. */
@@ -56,6 +55,7 @@ export interface LoadOptions {
 export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnderTest {
   /** What was read, for the functions of `@kubewire/analysis`. */
   readonly input: Input
+  /** The objects of the kinds that affect networking, as they were read. */
   readonly objects: readonly KubeObject[]
   /** The options that `toReach` passes to `explain`. */
   readonly explainOptions: ExplainOptions
@@ -74,18 +74,21 @@ export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnde
 /**
  * Reads manifest files, directories with their subdirectories, Helm charts and kustomizations. Charts and kustomizations
  * are rendered by the `helm` and `kubectl` on `PATH`. A directory that is itself a chart or kustomization is only
- * rendered; any other is read as with `-R`, so name one overlay to test one environment. It also takes objects, such as
- * those of cdk8s or client-node.
+ * rendered; any other is read as with `-R`, so name one overlay to test one environment.
+ *
+ * In place of paths it takes what the generators take: objects such as those of cdk8s or client-node, YAML or JSON text,
+ * and nested arrays of these. A string is text if it has a line break or starts with `{`, and no such path exists.
  *
  * @throws InputError when something cannot be read or rendered, an API server would reject it, or there is no object
  * @example
  * const cluster = loadCluster('k8s/overlays/production')
+ * const synthesized = loadCluster([Testing.synth(chart), readFileSync('ingress.yaml', 'utf8')])
  */
 export function loadCluster(
-  paths: string | URL | readonly (string | URL)[] | readonly AnyObject[],
+  paths: string | URL | readonly (string | URL)[] | ObjectSource,
   options: LoadOptions = {},
 ): ClusterUnderTest {
-  const { input, environment } = read(paths, options)
+  const { input, environment } = readSource(paths, options)
   if (environment === undefined) return clusterOf(input, options)
   const { complete: isComplete = false, networks } = environment
   return clusterOf(input, {
@@ -141,22 +144,5 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     routes: () => printRoutes(input, options.ingress),
     connections: () => printConnections(input, { isComplete }),
     nginxConfig: ({ host } = {}) => printNginx(front.model, host),
-  }
-}
-
-function read(source: Parameters<typeof loadCluster>[0], options: ManifestOptions): ReturnType<typeof loadPaths> {
-  const items: readonly unknown[] = [source].flat()
-  const isPath = (item: unknown): item is string | URL => typeof item === 'string' || item instanceof URL
-  if (items.every(isPath)) return loadPaths(items, options)
-  const { objects, problems } = receivedObjects(items as readonly AnyObject[])
-  if (problems.length > 0) throw new InputError(problems.map(printProblem).join('\n'))
-  // As text, they are checked like files, and client-node's dates become strings. Its list items have no apiVersion.
-  const text = objects
-    .map((object) =>
-      JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInVersions.get(object.kind ?? '') }),
-    )
-    .join('\n')
-  return {
-    input: readManifests([{ name: 'objects', text }], { namespace: options.namespace ?? '', validate: validateObject }),
   }
 }

@@ -12,7 +12,7 @@ export type ReachOptions = Pick<Question, 'method' | 'headers' | 'credentials'>
 /** The client, and the method and headers of its request. */
 export type LoginOptions = Pick<Question, 'from' | 'method' | 'headers'>
 
-/** The matcher `toReach`. */
+/** Passes if `explain` finds that the client reaches the destination. An uncertain verdict throws. */
 export async function toReach(
   cluster: ClusterUnderTest,
   from: string,
@@ -41,7 +41,7 @@ export async function toReach(
   return { pass: verdict === 'reaches', message }
 }
 
-/** The matcher `toRequireLogin`. It returns no promise, so a forgotten `await` cannot hide a failure. */
+/** Passes if the URL denies a client without credentials. It returns no promise, so a forgotten `await` cannot hide a failure. */
 export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: LoginOptions = {}): MatchResult {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (Object.keys(options).some((key) => !['from', 'method', 'headers'].includes(key)))
@@ -53,7 +53,7 @@ export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: 
   return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${found}` }
 }
 
-/** The matcher `toIsolate`. It returns no promise, so a forgotten `await` cannot hide a failure. */
+/** Passes if the client has no network path to the destination. It returns no promise, so a forgotten `await` cannot hide a failure. */
 export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): MatchResult {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (typeof from !== 'string' || typeof to !== 'string')

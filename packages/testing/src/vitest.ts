@@ -17,7 +17,7 @@ export interface ReachMatchers {
    */
   toReach(from: string, to: string, options?: ReachOptions): Promise<void>
   /**
-   * Asserts that a client has no way to the Pods of a Service or workload: on no port, and by no address, Ingress or
+   * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or
    * route. It throws, also with `.not`, if that is not known or if either end is not in the input.
    *
    * @param from - as for `toReach`

@@ -159,6 +159,46 @@ describe('a KubeConfig', () => {
     expect([tokensOf(requests), config.getCurrentContext()]).toEqual([['production'], current])
   })
 
+  it.each([
+    ['a frozen KubeConfig', (config) => Object.freeze(config)],
+    ['an object without getCurrentContext', (config) => Object.assign(config, { getCurrentContext: undefined })],
+  ])('connects to the named context of %s without switching it', async (_, adapt) => {
+    const { config, requests } = await connect({ user: { token: 'staging' } })
+    const current = config.currentContext
+    config.addUser({ name: 'other', token: 'production' })
+    config.addContext({ name: 'other', cluster: 'c', user: 'other' })
+    const kubeConfig = adapt(config)
+    await expect(connectCluster({ kubeConfig, context: 'absent' })).rejects.toMatchObject({ code: 'INF_CONNECT' })
+    for (const options of [{ kubeConfig, context: 'other' }, { kubeConfig }]) {
+      const cluster = await connectCluster(options)
+      onTestFinished(() => cluster.close())
+      await cluster.request(get)
+    }
+    expect([tokensOf(requests), config.currentContext]).toEqual([['production', 'staging'], current])
+  })
+
+  it("connects to the named context of the caller's own class with private fields", async () => {
+    const { config, requests } = await connect({ user: { token: 'staging' } })
+    config.addUser({ name: 'other', token: 'production' })
+    config.addContext({ name: 'other', cluster: 'c', user: 'other' })
+    class Wrapper {
+      #config = config
+      setCurrentContext(name) {
+        this.#config.setCurrentContext(name)
+      }
+      getCurrentCluster() {
+        return this.#config.getCurrentCluster()
+      }
+      applyToHTTPSOptions(options) {
+        return this.#config.applyToHTTPSOptions(options)
+      }
+    }
+    const cluster = await connectCluster({ kubeConfig: new Wrapper(), context: 'other' })
+    onTestFinished(() => cluster.close())
+    await cluster.request(get)
+    expect(tokensOf(requests)).toEqual(['production'])
+  })
+
   it('stays on its current context when the named one does not exist', async () => {
     const { config } = await connect({})
     const current = config.getCurrentContext()

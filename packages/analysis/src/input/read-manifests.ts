@@ -12,7 +12,7 @@ import {
 } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { parseFieldPath, receivedObject, withoutNulls } from '@kubewire/kube-model/internal'
+import { duplicateKeyProblems, parseFieldPath, receivedObject, withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
 import { isReadKind, typeFault } from './api-versions.ts'
 import { checkGatewayObject } from './gateway-input.ts'
@@ -98,7 +98,10 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
     const directory = directoryOf(file.name) + (cluster === undefined ? '' : ` for ${cluster}`)
     reading.placed.push({ ...placed, object, directory, cluster })
   }
-  if (!isTemplate) for (const problem of problems) reading.problems.push(problem)
+  if (isTemplate) return
+  for (const problem of problems) reading.problems.push(problem)
+  // In this package, a MODEL_ code means that input could not be read.
+  for (const problem of duplicateKeyProblems(placed)) reading.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
 }
 
 function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
@@ -124,9 +127,17 @@ function checkObject(placed: ManifestObject, { validate }: ReadOptions): Checked
 }
 
 function inRealFile(placed: ManifestObject, { locate }: ManifestFile): ManifestObject {
-  return locate === undefined
-    ? placed
-    : { ...placed, position: locate(placed.position.line), positionOf: (path) => locate(placed.positionOf(path).line) }
+  if (locate === undefined) return placed
+  return {
+    ...placed,
+    position: locate(placed.position.line),
+    positionOf: (path) => locate(placed.positionOf(path).line),
+    duplicateKeys: (placed.duplicateKeys ?? []).map(({ path, position, earlier }) => ({
+      path,
+      position: locate(position.line),
+      earlier: locate(earlier.line),
+    })),
+  }
 }
 
 function inNamespace(object: KubeObject, namespace: string | undefined): KubeObject {

@@ -6,6 +6,7 @@ import type { RuleFinding } from './rule-finding.ts'
 
 /** Name in place of a rule's, for each code. */
 const names: { readonly [code: string]: string } = {
+  CLI_DUPLICATE_KEY: 'duplicate-key',
   CLI_DUPLICATE_OBJECT: 'duplicate-object',
   CLI_NOT_RENDERED: 'unreadable-input',
   CLI_OBJECT_SHAPE: 'unreadable-input',

@@ -6,7 +6,6 @@ import { misspeltOptions } from '@kubewire/kube-model/internal'
 import {
   assumeNamespaces,
   completeProblems,
-  findInvalid,
   indexObjects,
   type ReadObjects,
   readObjects,
@@ -113,7 +112,7 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
 export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
   const before = previous && memories.get(previous)
-  const input = readObjects(objects, options, { findInvalid }, before?.input)
+  const input = readObjects(objects, options, {}, before?.input)
   const assumed = before && input.hasSameNames ? before.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumed), before?.snapshot)
   const indexes = new KeptIndexes(snapshot, before?.indexes)

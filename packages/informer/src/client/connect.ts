@@ -14,6 +14,8 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
   /**
    * A `KubeConfig` of client-node that is loaded already; `path`, `text` and `server` are then ignored. `context` does not
    * change its current context.
+   * Only an implementation of your own that keeps its context in a closure, a private field or another object is
+   * switched; pass a separate instance of it.
    */
   readonly kubeConfig?: LoadedKubeConfig
 }

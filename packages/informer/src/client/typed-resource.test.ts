@@ -53,6 +53,17 @@ it('takes a class of another copy of client-node, and no other class of that nam
   expect(() => typedResource(class V1Pod {}, 'v1')).toThrow('@kubernetes/client-node')
 })
 
+it('keeps newer nested fields for a class of another copy of client-node', () => {
+  const status = { declaredFeatures: ['A'], conditions: [{ lastHeartbeatTime: time, newer: 1, empty: null }] }
+  const statusOf = (model) => projectObject(typedResource(model, 'v1'), { metadata, status }).status
+  const lastHeartbeatTime = new Date(time)
+  expect(statusOf(class V1Node extends k8s.V1Node {})).toEqual({
+    declaredFeatures: ['A'],
+    conditions: [{ lastHeartbeatTime, newer: 1 }],
+  })
+  expect(statusOf(k8s.V1Node)).toEqual({ conditions: [{ lastHeartbeatTime }] })
+})
+
 it('keeps the types true where client-node does not', () => {
   const renewTime = '2026-01-02T03:04:05.678000Z'
   const lease = projectObject(typedResource(k8s.V1Lease, 'coordination.k8s.io/v1'), { metadata, spec: { renewTime } })

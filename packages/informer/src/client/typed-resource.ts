@@ -13,6 +13,8 @@ interface ModelClass<T> {
  * A built-in kind, with objects as client-node's API returns and takes them: timestamps are `Date`s, and fields that its
  * model lacks are dropped. Call it once for each kind, since a factory shares informers by this value.
  *
+ * With a class of another version of client-node, nested fields that client-node 1.4 lacks are kept as JSON.
+ *
  * @throws Error when `model` is not a kind of that API version
  * @example
  * ```ts
@@ -44,12 +46,14 @@ export function typedResource(
 ): Resource<KubeObject> {
   if (typeof given === 'function') {
     if (!isModel(given)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
-    return transformed(builtInResource(given, apiVersion), (object) => toModel(given, object))
+    // Nested objects are built from our copy of client-node, whose models may lack fields that the caller's have.
+    const keepsUnknown = ![...exported.values()].includes(given)
+    return transformed(builtInResource(given, apiVersion), (object) => toModel(given, object, keepsUnknown))
   }
   const { kind, plural, isNamespaced = true } = given
   return transformed(defineResource({ ...splitVersion(given.apiVersion), kind, plural, isNamespaced }), (object) => ({
     ...object,
-    metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}),
+    metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}, false),
   }))
 }
 
@@ -87,26 +91,36 @@ function pluralOf(kind: string): string {
 const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
 
 /** client-node does not export its deserializer, which also leaves each `V1MicroTime` a string. */
-function toModel<T extends object>(model: ModelClass<T>, json: object): T {
+function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown: boolean): T {
   const instance = new model()
   for (const { name, baseName, type } of model.getAttributeTypeMap()) {
     const value: unknown = Reflect.get(json, baseName) ?? (requiredLists.includes(type) ? [] : undefined)
-    if (value !== undefined) Reflect.set(instance, name, toField(value, type))
+    if (value !== undefined) Reflect.set(instance, name, toField(value, type, keepsUnknown))
   }
   return instance
 }
 
-function toField(value: unknown, type: string): unknown {
+function toField(value: unknown, type: string, keepsUnknown: boolean): unknown {
   if (typeof value === 'string' && type === 'V1MicroTime') return new clientNode.V1MicroTime(value)
   if (typeof value === 'string' && type === 'Date') return new Date(value)
   if (typeof value !== 'object' || value === null) return value
   const itemType = /^Array<(.+)>$/.exec(type)?.[1]
-  if (itemType !== undefined && Array.isArray(value)) return value.map((item) => toField(item, itemType))
+  if (itemType !== undefined && Array.isArray(value)) return value.map((item) => toField(item, itemType, keepsUnknown))
   const entryType = /^\{ \[key: string\]: (.+); \}$/.exec(type)?.[1]
   if (entryType !== undefined)
-    return Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, toField(entry, entryType)]))
+    return Object.fromEntries(
+      Object.entries(value).map(([key, entry]) => [key, toField(entry, entryType, keepsUnknown)]),
+    )
   const model = exported.get(type)
-  return isModel(model) ? toModel(model, value) : value
+  if (!isModel(model)) return value
+  const instance = toModel(model, value, keepsUnknown)
+  return keepsUnknown ? Object.assign(instance, unknownFields(model, value)) : instance
+}
+
+function unknownFields(model: ModelClass<object>, json: object): object {
+  const known = model.getAttributeTypeMap()
+  const isKnown = (key: string): boolean => key === '__proto__' || known.some(({ baseName }) => baseName === key)
+  return Object.fromEntries(Object.entries(json).filter(([key, value]) => value !== null && !isKnown(key)))
 }
 
 function isModel(value: unknown): value is ModelClass<object> {

@@ -3,6 +3,13 @@
 /** The path to a value: keys, and indexes of list elements. */
 export type FieldPath = readonly (string | number)[]
 
+/** The last occurrence of a key, and an earlier one that has another value. */
+export interface RepeatedKey {
+  readonly path: FieldPath
+  readonly offset: number
+  readonly earlierOffset: number
+}
+
 /** One document of a text, or why it cannot be read. Offsets count from the start of the text. */
 export type DecodedDocument =
   | {
@@ -10,6 +17,8 @@ export type DecodedDocument =
       readonly offset: number
       /** Where a field starts, or its nearest ancestor that exists. Computed on demand. */
       readonly offsetOf: (path: FieldPath) => number
+      /** The keys that a mapping repeats with another value. Computed on demand. */
+      readonly repeatedKeys?: () => readonly RepeatedKey[]
     }
   | { readonly error: string; readonly offset: number }
 

@@ -1,7 +1,8 @@
 // One JSON object or several in a row, as jq prints them. `JSON.parse` makes the values; this file only finds where
 // they begin and end, so that no syntax tree is kept for a large dump.
 
-import { type DecodedDocument, type FieldPath, manifestLimits, tooDeep } from './document.ts'
+import { type DecodedDocument, type FieldPath, manifestLimits, type RepeatedKey, tooDeep } from './document.ts'
+import { repeatedYamlKeys } from './yaml-stream.ts'
 
 /** The documents of a JSON stream; the first error ends it. */
 export function decodeJsonStream(text: string): readonly DecodedDocument[] {
@@ -12,7 +13,12 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
     try {
       const end = endOfValue(text, offset)
       const value: unknown = JSON.parse(text.slice(offset, end))
-      documents.push({ value, offset, offsetOf: (path) => offsetOf(text, offset, path, members) })
+      documents.push({
+        value,
+        offset,
+        offsetOf: (path) => offsetOf(text, offset, path, members),
+        repeatedKeys: () => repeatedKeys(text.slice(offset, end), offset, value),
+      })
       at = skipBlanks(text, end)
     } catch (error) {
       return [...documents, { error: (error as Error).message, offset }]
@@ -86,4 +92,26 @@ function skipBlanks(text: string, start: number): number {
   let at = start
   while (text.charCodeAt(at) <= 32) at++
   return at
+}
+
+/** A text with more colons than its value has keys repeats a key. Only then is it parsed again, as YAML. */
+function repeatedKeys(text: string, start: number, value: unknown): readonly RepeatedKey[] {
+  let colons = 0
+  for (let at = 0; at < text.length; at++) {
+    if (text[at] === '"') at = endOfString(text, at) - 1
+    else if (text[at] === ':') colons++
+  }
+  if (colons === countKeys(value)) return []
+  try {
+    return repeatedYamlKeys(text, start)
+  } catch {
+    // Valid JSON stays readable where the YAML parser is stricter.
+    return []
+  }
+}
+
+function countKeys(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0
+  const items = Object.values(value)
+  return items.reduce((sum: number, item) => sum + countKeys(item), Array.isArray(value) ? 0 : items.length)
 }

@@ -3,8 +3,10 @@
 import { type LoadOptions, load } from 'js-yaml'
 import type { FieldPath } from './document.ts'
 
-interface YamlNode {
+/** A key, value or list item, with its offsets. */
+export interface YamlNode {
   readonly start: number
+  end: number
   readonly children: YamlNode[]
   value?: unknown
 }
@@ -40,16 +42,18 @@ export function skipComments(text: string, start: number): number {
   return at
 }
 
-function parseTree(text: string, options: LoadOptions): YamlNode {
-  const root: YamlNode = { start: 0, children: [] }
+/** The syntax tree of a document that is known to parse. */
+export function parseTree(text: string, options: LoadOptions): YamlNode {
+  const root: YamlNode = { start: 0, end: text.length, children: [] }
   const open = [root]
   root.value = load(text, {
     ...options,
     listener: (event, { position, result }) => {
-      if (event === 'open') open.push({ start: position, children: [] })
+      if (event === 'open') open.push({ start: position, end: position, children: [] })
       else {
         const node = open.pop() as YamlNode
         node.value = result
+        node.end = position
         open.at(-1)?.children.push(node)
       }
     },
@@ -57,8 +61,8 @@ function parseTree(text: string, options: LoadOptions): YamlNode {
   return root
 }
 
-// The parser tries each node as the first key of a mapping, and then reports it twice.
-function unwrap(node: YamlNode): YamlNode {
+/** The parser tries each node as the first key of a mapping, and then reports it twice. */
+export function unwrap(node: YamlNode): YamlNode {
   const [first] = node.children
   return first !== undefined && first.value === node.value ? unwrap(first) : node
 }

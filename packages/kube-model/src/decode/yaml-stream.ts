@@ -2,9 +2,11 @@
 // Source: k8s.io/apimachinery pkg/util/yaml (YAMLReader), sigs.k8s.io/yaml (YAMLToJSON).
 
 import { type LoadOptions, load, YAMLException } from 'js-yaml'
-import { type DecodedDocument, manifestLimits, tooDeep } from './document.ts'
+import { deepEqual } from '../deep-equal.ts'
+import { type DecodedDocument, manifestLimits, type RepeatedKey, tooDeep } from './document.ts'
 import { goYamlSchema, mergeKeyPrefix } from './go-yaml-schema.ts'
-import { skipComments, yamlOffsets } from './yaml-offsets.ts'
+import { findRepeatedKeys } from './repeated-keys.ts'
+import { parseTree, skipComments, yamlOffsets } from './yaml-offsets.ts'
 
 // `json`: of duplicate keys the last one wins.
 const options = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.maxDepth } as LoadOptions
@@ -36,9 +38,15 @@ interface Budget {
 function decodeDocument(text: string, start: number, budget: Budget): DecodedDocument {
   const offset = start + skipComments(text, 0)
   try {
-    const value = toJson(load(text, options), 0, budget)
+    const { loaded, hasRepeatedKey } = loadDocument(text)
+    const value = toJson(loaded, 0, budget)
     const offsetOf = yamlOffsets(text, options)
-    return { value, offset, offsetOf: (path) => (path.length === 0 ? offset : start + offsetOf(path)) }
+    return {
+      value,
+      offset,
+      offsetOf: (path) => (path.length === 0 ? offset : start + offsetOf(path)),
+      ...(hasRepeatedKey && { repeatedKeys: () => repeatedYamlKeys(text, start, budget) }),
+    }
   } catch (error) {
     // An alias bomb has used up the budget of the documents after it.
     budget.nodes = Math.max(budget.nodes, 10_000)
@@ -46,6 +54,34 @@ function decodeDocument(text: string, start: number, budget: Budget): DecodedDoc
     const position = Math.min(error.mark?.position ?? 0, text.trimEnd().length)
     return { error: error.reason.includes('maxDepth') ? tooDeep : error.reason, offset: start + position }
   }
+}
+
+/** Without `json`, js-yaml rejects a repeated key. So other valid documents are parsed only once. */
+function loadDocument(text: string): { readonly loaded: unknown; readonly hasRepeatedKey: boolean } {
+  try {
+    return { loaded: load(text, { ...options, json: false }), hasRepeatedKey: false }
+  } catch {
+    return { loaded: load(text, options), hasRepeatedKey: true }
+  }
+}
+
+/**
+ * The keys that a document repeats with another value.
+ *
+ * @param start - the offset of the document in its stream
+ * @param budget - what is left for aliases, which may also expand in a value that was overridden
+ */
+export function repeatedYamlKeys(text: string, start: number, budget: Budget = { nodes: 0 }): readonly RepeatedKey[] {
+  budget.nodes = Math.max(budget.nodes, 0) + 2 * text.length
+  const isEqual = (a: unknown, b: unknown): boolean => {
+    try {
+      return deepEqual(toJson(a, 0, budget), toJson(b, 0, budget))
+    } catch {
+      // The last value has been converted before, so the earlier one is different or too large.
+      return false
+    }
+  }
+  return findRepeatedKeys(parseTree(text, options), text, start, isEqual)
 }
 
 /** Expands aliases and merges. */

@@ -1,4 +1,4 @@
-// The API server's checks of values. They add about 22 kB to a bundle, so each generator passes them in or does without.
+// The API server's checks of values.
 
 import type { ApiObject } from '../api/api-object.ts'
 import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'

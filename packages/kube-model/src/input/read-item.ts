@@ -11,6 +11,7 @@ import { withDefaultNamespace } from '../objects/scope.ts'
 import { type Problem, quoteFound } from '../problem.ts'
 import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
 import { isNamesake } from '../snapshot.ts'
+import { findInvalid } from './invalid-values.ts'
 import { type Fault, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
 
@@ -32,7 +33,6 @@ export type FindProtections = (decoded: Decoded, given: KubeObject) => Protectio
 /** What a generator looks for in each object. */
 export interface Checks {
   readonly findProtections?: FindProtections
-  readonly findInvalid?: (stored: KubeObject, decoded: Decoded) => readonly Problem[]
 }
 
 /** An object, or the text of a document, that could not be read. It may have been a protection. */
@@ -58,7 +58,7 @@ export interface Reading {
 }
 
 /** @param at - its place in the source, which names it if nothing else does */
-export function readItem(item: Item, at: number, { findProtections, findInvalid }: Checks): Reading {
+export function readItem(item: Item, at: number, { findProtections }: Checks): Reading {
   const given = typedObject(item)
   const kind = kindOf(given)
   const meant = meantKind(kind, given.apiVersion)
@@ -98,7 +98,7 @@ export function readItem(item: Item, at: number, { findProtections, findInvalid 
     }
   }
   const stored = withApiDefaults(withDefaultNamespace(object))
-  const invalid = findInvalid?.(stored, decoded) ?? []
+  const invalid = findInvalid(stored, decoded)
   return { item, identity: identityOf(stored), object: stored, problems, invalid, isProtected }
 }
 

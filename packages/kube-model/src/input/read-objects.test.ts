@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseManifests } from '../manifest.ts'
 import { snapshotOf } from '../snapshot.ts'
-import { findInvalid, readObjects as readWithChecks } from './read-objects.ts'
-
-const readObjects = (source, options) => readWithChecks(source, options, { findInvalid })
+import { readObjects } from './read-objects.ts'
 
 const item = { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
 const web = { apiVersion: 'v1', kind: 'Service', ...item }

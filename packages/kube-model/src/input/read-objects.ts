@@ -7,6 +7,7 @@ import type { ClassOptions } from '../infer/assume-classes.ts'
 import { assumeObjects } from '../infer/assume-objects.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
+import { duplicateObjectProblem } from './duplicates.ts'
 import type { ObjectSource } from './object-source.ts'
 import { type Checks, type Reading, readItem, type Unread } from './read-item.ts'
 import { type Item, isSameItem, type ParsedText, sourceItems } from './source-items.ts'
@@ -15,7 +16,6 @@ export type { Decoded } from '../api/decode-fields.ts'
 export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
-export { findInvalid } from './invalid-values.ts'
 export { lostProtections } from './lost-protections.ts'
 export { type Fault, meantField } from './object-faults.ts'
 export type { FindProtections, Protections, Unread } from './read-item.ts'
@@ -60,14 +60,15 @@ export function readObjects(
   const invalid: Problem[] = []
   const skipped: Reading[] = []
   for (const reading of readings) {
-    if (reading.problems.length + reading.invalid.length > 0) {
-      for (const problem of reading.problems) problems.push(problem)
-      for (const problem of reading.invalid) invalid.push(problem)
-      // As in a cluster, a version that is rejected does not take away the protection of the one before it.
-      const isRejected = reading.invalid.length > 0 || reading.problems.some(({ code }) => code.startsWith('MODEL_'))
-      if (isRejected && !reading.isProtected && latest.get(reading.identity)?.isProtected) continue
-      if (reading.unread !== undefined) skipped.push(reading)
-    }
+    for (const problem of reading.problems) problems.push(problem)
+    for (const problem of reading.invalid) invalid.push(problem)
+    const earlier = latest.get(reading.identity)
+    // As in a cluster, a version that is rejected does not remove the protection of the one before it.
+    const isUsed = !(earlier?.isProtected && !reading.isProtected && isRejected(reading))
+    const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
+    if (duplicate) problems.push(duplicate)
+    if (!isUsed) continue
+    if (reading.unread !== undefined) skipped.push(reading)
     latest.set(reading.identity, reading)
   }
   const [objects, others]: [KubeObject[], KubeObject[]] = [[], []]
@@ -108,6 +109,10 @@ function replacedObjects(before: ReadObjects, readings: readonly Reading[]): rea
   return objects
 }
 
+function isRejected({ invalid, problems }: Reading): boolean {
+  return invalid.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
+}
+
 function readItems(items: readonly Item[], known: readonly Reading[], checks: Checks): Reading[] {
   const moved = new Map<unknown, Reading>()
   const inPlace = known.map((reading, at) => {
@@ -125,7 +130,8 @@ function readItems(items: readonly Item[], known: readonly Reading[], checks: Ch
 
 /** The problems of a call, then the invalid values that none of them names. Those of objects in a text get their line. */
 export function completeProblems({ invalid, readings }: ReadObjects, found: readonly Problem[]): readonly Problem[] {
-  const byObject = groupBy(invalid.length === 0 ? [] : found, ({ object }) => printRef(object))
+  const aboutValues = found.filter(({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT')
+  const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
   const isNamed = ({ object, path }: Problem): boolean =>
     (byObject.get(printRef(object)) ?? []).some(
       (other) =>

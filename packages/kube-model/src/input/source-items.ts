@@ -3,6 +3,7 @@
 import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
+import { duplicateKeyProblems } from './duplicates.ts'
 import type { ObjectSource } from './object-source.ts'
 
 /** One object as it was given. */
@@ -42,6 +43,8 @@ export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = [
     else if (Symbol.iterator in source) addAll(source)
     else if (isParsed(source)) {
       for (const problem of source.problems) problems.push(problem)
+      for (const placed of source.placed ?? [])
+        if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
       const places = new Map(source.placed?.map(({ object, positionOf }) => [object, positionOf]))
       for (const given of source.objects) items.push({ given: given ?? {}, positionOf: places.get(given) })
     } else if ('items' in source && Array.isArray(source.items)) {

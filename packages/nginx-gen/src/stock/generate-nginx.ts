@@ -10,13 +10,7 @@ import {
   quoteFound,
 } from '@kubewire/kube-model'
 import { keptOptions } from '@kubewire/kube-model/internal'
-import {
-  completeProblems,
-  findInvalid,
-  indexObjects,
-  type ReadObjects,
-  readObjects,
-} from '@kubewire/kube-model/internal/input'
+import { completeProblems, indexObjects, type ReadObjects, readObjects } from '@kubewire/kube-model/internal/input'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
 import { createRenderer, type Renderer } from '../generate/nginx-conf/render.ts'
 import type { Translation } from '../generate/translate-cluster.ts'
@@ -115,12 +109,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
       throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
   const remembered = previous && memories.get(previous)
   const before = deepEqual(remembered?.flags, flags) ? remembered : undefined
-  const read = readObjects(
-    objects,
-    flags,
-    { findProtections: protectionsUnder(flags.annotationsPrefix), findInvalid },
-    before?.read,
-  )
+  const read = readObjects(objects, flags, { findProtections: protectionsUnder(flags.annotationsPrefix) }, before?.read)
   const given = indexObjects(read.objects, before?.given)
   const { input, translation, warnings } = (before && withNewEndpoints(before, read, given)) ?? translate(read, flags)
   const renderer = before?.renderer ?? createRenderer()

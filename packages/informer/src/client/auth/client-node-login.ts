@@ -58,11 +58,25 @@ export function clientNodeLogin(config: LoadedKubeConfig): Login {
  * does not affect the other, but renewed credentials are shared.
  */
 export function contextView(config: LoadedKubeConfig, context?: string): LoadedKubeConfig {
-  // Without `getCurrentContext` this is the caller's own implementation, whose state a view may not be able to reach.
-  const view: LoadedKubeConfig = config.getCurrentContext === undefined ? config : Object.create(config)
   const selected = context ?? config.getCurrentContext?.()
-  if (selected !== undefined) view.setCurrentContext(selected)
-  return view
+  if (selected === undefined) return config
+  const view = writableView(config)
+  try {
+    view.setCurrentContext(selected)
+    view.getCurrentCluster()
+    return view
+  } catch (error) {
+    // A view cannot reach the private fields of the caller's own class, so that object has to select the context itself.
+    if (!(error instanceof TypeError) || config.getCurrentContext !== undefined) throw error
+    config.setCurrentContext(selected)
+    return config
+  }
+}
+
+/** An inherited property that is read-only, as those of a frozen object are, could not be assigned. */
+function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
+  const readOnly = Object.entries(Object.getOwnPropertyDescriptors(config)).filter(([, one]) => one.writable === false)
+  return Object.create(config, Object.fromEntries(readOnly.map(([name, one]) => [name, { ...one, writable: true }])))
 }
 
 // client-node cannot cancel a credential plugin and gives it no KUBERNETES_EXEC_INFO, so the view hides it. Without any

@@ -1,0 +1,54 @@
+// The keys that a mapping repeats with another value. kubectl takes the last value and reports nothing.
+
+import type { FieldPath, RepeatedKey } from './document.ts'
+import { mergeKeyPrefix } from './go-yaml-schema.ts'
+import { skipComments, unwrap, type YamlNode } from './yaml-offsets.ts'
+
+interface Entry {
+  readonly key: YamlNode
+  readonly value: YamlNode
+}
+
+/**
+ * One result for each such key. Values that were overridden are not searched.
+ *
+ * @param start - the offset of `text` in its stream
+ */
+export function findRepeatedKeys(
+  root: YamlNode,
+  text: string,
+  start: number,
+  isEqual: (a: unknown, b: unknown) => boolean,
+): readonly RepeatedKey[] {
+  const found: RepeatedKey[] = []
+  const offsetOf = ({ key }: Entry): number => start + skipComments(text, key.start)
+  const visit = (node: YamlNode, path: FieldPath): void => {
+    const { children, value } = unwrap(node)
+    if (Array.isArray(value)) {
+      for (const [at, child] of children.entries()) visit(child, [...path, at])
+      return
+    }
+    for (const [name, entries] of entriesByKey(children, text)) {
+      const last = entries.pop() as Entry
+      const earlier = entries.find((entry) => !isEqual(entry.value.value, last.value.value))
+      if (earlier) found.push({ path: [...path, name], offset: offsetOf(last), earlierOffset: offsetOf(earlier) })
+      // The keys under `<<` belong to the mapping around it.
+      visit(last.value, name.startsWith(mergeKeyPrefix) ? path : [...path, name])
+    }
+  }
+  visit(root, [])
+  return found.sort((a, b) => a.offset - b.offset)
+}
+
+/** Keys and values do not always alternate: in `{ a, b: 1 }` the first key has no value. */
+function entriesByKey(children: readonly YamlNode[], text: string): ReadonlyMap<string, Entry[]> {
+  const byKey = new Map<string, Entry[]>()
+  for (let at = 0; at < children.length; at++) {
+    const key = children[at] as YamlNode
+    const value = text[skipComments(text, key.end)] === ':' ? children[++at] : undefined
+    const entries = byKey.get(String(key.value)) ?? []
+    entries.push({ key, value: value ?? { ...key, children: [], value: null } })
+    byKey.set(String(key.value), entries)
+  }
+  return byKey
+}

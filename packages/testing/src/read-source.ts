@@ -1,0 +1,66 @@
+// Reads the first argument of `loadCluster`: either paths, or objects and manifest text.
+
+import { existsSync } from 'node:fs'
+import { InputError, readManifests } from '@kubewire/analysis'
+import { builtInVersions } from '@kubewire/analysis/internal'
+import { type ObjectSource, printProblem, quoteFound } from '@kubewire/kube-model'
+import { receivedObjects, sourceItems, typedObject } from '@kubewire/kube-model/internal'
+import { decodeText } from '@kubewire/kube-model/manifest'
+import type { ManifestOptions } from '@kubewire/manifests'
+import { loadPaths, validateObject } from '@kubewire/manifests/internal'
+
+/** @throws InputError when paths are mixed with other input, or there is no object */
+export function readSource(source: unknown, options: ManifestOptions): ReturnType<typeof loadPaths> {
+  const parts = flatten(source, [])
+  if (parts.every(isPath)) return loadPaths(parts, options)
+  const path = parts.find(isPath)
+  if (path !== undefined)
+    throw new InputError(`expected either paths or objects and YAML text, found both: ${quoteFound(String(path))}`)
+  const input = readManifests(manifestFiles(parts), { namespace: options.namespace ?? '', validate: validateObject })
+  if (input.objects.length + input.problems.length + (input.skipped?.length ?? 0) === 0)
+    throw new InputError('expected Kubernetes objects, found none')
+  return { input }
+}
+
+function flatten(source: unknown, ancestors: readonly unknown[]): readonly unknown[] {
+  if (typeof source !== 'object' || source === null || ArrayBuffer.isView(source) || !(Symbol.iterator in source))
+    return [source]
+  if (ancestors.includes(source)) return []
+  return [...(source as Iterable<unknown>)].flatMap((part) => flatten(part, [...ancestors, source]))
+}
+
+function isPath(part: unknown): part is string | URL {
+  if (typeof part !== 'string') return part instanceof URL
+  return !/\n|^\s*\{/.test(part) || existsSync(part)
+}
+
+/** A file for each text, and one for the objects between two texts. They stay in order, since the last definition wins. */
+function manifestFiles(parts: readonly unknown[]): readonly { readonly name: string; readonly text: string }[] {
+  const groups: (string | unknown[])[] = []
+  for (const part of parts) {
+    const last = groups.at(-1)
+    if (typeof part === 'string') groups.push(part)
+    else if (ArrayBuffer.isView(part)) groups.push(decodeText(part as Uint8Array))
+    else if (Array.isArray(last)) last.push(part)
+    else groups.push([part])
+  }
+  return groups.map((group, at) => {
+    const suffix = at === 0 ? '' : ` #${at + 1}`
+    return typeof group === 'string'
+      ? { name: `manifests${suffix}`, text: group }
+      : { name: `objects${suffix}`, text: printObjects(group as ObjectSource) }
+  })
+}
+
+/** As text, objects are checked like files, and client-node's dates become strings. Its list items have no apiVersion. */
+function printObjects(source: ObjectSource): string {
+  const { items, problems: ofSource } = sourceItems(source)
+  const { objects, problems } = receivedObjects(items.map(typedObject))
+  const errors = [...ofSource, ...problems].filter(({ severity }) => severity === 'error')
+  if (errors.length > 0) throw new InputError(errors.map(printProblem).join('\n'))
+  return objects
+    .map((object) =>
+      JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInVersions.get(object.kind ?? '') }),
+    )
+    .join('\n')
+}
