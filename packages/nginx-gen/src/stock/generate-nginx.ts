@@ -1,5 +1,6 @@
-// From objects to a directory that nginx serves without any added module. It is the configuration of
-// `ingress-ts --dynamic=false`, less what that needs from the controller and from headers-more.
+// `generateNginx`, the main export of this package. It turns Kubernetes objects into a directory of files that nginx
+// can serve without any added module. The configuration is that of `ingress-ts --dynamic=false`, without the parts that
+// need the controller or the headers-more module.
 
 import {
   type ClusterSnapshot,
@@ -27,7 +28,27 @@ import { standalone } from './standalone.ts'
 import { translateForStock } from './translate-for-stock.ts'
 import { unservedProblems, withCertificateEffect } from './unserved.ts'
 
-/** The options of `generateNginx`. Most are flags of ingress-nginx, with its defaults. Objects are named `namespace/name`. */
+/**
+ * The options of `generateNginx`. Most correspond to flags of ingress-nginx and have the same defaults. Objects are
+ * referred to as `namespace/name`.
+ *
+ * - `httpPort`, `httpsPort`: the ports to listen on. Default: 80 and 443. The HTTPS port opens only if there is a
+ *   certificate.
+ * - `defaultServerPort`: the port of the built-in default backend on 127.0.0.1. Default: 8181.
+ * - `ipv6`: whether to listen on IPv6 too. Default: false.
+ * - `ingressClass`: the name of the class to serve. Default: `nginx`.
+ * - `controllerClass`: the `spec.controller` of the IngressClasses to serve. Default: `k8s.io/ingress-nginx`.
+ * - `watchWithoutClass`: whether to serve Ingresses that name no class. Default: false.
+ * - `configMap`: the main ConfigMap of ingress-nginx. If it is named but missing, every request gets 503.
+ * - `defaultCertificate`: the TLS Secret for hosts without a certificate. By default, their handshake is rejected.
+ * - `defaultBackendService`: the Service for requests that match no rule. By default, they get 404.
+ * - `annotationsPrefix`: the prefix of annotation names. Default: `nginx.ingress.kubernetes.io`.
+ * - `allowedLocalPorts`: the ports on loopback and link-local addresses that backends may use, such as `['3000']`.
+ *   Default: none.
+ * - `nginxVersion`: the version of the nginx that will read the files, such as `1.26.3`. Default: 1.22.
+ * - `keyMatches`: the result of `createKeyMatcher`, to check private keys of every type. By default, only the public
+ *   key embedded in a private key is compared.
+ */
 export interface GenerateNginxOptions
   extends Partial<
     Pick<
@@ -48,29 +69,35 @@ export interface GenerateNginxOptions
       | 'keyMatches'
     >
   > {
-  /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
+  /**
+   * Invents the cluster IPs and endpoints that manifests lack, so that the configuration can be previewed. The result
+   * cannot serve real traffic. Default: false.
+   */
   readonly isPreview?: boolean
-  /** Addresses of name servers, for the host names in `auth-url` and `mirror-target`. */
+  /** The addresses of the DNS servers that resolve the host names in `auth-url` and `mirror-target`. Default: none. */
   readonly resolvers?: readonly string[]
   /**
-   * An earlier result of this function. An object that it has by identity is not read again, so replace an object
-   * instead of changing it, as an informer does.
+   * An earlier result of `generateNginx`, which makes the call faster by reusing the work for unchanged objects.
+   * Objects are compared by identity, so replace a changed object instead of mutating it, as an informer does.
    */
   readonly previous?: GeneratedNginx | undefined
 }
 
-/** The codes among the `problems` of `generateNginx`. */
+/** The codes that can occur in the `problems` of `generateNginx`. */
 export type GenerateNginxProblemCode = NginxProblemCode | ModelProblemCode
 
-/** A directory for nginx. */
+/** The result of `generateNginx`: the files of an nginx directory, and the problems found in the input. */
 export interface GeneratedNginx {
-  /** `nginx.conf` is the last one. The others are certificates and password files. No name has a slash. */
+  /**
+   * The files to write into one directory, with their permission modes. `nginx.conf` is the last; the others are
+   * certificates and password files. No name contains a slash.
+   */
   readonly files: readonly { readonly name: string; readonly content: string | Uint8Array; readonly mode: number }[]
-  /** What is ignored or denied, and why. */
+  /** The parts of the input that are ignored or denied, with the reasons. */
   readonly problems: readonly Problem[]
 }
 
-/** What the next call can take over. */
+/** The intermediate results that a later call reuses through the `previous` option. */
 interface Memory extends Translated {
   readonly flags: Partial<ControllerOptions>
   readonly read: ReadObjects
@@ -81,17 +108,24 @@ interface Memory extends Translated {
 interface Translated {
   readonly input: StockInput
   readonly translation: Translation
-  /** About the annotations of the Ingresses that are served. */
+  /** Warnings about misspelt or blank annotations on the Ingresses that are served. */
   readonly warnings: readonly Problem[]
 }
 
 const memories = new WeakMap<GeneratedNginx, Memory>()
 
 /**
- * Generates the files with which stock nginx serves Ingresses. Pass their Services, EndpointSlices and Secrets too. Write
- * the files into one directory, and run `nginx -p DIRECTORY -c nginx.conf`.
+ * Generates the files with which stock nginx (1.22 or later) serves Ingresses, with the behaviour of ingress-nginx.
+ * Write the files into one directory, and run `nginx -p DIRECTORY -c nginx.conf` with an absolute path.
  *
- * @throws Error for an invalid port. An invalid object is a problem, and what it would have protected is denied.
+ * An invalid object does not throw. It is reported in `problems`, and the requests that it may have protected are
+ * denied.
+ *
+ * @param objects - the Ingresses and the Services, EndpointSlices, Secrets and ConfigMaps that they use, as objects or
+ * YAML text
+ * @param options - the ports, the class to serve and other settings; see `GenerateNginxOptions`
+ * @returns the files to write, and the problems found
+ * @throws Error if a port option is not an integer from 1 to 65535
  * @example
  * ```ts
  * import { readFileSync, writeFileSync } from 'node:fs'
@@ -155,6 +189,10 @@ function translate(read: ReadObjects, flags: Partial<ControllerOptions>): Transl
 
 const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespaces', 'secrets', 'services'] as const
 
+/**
+ * Updates the previous translation if only EndpointSlices have changed. Returns `undefined` if a full translation is
+ * needed.
+ */
 function withNewEndpoints(before: Memory, { unread }: ReadObjects, given: ClusterSnapshot): Translated | undefined {
   const isRestSame =
     translatedKinds.every((name) => given[name] === before.given[name]) &&
@@ -166,7 +204,8 @@ function withNewEndpoints(before: Memory, { unread }: ReadObjects, given: Cluste
 }
 
 function toWritable({ name, content, encoding, isSecret }: ConfigFile): GeneratedNginx['files'][number] {
-  // The workers, which may run as another user, read the password hashes. The master reads all other files.
+  // Password files must be readable by the workers, which may run as another user. Only the master process reads the
+  // other files.
   const mode = isSecret && !name.startsWith('passwd-') ? 0o600 : 0o644
   if (encoding === undefined) return { name, content, mode }
   return { name, content: Uint8Array.from(atob(content), (character) => character.charCodeAt(0)), mode }
