@@ -1,4 +1,6 @@
-// A packet of dns-packet in, a packet out. Both pass through the daemon's codec, so that they mean what they would on the wire.
+// `createResolver`, the library's main entry point, which answers DNS queries from Kubernetes objects without a
+// network. Queries and responses are dns-packet objects. They pass through the daemon's wire codec, so that they behave
+// as they would on the network.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectSource, type Problem, refOf } from '@kubewire/kube-model'
 import { withApiDefaults } from '@kubewire/kube-model/infer'
@@ -24,43 +26,55 @@ import { type Suspects, suspectsIn, unansweredServices } from './unanswered.ts'
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
   /** The text of a Corefile. The default serves `cluster.local` and the reverse zones, and refuses other names. */
   readonly corefile?: string
-  /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
+  /**
+   * Whether to invent the cluster IPs and endpoints that manifests lack. The default is false. Do not serve real
+   * traffic with it.
+   */
   readonly isPreview?: boolean
-  /** Receives the log of the plugins, with the first exception that caused a SERVFAIL. */
+  /**
+   * Receives the plugins' log messages, and the first exception that caused a SERVFAIL. By default they are discarded.
+   */
   readonly log?: (level: string, message: string) => void
-  /** Such as `Math.random`. With it `loadbalance` shuffles; without it the order of records is always the same. */
+  /**
+   * A source of randomness, such as `Math.random`, with which `loadbalance` shuffles records. Without it, their order
+   * is deterministic.
+   */
   readonly random?: () => number
   /**
-   * An earlier result of this function. An object that it has by identity is not read again, so replace an object
-   * instead of changing it, as an informer does.
+   * An earlier result of `createResolver`, whose work is reused. Objects are compared by identity, so replace a changed
+   * object, as an informer does, instead of mutating it.
    */
   readonly previous?: Resolver | undefined
 }
 
 /** A response as dns-packet decodes it. */
 export interface ResponsePacket extends DecodedPacket {
-  /** Such as `NOERROR` or `NXDOMAIN`. */
+  /** The response code, such as `NOERROR` or `NXDOMAIN`. */
   rcode: string
   answers: Exclude<Answer, OptAnswer>[]
 }
 
-/** Who asks. The default is 192.0.2.1 over TCP. */
+/** The client that a query comes from. The default is 192.0.2.1, port 53000, over TCP. */
 export interface ResolverClient {
   readonly address?: string
   readonly port?: number
   readonly transport?: 'udp' | 'tcp'
 }
 
-/** Answers without dns-packet, which neither compresses names nor keeps a dot inside a label. */
+/**
+ * Answers queries in wire format. Use it for sockets, because dns-packet neither compresses names nor preserves a dot
+ * inside a label.
+ */
 export interface WireResolver {
-  /** The messages to send for one that was received: none, one, or several for a zone transfer over TCP. */
+  /** Returns the messages to send in response to a query: none, one, or several for a zone transfer over TCP. */
   answerBytes(query: Uint8Array, client?: ResolverClient): Promise<readonly Uint8Array[]>
 }
 
-/** Answers from the objects that it was created with. It holds no socket or timer, so it needs no closing. */
+/** Answers queries from the objects that it was created with. It has no sockets or timers, so it need not be closed. */
 export interface Resolver {
   /**
-   * The response, or `undefined` where a server sends none: for a packet that is not a query, and if a plugin drops it.
+   * Answers a query. Resolves to `undefined` if a server would send no response: the packet is not a query, or a plugin
+   * drops it.
    *
    * @param client - With `transport: 'udp'`, the response is truncated until dns-packet's encoding of it fits.
    */
@@ -81,7 +95,7 @@ const optionNames: readonly (keyof ResolverOptions)[] = [
   'localAddresses',
 ]
 
-/** What the next resolver can take over. */
+/** The state that a later resolver reuses through the `previous` option. */
 interface Memory {
   readonly input: ReadObjects
   readonly snapshot: ClusterSnapshot
@@ -95,10 +109,13 @@ const memories = new WeakMap<Resolver, Memory>()
 const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes cluster.local in-addr.arpa ip6.arpa\n}'
 
 /**
- * Creates cluster DNS for Services and EndpointSlices. Nothing is sent to a network, so a name that the Corefile forwards
- * gets SERVFAIL, and its clock stands still. When the objects change, create another one with this one as `previous`.
+ * Creates a resolver that answers as CoreDNS would in a cluster with these objects. `objects` may be YAML or JSON text,
+ * a list of objects or an informer's store (see `ObjectSource`).
  *
- * @throws Error when the Corefile or a zone file is invalid. An invalid object is a problem.
+ * The resolver has no network, so a name that the Corefile forwards gets SERVFAIL. It has no clock and never changes:
+ * when the objects change, create a new one and pass this one as `previous`.
+ *
+ * @throws Error when the Corefile or a zone file is invalid. An invalid object is reported in `problems` instead.
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs'
@@ -124,7 +141,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   }
   const server = startOfflineServer(corefile, ports, options)
   const suspects = suspectsIn(snapshot, before?.suspects)
-  // A name needs no port, and programs that only resolve leave them out.
+  // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
   const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
   const problems = completeProblems({ ...input, invalid }, [
     ...input.problems,
@@ -162,7 +179,7 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
         throw new Error(
           'expected a packet of dns-packet, such as { questions: [{ type, name }] } or the result of decode()',
         )
-      // `encode` adds the missing sections to its argument.
+      // Pass a copy, because `encode` adds the missing sections to its argument.
       const { query, responses } = await exchange(dnsPacket.encode({ ...packet }), client)
       const [first, ...more] = responses.map(toPacket)
       if (first === undefined) return undefined
@@ -172,7 +189,10 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
   }
 }
 
-/** Objects without any Namespace are a selection of kinds. Among others, a missing one may be a mistake. */
+/**
+ * Warns about each assumed Namespace, but only if the input has other Namespaces. An input without any has probably
+ * omitted that kind on purpose.
+ */
 function missingNamespaces({ namespaces }: ClusterSnapshot, assumed: readonly KubeObject[]): readonly Problem[] {
   if (namespaces.size === assumed.length) return []
   return assumed.map((namespace) => ({
@@ -186,11 +206,15 @@ function missingNamespaces({ namespaces }: ClusterSnapshot, assumed: readonly Ku
 }
 
 function toPacket(bytes: Uint8Array): ResponsePacket {
-  // The types of dns-packet omit `rcode`, and that the sections are always there.
+  // The type declarations of dns-packet lack `rcode`, and mark the sections as optional although they are always
+  // present.
   return dnsPacket.decode(Buffer.from(bytes)) as ResponsePacket
 }
 
-/** dns-packet does not compress names, so it needs more room than our codec did. */
+/**
+ * Truncates a UDP response until dns-packet's encoding of it fits. That encoding is larger than the daemon's, because
+ * it does not compress names.
+ */
 function truncated(packet: ResponsePacket, limitBytes: number): ResponsePacket {
   if (dnsPacket.encodingLength(packet) <= limitBytes) return packet
   const short = {
