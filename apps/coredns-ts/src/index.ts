@@ -1,7 +1,7 @@
 // Entry of `@kubewire/coredns-ts`: the daemon's server, inside another program. Its types name no other package.
 
-import { createDaemonLog } from './daemon-log.ts'
-import { freePort } from './free-port.ts'
+import { createDaemonLog } from './process/daemon-log.ts'
+import { freePort } from './server/free-port.ts'
 import { type Serving, serve } from './serve.ts'
 import type { ServeOptions } from './serve-options.ts'
 

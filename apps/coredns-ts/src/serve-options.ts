@@ -1,8 +1,8 @@
 // What the daemon is started with.
 
 import type { ClusterAccess, PluginDefinition } from '@kubewire/dns-core'
-import type { CorefileText } from './corefile-files.ts'
-import type { DaemonLog } from './daemon-log.ts'
+import type { CorefileText } from './config/corefile-files.ts'
+import type { DaemonLog } from './process/daemon-log.ts'
 import type { Group } from './workers/join-group.ts'
 
 /** What the daemon is started with. */

@@ -7,7 +7,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { definePlugin, encodeQuery, pluginKit, queryOf, rrType } from '@kubewire/dns-core'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { createDaemonLog } from './daemon-log.ts'
+import { createDaemonLog } from './process/daemon-log.ts'
 import { serve } from './serve.ts'
 
 // Below the ephemeral range, so that no other test gets one while it is closed.

@@ -4,15 +4,15 @@
 import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
 import { Subject } from 'rxjs'
-import { readCorefile } from './corefile-files.ts'
-import { createFrontend } from './frontend.ts'
-import { type Instance, startInstance } from './instance.ts'
-import { createProcessParts } from './process-parts.ts'
-import { createReload } from './reload.ts'
+import { readCorefile } from './config/corefile-files.ts'
+import { createFrontend } from './server/frontend.ts'
+import { type Instance, startInstance } from './server/instance.ts'
+import { createProcessParts } from './process/process-parts.ts'
+import { createReload } from './server/reload.ts'
 import type { ServeOptions } from './serve-options.ts'
-import { startLines } from './start-lines.ts'
+import { startLines } from './startup/start-lines.ts'
 import { versionText } from './version.ts'
-import { createCorefileWatch } from './watch-corefile.ts'
+import { createCorefileWatch } from './config/watch-corefile.ts'
 
 /** A serving daemon. */
 export interface Serving {

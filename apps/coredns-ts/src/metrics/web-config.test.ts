@@ -9,7 +9,7 @@ import https from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { createDaemonLog } from '../daemon-log.ts'
+import { createDaemonLog } from '../process/daemon-log.ts'
 import { serve } from '../serve.ts'
 import { readWebConfig } from './web-config.ts'
 

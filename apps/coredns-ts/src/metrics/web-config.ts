@@ -6,7 +6,7 @@ import { createSecureContext } from 'node:tls'
 import type { EndpointReply, Log } from '@kubewire/daemon-kit'
 import { deepEqual } from '@kubewire/kube-model'
 import { parseYaml } from '@kubewire/kube-model/manifest'
-import { monotonicMs } from '../clock.ts'
+import { monotonicMs } from '../process/clock.ts'
 import { createBasicAuth } from './basic-auth.ts'
 import { decodeWebSettings, type PemSource, type WebSettings } from './web-settings.ts'
 

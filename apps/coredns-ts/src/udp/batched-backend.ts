@@ -1,7 +1,7 @@
 // UDP sockets that take and give many datagrams with one system call. Node's event loop waits on the descriptor; recvmmsg
 // reads what has arrived, and sendmmsg sends the replies that are known at once.
 
-import type { ReplyTarget } from '../answer-bytes.ts'
+import type { ReplyTarget } from '../server/answer-bytes.ts'
 import { bindDatagrams } from '../sockets/bind-descriptor.ts'
 import type { Libc } from '../sockets/libc.ts'
 import { listenDescriptor } from '../sockets/listen-descriptor.ts'

@@ -1,7 +1,7 @@
 // The port behind which datagrams come and go. `dgram-backend.ts` and `batched-backend.ts` stand behind it.
 
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
-import type { ReplyTarget } from '../answer-bytes.ts'
+import type { ReplyTarget } from '../server/answer-bytes.ts'
 import type { ListenStreams } from '../sockets/stream-socket.ts'
 
 /** Reads and writes datagrams: one at a time (`dgram`) or many at once (`batched`). */

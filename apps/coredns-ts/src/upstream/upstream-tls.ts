@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
 import { certificatesIn, checkName, systemAuthorities } from '@kubewire/informer/internal'
-import { fileErrorOf } from '../file-error.ts'
+import { fileErrorOf } from '../config/file-error.ts'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
 

@@ -12,7 +12,7 @@ import {
   type Upstream,
 } from '@kubewire/dns-core'
 import { joinHostPort } from '@kubewire/kube-model'
-import { monotonicMs } from '../clock.ts'
+import { monotonicMs } from '../process/clock.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
 import { dialStream } from './dial-stream.ts'
 import { createHttpsExchange } from './exchange-https.ts'

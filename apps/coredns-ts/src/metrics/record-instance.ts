@@ -1,7 +1,7 @@
 // The metrics that describe the running configuration.
 
-import type { Instance } from './instance.ts'
-import type { MetricStore } from './metrics/metric-store.ts'
+import type { Instance } from '../server/instance.ts'
+import type { MetricStore } from './metric-store.ts'
 
 /** Plugins that only set something; CoreDNS does not list them. */
 const withoutHandler: ReadonlySet<string> = new Set([

@@ -2,9 +2,9 @@
 
 import { pluginRegistry } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createDaemonLog } from './daemon-log.ts'
+import { createDaemonLog } from '../process/daemon-log.ts'
 import { daemonPorts } from './daemon-ports.ts'
-import { memoryLimitBytes } from './process-memory.ts'
+import { memoryLimitBytes } from '../process/process-memory.ts'
 
 const portsOf = (options) => daemonPorts({ log: {}, metrics: {}, upstreams: {}, limits: {}, ...options })
 

@@ -2,8 +2,8 @@
 // Corefile has both, the wildcard's endpoint serves both and chooses by the address that the client contacted.
 
 import type { Answering } from './answer-bytes.ts'
-import type { StreamSocket } from './sockets/stream-socket.ts'
-import type { ConnectionBounds } from './streams/listen-bounded.ts'
+import type { StreamSocket } from '../sockets/stream-socket.ts'
+import type { ConnectionBounds } from '../streams/listen-bounded.ts'
 
 /** A listener of the Corefile, ready to serve. */
 export interface Site {

@@ -1,6 +1,6 @@
 import { metricDefinitions } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createMetricStore } from './metric-store.ts'
+import { createMetricStore } from '../metrics/metric-store.ts'
 import { probeHealth } from './probe-health.ts'
 
 it('reports a process that was blocked', () => {

@@ -15,7 +15,7 @@ import {
   rcode,
 } from '@kubewire/dns-core'
 import type { InFlight } from './in-flight.ts'
-import type { CountRequest } from './metrics/count-requests.ts'
+import type { CountRequest } from '../metrics/count-requests.ts'
 
 /** Answers the queries of one listener, until the next reload. */
 export interface Answering {

@@ -5,7 +5,7 @@ import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
 import { type HttpRoute, type HttpState, httpRoutes } from './http-routes.ts'
 import { canonicalAddress, failAs, type HttpSite, httpSitesOf } from './http-sites.ts'
 import { probeHealth } from './probe-health.ts'
-import { readWebConfig } from './web-config.ts'
+import { readWebConfig } from '../metrics/web-config.ts'
 
 /** The open servers. */
 export interface HttpServers {

@@ -3,7 +3,7 @@
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
 import type { Answering } from './answer-bytes.ts'
-import type { Way } from './metrics/count-requests.ts'
+import type { Way } from '../metrics/count-requests.ts'
 
 /** `performance.now()` when the last answer was written. */
 let lastMs = 0

@@ -1,7 +1,7 @@
 // The queries of this process that are not answered yet: shutdown waits for them, and zone transfers are bounded.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { monotonicMs } from './clock.ts'
+import { monotonicMs } from '../process/clock.ts'
 
 /** Estimated memory of one record of a transfer that is being sent. */
 const recordBytes = 200

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { ipOf } from '@kubewire/kube-model'
-import { type Libc, linux, loadLibc, openSocket } from './sockets/libc.ts'
-import { decodeSocketAddress } from './sockets/socket-address.ts'
+import { type Libc, linux, loadLibc, openSocket } from '../sockets/libc.ts'
+import { decodeSocketAddress } from '../sockets/socket-address.ts'
 
 /** Addresses of an interface, link-local ones with their scope; `undefined` when it has none or does not exist. */
 export function interfaceAddresses(name: string): readonly string[] | undefined {

@@ -6,7 +6,7 @@ import { apiServerHost, clientIdentity } from '@kubewire/daemon-kit/internal'
 import type { ClusterAccess, MetricsPort } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
 import { meterCluster } from './metered-cluster.ts'
-import { version } from './version.ts'
+import { version } from '../version.ts'
 
 /** Rejects when there is nothing to connect with. */
 export async function connectAccess(

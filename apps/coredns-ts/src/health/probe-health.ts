@@ -4,7 +4,7 @@
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { MetricsPort } from '@kubewire/dns-core'
-import { monotonicMs } from '../clock.ts'
+import { monotonicMs } from '../process/clock.ts'
 
 const everyMs = 1000
 const timeoutSeconds = 3
