@@ -18,8 +18,8 @@ import { createDaemonLog } from '../../apps/coredns-ts/src/process/daemon-log.ts
 import { serve } from '../../apps/coredns-ts/src/serve.ts'
 import { initialHealth, isHealthy } from '../../apps/kube-proxy-ts/src/health/proxy-health.ts'
 import { IptablesError } from '../../apps/kube-proxy-ts/src/kernel/iptables.ts'
-import { createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
-import { startProxying } from '../../apps/kube-proxy-ts/src/start-proxying.ts'
+import { createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics/metrics.ts'
+import { startProxying } from '../../apps/kube-proxy-ts/src/startup/start-proxying.ts'
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
 import { createMemoryIptables } from '../conformance/proxy/words/memory-iptables.ts'
 

@@ -9,8 +9,8 @@ import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-
 import { registerPackageInfo } from '../../apps/ingress-ts/src/nginx/report-package.ts'
 import { createSessionReport } from '../../apps/ingress-ts/src/sessions/session-report.ts'
 import { createSpanQueue } from '../../apps/ingress-ts/src/tracing/span-queue.ts'
-import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
-import { createRestClientMetrics } from '../../apps/kube-proxy-ts/src/rest-client-metrics.ts'
+import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics/metrics.ts'
+import { createRestClientMetrics } from '../../apps/kube-proxy-ts/src/metrics/rest-client-metrics.ts'
 import { page, table } from './registry-pages.ts'
 
 type Row = readonly string[]

@@ -21,9 +21,9 @@ import { writeSysctls } from './kernel/platform.ts'
 import { routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
 import { kubernetesVersion } from './kubernetes-version.ts'
 import { serve } from './serve.ts'
-import { suggestFix } from './suggest-fix.ts'
+import { suggestFix } from './report/suggest-fix.ts'
 import { version } from './version.ts'
-import { type ConfigFile, readConfigFile } from './watch-config.ts'
+import { type ConfigFile, readConfigFile } from './config/watch-config.ts'
 
 // The first sync is over before optimized code pays off: with Node 20's default budget it takes twice the CPU.
 // Later versions of V8 do not have this flag.

@@ -7,8 +7,8 @@ import type { LoadedConfiguration, NodeIps, ProxyConfiguration } from '@kubewire
 import type { Node } from '@kubewire/kube-model'
 import type { ProxyHealth } from './health/proxy-health.ts'
 import type { ProcessFacts } from './health/zpages.ts'
-import type { ProxyMetrics } from './metrics.ts'
-import type { ConfigFile } from './watch-config.ts'
+import type { ProxyMetrics } from './metrics/metrics.ts'
+import type { ConfigFile } from './config/watch-config.ts'
 
 /** What the daemon is started with. */
 export interface ServeOptions {

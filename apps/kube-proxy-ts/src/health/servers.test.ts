@@ -3,7 +3,7 @@ import { createLog, fakeClock } from '@kubewire/daemon-kit'
 import { withDefaults } from '@kubewire/iptables-gen/config'
 import { splitHostPort } from '@kubewire/iptables-gen/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { createProxyMetrics } from '../metrics.ts'
+import { createProxyMetrics } from '../metrics/metrics.ts'
 import { initialHealth } from './proxy-health.ts'
 import { listenUntilBound, serveHealth, serveMetrics } from './servers.ts'
 

@@ -4,7 +4,7 @@ import { type Clock, type Endpoints, type Log, serveEndpoints } from '@kubewire/
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { configurationData } from '@kubewire/iptables-gen/config'
 import { splitHostPort } from '@kubewire/iptables-gen/internal'
-import type { ProxyMetrics } from '../metrics.ts'
+import type { ProxyMetrics } from '../metrics/metrics.ts'
 import { type HealthAnswer, healthAnswer, type ProxyHealth } from './proxy-health.ts'
 import { flagzReply, type ProcessFacts, statuszReply } from './zpages.ts'
 

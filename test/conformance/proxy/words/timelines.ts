@@ -13,8 +13,8 @@ import {
 } from '../../../../apps/kube-proxy-ts/src/health/proxy-health.ts'
 import { watchCanary } from '../../../../apps/kube-proxy-ts/src/kernel/canary.ts'
 import { IptablesError } from '../../../../apps/kube-proxy-ts/src/kernel/iptables.ts'
-import { createProxyMetrics } from '../../../../apps/kube-proxy-ts/src/metrics.ts'
-import { createRunner } from '../../../../apps/kube-proxy-ts/src/runner.ts'
+import { createProxyMetrics } from '../../../../apps/kube-proxy-ts/src/metrics/metrics.ts'
+import { createRunner } from '../../../../apps/kube-proxy-ts/src/sync/runner.ts'
 import { type Checks, pick } from './check.ts'
 
 type Row = Readonly<Record<string, unknown>>

@@ -1,9 +1,9 @@
 // Removes what an earlier proxy left, but only once its replacement is in the kernel. Old rules that stay may take
 // packets before the new ones do, so a removal that fails is retried and shows in a metric.
 
-import { failedRemoval, type Leftover, mayBeActive } from './kernel/cleanup-table.ts'
-import type { RuleBackend } from './kernel/rule-backend.ts'
-import type { Shared } from './shared.ts'
+import { failedRemoval, type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
+import type { RuleBackend } from '../kernel/rule-backend.ts'
+import type { Shared } from '../shared.ts'
 
 /** One removal, retried every `syncPeriod` until it succeeds. */
 export interface LeftoverRemoval {

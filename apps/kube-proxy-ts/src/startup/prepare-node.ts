@@ -3,10 +3,10 @@
 import { detectNodeIps, type NodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { checkStart, ipvsChanges, needsRouteLocalnet } from '@kubewire/iptables-gen/internal'
 import type { Node } from '@kubewire/kube-model'
-import { hasIpvsInterface } from './kernel/ipvs-cleanup.ts'
-import { type UsableFamily, usableFamilies, writeSysctls } from './kernel/platform.ts'
-import { readSysctl, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
-import type { ServeOptions } from './shared.ts'
+import { hasIpvsInterface } from '../kernel/ipvs-cleanup.ts'
+import { type UsableFamily, usableFamilies, writeSysctls } from '../kernel/platform.ts'
+import { readSysctl, routeLocalnet, writeSysctl } from '../kernel/sysctls.ts'
+import type { ServeOptions } from '../shared.ts'
 
 /** What the rules depend on, beside the cluster's objects. */
 export interface PreparedNode {

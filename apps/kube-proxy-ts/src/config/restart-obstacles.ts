@@ -4,8 +4,8 @@ import { connectCluster, createLog } from '@kubewire/daemon-kit'
 import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { checkStart, untriedChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { type Node, printProblem } from '@kubewire/kube-model'
-import { usableFamilies } from './kernel/platform.ts'
-import { clusterOptions, type ServeOptions } from './shared.ts'
+import { usableFamilies } from '../kernel/platform.ts'
+import { clusterOptions, type ServeOptions } from '../shared.ts'
 
 type Running = Pick<ServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createProxyMetrics } from './metrics.ts'
+import { createProxyMetrics } from '../metrics/metrics.ts'
 import { watchKernel } from './watch-kernel.ts'
 
 const unreadable = () => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadConfiguration } from '@kubewire/iptables-gen/config'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { readFlags } from './flags.ts'
+import { readFlags } from '../flags.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 import { readConfigFile, watchConfig } from './watch-config.ts'
 

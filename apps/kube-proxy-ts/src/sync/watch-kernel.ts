@@ -1,11 +1,11 @@
 // What is watched in the kernel after the first sync: flushed tables, changed rules and the node's addresses.
 
 import { chainNames } from '@kubewire/iptables-gen'
-import { watchCanary } from './kernel/canary.ts'
-import { watchForeignChanges } from './kernel/foreign-changes.ts'
-import { familyName, type UsableFamily } from './kernel/platform.ts'
-import type { Shared } from './shared.ts'
-import type { RunningFamily } from './start-family.ts'
+import { watchCanary } from '../kernel/canary.ts'
+import { watchForeignChanges } from '../kernel/foreign-changes.ts'
+import { familyName, type UsableFamily } from '../kernel/platform.ts'
+import type { Shared } from '../shared.ts'
+import type { RunningFamily } from '../startup/start-family.ts'
 
 /** Starts the watching of every family; it ends with the process. */
 export function watchKernel(

@@ -7,9 +7,9 @@ import { fakeClock, scriptedSource } from '@kubewire/informer/testing'
 import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
-import { initialHealth, isHealthy } from './health/proxy-health.ts'
-import { IptablesError, unprintable } from './kernel/iptables.ts'
-import { createProxyMetrics } from './metrics.ts'
+import { initialHealth, isHealthy } from '../health/proxy-health.ts'
+import { IptablesError, unprintable } from '../kernel/iptables.ts'
+import { createProxyMetrics } from '../metrics/metrics.ts'
 import { startProxying } from './start-proxying.ts'
 
 const periodMs = 30_000

@@ -4,7 +4,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
 import { createFamilyProxier } from './family-proxier.ts'
-import { createProxyMetrics } from './metrics.ts'
+import { createProxyMetrics } from '../metrics/metrics.ts'
 
 function proxierWith(list, apply = async () => undefined, more = {}) {
   const facts = { nodeName: 'a', nodeIps: detectNodeIps([], '0.0.0.0'), interfaceAddresses: [] }

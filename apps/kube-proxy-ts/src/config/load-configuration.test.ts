@@ -3,7 +3,7 @@
 
 import { loadConfiguration } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
-import { readFlags } from './flags.ts'
+import { readFlags } from '../flags.ts'
 
 const head = 'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n'
 const bit = 'must be within the range [0, 31]'

@@ -3,8 +3,8 @@
 import { type Clock, createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
-import type { Conntrack } from './kernel/conntrack.ts'
-import type { ProxyMetrics } from './metrics.ts'
+import type { Conntrack } from '../kernel/conntrack.ts'
+import type { ProxyMetrics } from '../metrics/metrics.ts'
 
 interface FlowCleanerOptions {
   readonly family: IpFamily

@@ -1,16 +1,16 @@
 // From the first lists on: the first sync, readiness, and what asks for further syncs.
 
-import { recordEvent } from './events.ts'
-import { cleanUpNftables } from './kernel/cleanup.ts'
-import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
-import { createNfacct } from './kernel/nfacct.ts'
-import type { UsableFamily } from './kernel/platform.ts'
-import { createLeftoverRemoval } from './leftover-removal.ts'
-import { collectCounters } from './metrics.ts'
-import { zoneOf } from './node.ts'
-import type { Shared } from './shared.ts'
+import { recordEvent } from '../report/events.ts'
+import { cleanUpNftables } from '../kernel/cleanup.ts'
+import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
+import { createNfacct } from '../kernel/nfacct.ts'
+import type { UsableFamily } from '../kernel/platform.ts'
+import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
+import { collectCounters } from '../metrics/metrics.ts'
+import { zoneOf } from '../cluster/node.ts'
+import type { Shared } from '../shared.ts'
 import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
-import { watchKernel } from './watch-kernel.ts'
+import { watchKernel } from '../sync/watch-kernel.ts'
 
 /** Writes no rule before Services and EndpointSlices are both complete. Resolves after the first attempt to sync. */
 export async function startProxying(
