@@ -23,7 +23,7 @@ import {
 import { join, resolve } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import type { NamedFile } from '@kubewire/nginx-gen/quarantine'
-import { StartError } from '../start-checks.ts'
+import { StartError } from '../startup/start-checks.ts'
 import { closedFolder } from './closed-folder.ts'
 import { userIds } from './user-ids.ts'
 

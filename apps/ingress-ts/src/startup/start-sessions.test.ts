@@ -3,14 +3,14 @@
 import { createMetrics } from '@kubewire/daemon-kit'
 import { Subject } from 'rxjs'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createOldWorkerCheck } from './nginx/old-workers.ts'
-import { serveSessions } from './sessions/serve-sessions.ts'
-import { isWatching, takeCrashedWorkers } from './sessions/worker-files.ts'
+import { createOldWorkerCheck } from '../nginx/old-workers.ts'
+import { serveSessions } from '../sessions/serve-sessions.ts'
+import { isWatching, takeCrashedWorkers } from '../sessions/worker-files.ts'
 import { startSessions } from './start-sessions.ts'
 
-vi.mock('./nginx/old-workers.ts')
-vi.mock('./sessions/serve-sessions.ts')
-vi.mock('./sessions/worker-files.ts')
+vi.mock('../nginx/old-workers.ts')
+vi.mock('../sessions/serve-sessions.ts')
+vi.mock('../sessions/worker-files.ts')
 
 async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, crashed = [] } = {}) {
   createOldWorkerCheck.mockReturnValue({ check: () => [{ pid: 7, ageMs }], isStopping: () => false })

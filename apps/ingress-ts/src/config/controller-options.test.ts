@@ -10,13 +10,13 @@ import { fileURLToPath } from 'node:url'
 import { createMetrics, parseFlags } from '@kubewire/daemon-kit'
 import { defaultConfigPaths, ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createBase } from './base.ts'
-import { createSelfSigned } from './certificates/self-signed.ts'
+import { createBase } from '../base.ts'
+import { createSelfSigned } from '../certificates/self-signed.ts'
 import { configPaths, controllerOptions, requestMetricsOf, wantedTempDirectory } from './controller-options.ts'
-import { restoreLinks } from './nginx/restore-links.ts'
-import { createStaticPush } from './nginx/static-push.ts'
-import { checkPorts } from './start-checks.ts'
-import { streamNginxOptions } from './start-streams.ts'
+import { restoreLinks } from '../nginx/restore-links.ts'
+import { createStaticPush } from '../nginx/static-push.ts'
+import { checkPorts } from '../startup/start-checks.ts'
+import { streamNginxOptions } from '../startup/start-streams.ts'
 
 const flagsOf = (...argv) => parseFlags(ingressFlags, argv, { dialect: 'pflag' }).values
 const pair = await createSelfSigned({
@@ -126,7 +126,7 @@ it('uses njs for streams only if it is installed and the workers can reach their
 it('restores its links beside those of another version, and only warns if it cannot', () => {
   const [runDir, warn] = [runDirectory(), vi.fn()]
   writeFileSync(join(runDir, 'lua-000000000000'), '')
-  for (const lua of [fileURLToPath(new URL('../../../packages/nginx-gen/src/lua', import.meta.url)), '/none'])
+  for (const lua of [fileURLToPath(new URL('../../../../packages/nginx-gen/src/lua', import.meta.url)), '/none'])
     restoreLinks(runDir, lua, { warn })
   expect([readdirSync(runDir).filter((name) => name.startsWith('lua-')).length, warn.mock.calls.length]).toEqual([2, 1])
 })

@@ -1,13 +1,13 @@
 // Watch: the informers, and the other inputs of the pipeline.
 
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
-import type { Base } from './base.ts'
-import { type ClusterState, createClusterState } from './cluster/cluster-state.ts'
-import { watchGatewayObjects } from './cluster/gateway-objects.ts'
-import type { Feedback } from './feedback.ts'
-import { createLookUp } from './names/look-up.ts'
-import { createNameResolver, type NameResolver } from './names/name-resolver.ts'
-import { type BusyPorts, createBusyPorts } from './nginx/busy-ports.ts'
+import type { Base } from '../base.ts'
+import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
+import { watchGatewayObjects } from '../cluster/gateway-objects.ts'
+import type { Feedback } from '../feedback.ts'
+import { createLookUp } from '../names/look-up.ts'
+import { createNameResolver, type NameResolver } from '../names/name-resolver.ts'
+import { type BusyPorts, createBusyPorts } from '../nginx/busy-ports.ts'
 
 /** Everything that the configuration is made from. */
 export interface Watched {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createMetrics, parseFlags } from '@kubewire/daemon-kit'
 import { ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createNginxFiles } from './nginx/nginx-files.ts'
+import { createNginxFiles } from '../nginx/nginx-files.ts'
 import { startPipeline } from './start-pipeline.ts'
 
 it.each([

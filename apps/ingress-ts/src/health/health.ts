@@ -1,9 +1,9 @@
 // The health port: liveness, metrics, and how far the controller has come.
 
 import { type EndpointHandler, type Endpoints, type Log, type Metrics, serveEndpoints } from '@kubewire/daemon-kit'
-import type { DataPush } from './nginx/data-push.ts'
-import type { NginxProcess } from './nginx/nginx-process.ts'
-import type { StreamSync } from './sync/stream-sync.ts'
+import type { DataPush } from '../nginx/data-push.ts'
+import type { NginxProcess } from '../nginx/nginx-process.ts'
+import type { StreamSync } from '../sync/stream-sync.ts'
 
 /** What the routes tell. */
 export interface HealthParts {

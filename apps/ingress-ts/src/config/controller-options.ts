@@ -18,13 +18,13 @@ import {
   maxmindEditions,
   toControllerOptions,
 } from '@kubewire/nginx-gen'
-import { resolversOf } from './cluster/resolvers.ts'
-import type { ControllerLabels } from './metrics/metrics.ts'
-import { createRequestMetrics, type RequestMetrics } from './metrics/request-metrics.ts'
-import { allowedCpus, grantedCpus } from './nginx/granted-cpus.ts'
-import { installedModules } from './nginx/installed-modules.ts'
-import type { NginxFiles } from './nginx/nginx-files.ts'
-import { linkStandardOutput } from './nginx/standard-output.ts'
+import { resolversOf } from '../cluster/resolvers.ts'
+import type { ControllerLabels } from '../metrics/metrics.ts'
+import { createRequestMetrics, type RequestMetrics } from '../metrics/request-metrics.ts'
+import { allowedCpus, grantedCpus } from '../nginx/granted-cpus.ts'
+import { installedModules } from '../nginx/installed-modules.ts'
+import type { NginxFiles } from '../nginx/nginx-files.ts'
+import { linkStandardOutput } from '../nginx/standard-output.ts'
 
 /** Flags that decide about the configuration. */
 export function controllerOptions(

@@ -3,14 +3,14 @@
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerOrders } from '@kubewire/nginx-gen/internal'
-import type { Base } from './base.ts'
-import { createLeakCorrection } from './metrics/leaked-connections.ts'
-import { registerNginxMetrics } from './metrics/nginx-metrics.ts'
-import type { NginxFiles } from './nginx/nginx-files.ts'
-import { createOldWorkerCheck } from './nginx/old-workers.ts'
-import { serveSessions } from './sessions/serve-sessions.ts'
-import { createSessionReport } from './sessions/session-report.ts'
-import { isWatching, takeCrashedWorkers } from './sessions/worker-files.ts'
+import type { Base } from '../base.ts'
+import { createLeakCorrection } from '../metrics/leaked-connections.ts'
+import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
+import type { NginxFiles } from '../nginx/nginx-files.ts'
+import { createOldWorkerCheck } from '../nginx/old-workers.ts'
+import { serveSessions } from '../sessions/serve-sessions.ts'
+import { createSessionReport } from '../sessions/session-report.ts'
+import { isWatching, takeCrashedWorkers } from '../sessions/worker-files.ts'
 import type { Applying } from './start-applying.ts'
 
 /** The running parts. */
