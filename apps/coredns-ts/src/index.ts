@@ -1,9 +1,9 @@
 // Entry of `@kubewire/coredns-ts`: the daemon's server, inside another program. Its types name no other package.
 
 import { createDaemonLog } from './process/daemon-log.ts'
-import { freePort } from './server/free-port.ts'
 import { type Serving, serve } from './serve.ts'
 import type { ServeOptions } from './serve-options.ts'
+import { freePort } from './server/free-port.ts'
 
 /**
  * Starts the server that the coredns-ts daemon runs. It resolves once the server listens, which is after the first lists

@@ -5,14 +5,14 @@ import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
 import { Subject } from 'rxjs'
 import { readCorefile } from './config/corefile-files.ts'
+import { createCorefileWatch } from './config/watch-corefile.ts'
+import { createProcessParts } from './process/process-parts.ts'
+import type { ServeOptions } from './serve-options.ts'
 import { createFrontend } from './server/frontend.ts'
 import { type Instance, startInstance } from './server/instance.ts'
-import { createProcessParts } from './process/process-parts.ts'
 import { createReload } from './server/reload.ts'
-import type { ServeOptions } from './serve-options.ts'
 import { startLines } from './startup/start-lines.ts'
 import { versionText } from './version.ts'
-import { createCorefileWatch } from './config/watch-corefile.ts'
 
 /** A serving daemon. */
 export interface Serving {

@@ -13,6 +13,7 @@ import {
 } from '@kubewire/iptables-gen/config'
 import { needsRouteLocalnet, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { printProblem } from '@kubewire/kube-model'
+import { type ConfigFile, readConfigFile } from './config/watch-config.ts'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
 import { failedRemoval } from './kernel/cleanup-table.ts'
@@ -20,10 +21,9 @@ import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
 import { writeSysctls } from './kernel/platform.ts'
 import { routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
 import { kubernetesVersion } from './kubernetes-version.ts'
-import { serve } from './serve.ts'
 import { suggestFix } from './report/suggest-fix.ts'
+import { serve } from './serve.ts'
 import { version } from './version.ts'
-import { type ConfigFile, readConfigFile } from './config/watch-config.ts'
 
 // The first sync is over before optimized code pays off: with Node 20's default budget it takes twice the CPU.
 // Later versions of V8 do not have this flag.

@@ -5,10 +5,10 @@ import type { Cluster, Informer } from '@kubewire/informer'
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { LoadedConfiguration, NodeIps, ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import type { Node } from '@kubewire/kube-model'
+import type { ConfigFile } from './config/watch-config.ts'
 import type { ProxyHealth } from './health/proxy-health.ts'
 import type { ProcessFacts } from './health/zpages.ts'
 import type { ProxyMetrics } from './metrics/metrics.ts'
-import type { ConfigFile } from './config/watch-config.ts'
 
 /** What the daemon is started with. */
 export interface ServeOptions {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { planCorefile } from '../server/instance.ts'
 import { chooseLogin, connectAccess } from './connect-access.ts'
 import { connectPlugins } from './connect-plugins.ts'
-import { planCorefile } from '../server/instance.ts'
 
 const pod = { KUBERNETES_SERVICE_HOST: 'api.invalid', KUBERNETES_SERVICE_PORT: '443' }
 const tls = { cert: 'c', key: 'k', ca: 'a' }

@@ -5,8 +5,8 @@ import { type ConnectClusterOptions, connectCluster, type Log } from '@kubewire/
 import { apiServerHost, clientIdentity } from '@kubewire/daemon-kit/internal'
 import type { ClusterAccess, MetricsPort } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
-import { meterCluster } from './metered-cluster.ts'
 import { version } from '../version.ts'
+import { meterCluster } from './metered-cluster.ts'
 
 /** Rejects when there is nothing to connect with. */
 export async function connectAccess(

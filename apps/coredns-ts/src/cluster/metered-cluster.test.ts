@@ -4,8 +4,8 @@ import { type MetricDefinition, metricDefinitions } from '@kubewire/dns-core'
 import type { Cluster, ListPage, ResourceSource } from '@kubewire/informer'
 import { Services } from '@kubewire/informer/resources'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { meterCluster } from './metered-cluster.ts'
 import { createMetricStore } from '../metrics/metric-store.ts'
+import { meterCluster } from './metered-cluster.ts'
 
 const page: ListPage<never> = { items: [], resourceVersion: '1' }
 

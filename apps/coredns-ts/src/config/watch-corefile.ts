@@ -3,10 +3,10 @@
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
-import { type CorefileText, readCorefile } from './corefile-files.ts'
-import { type Extension, extensionHash } from './extension-file.ts'
 import { configsOf, hashPlans, type Instance, planCorefile } from '../server/instance.ts'
 import type { Group } from '../workers/join-group.ts'
+import { type CorefileText, readCorefile } from './corefile-files.ts'
+import { type Extension, extensionHash } from './extension-file.ts'
 
 /** Where the Corefile is, and who is told of what happens to it. */
 export interface CorefileWatchOptions {

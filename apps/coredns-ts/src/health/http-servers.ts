@@ -2,10 +2,10 @@
 
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
+import { readWebConfig } from '../metrics/web-config.ts'
 import { type HttpRoute, type HttpState, httpRoutes } from './http-routes.ts'
 import { canonicalAddress, failAs, type HttpSite, httpSitesOf } from './http-sites.ts'
 import { probeHealth } from './probe-health.ts'
-import { readWebConfig } from '../metrics/web-config.ts'
 
 /** The open servers. */
 export interface HttpServers {

@@ -14,8 +14,8 @@ import {
   type Reply,
   rcode,
 } from '@kubewire/dns-core'
-import type { InFlight } from './in-flight.ts'
 import type { CountRequest } from '../metrics/count-requests.ts'
+import type { InFlight } from './in-flight.ts'
 
 /** Answers the queries of one listener, until the next reload. */
 export interface Answering {

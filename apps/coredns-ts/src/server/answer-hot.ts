@@ -2,8 +2,8 @@
 
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
-import type { Answering } from './answer-bytes.ts'
 import type { Way } from '../metrics/count-requests.ts'
+import type { Answering } from './answer-bytes.ts'
 
 /** `performance.now()` when the last answer was written. */
 let lastMs = 0

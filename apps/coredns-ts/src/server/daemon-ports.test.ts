@@ -3,8 +3,8 @@
 import { pluginRegistry } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createDaemonLog } from '../process/daemon-log.ts'
-import { daemonPorts } from './daemon-ports.ts'
 import { memoryLimitBytes } from '../process/process-memory.ts'
+import { daemonPorts } from './daemon-ports.ts'
 
 const portsOf = (options) => daemonPorts({ log: {}, metrics: {}, upstreams: {}, limits: {}, ...options })
 

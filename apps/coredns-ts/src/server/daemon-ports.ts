@@ -6,14 +6,14 @@ import { wallMs } from '@kubewire/daemon-kit/internal'
 import type { Ports, Upstream } from '@kubewire/dns-core'
 import { encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import type { BlockFacts } from '@kubewire/dns-core/corefile'
-import { monotonicMs } from '../process/clock.ts'
-import type { DaemonLog } from '../process/daemon-log.ts'
-import { interfaceAddresses } from './machine-addresses.ts'
+import type { PluginFiles } from '../config/plugin-files.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
-import type { PluginFiles } from '../config/plugin-files.ts'
+import { monotonicMs } from '../process/clock.ts'
+import type { DaemonLog } from '../process/daemon-log.ts'
 import { createHostResolver } from '../upstream/resolve-hosts.ts'
 import type { UpstreamClient, UpstreamOptions } from '../upstream/upstream.ts'
+import { interfaceAddresses } from './machine-addresses.ts'
 
 /** What ports are made of. */
 export interface PortsOptions extends UpstreamOptions {

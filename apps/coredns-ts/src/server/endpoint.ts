@@ -1,9 +1,9 @@
 // What one listening socket serves. Node cannot listen on an address and on the wildcard of the same port, so where a
 // Corefile has both, the wildcard's endpoint serves both and chooses by the address that the client contacted.
 
-import type { Answering } from './answer-bytes.ts'
 import type { StreamSocket } from '../sockets/stream-socket.ts'
 import type { ConnectionBounds } from '../streams/listen-bounded.ts'
+import type { Answering } from './answer-bytes.ts'
 
 /** A listener of the Corefile, ready to serve. */
 export interface Site {

@@ -1,17 +1,17 @@
 // The DNS and HTTP ports of the process, and the configuration that answers on them.
 
 import type { HealthConfig } from '@kubewire/dns-core'
+import type { HttpState } from '../health/http-routes.ts'
+import { createHttpServers } from '../health/http-servers.ts'
+import { createRequestCounter } from '../metrics/count-requests.ts'
+import { recordInstance } from '../metrics/record-instance.ts'
+import { sumExpositions } from '../metrics/sum-expositions.ts'
+import type { ProcessParts } from '../process/process-parts.ts'
+import type { ServeOptions } from '../serve-options.ts'
 import { onUnusedPorts } from './free-port.ts'
 import { InFlight } from './in-flight.ts'
 import { configsOf, type Instance } from './instance.ts'
-import { createRequestCounter } from '../metrics/count-requests.ts'
-import type { HttpState } from '../health/http-routes.ts'
-import { createHttpServers } from '../health/http-servers.ts'
-import { sumExpositions } from '../metrics/sum-expositions.ts'
 import { checkAddresses, createOpenListeners } from './open-listeners.ts'
-import type { ProcessParts } from '../process/process-parts.ts'
-import { recordInstance } from '../metrics/record-instance.ts'
-import type { ServeOptions } from '../serve-options.ts'
 
 /** How long shutdown waits for queries in flight (CoreDNS core/dnsserver, graceTimeout). */
 const drainMs = 5000

@@ -15,18 +15,18 @@ import {
   type Upstream,
 } from '@kubewire/dns-core'
 import { printCorefileProblem, type ServerPlan, serverPlans } from '@kubewire/dns-core/corefile'
-import { monotonicMs } from '../process/clock.ts'
 import { connectPlugins } from '../cluster/connect-plugins.ts'
-import { type CorefileText, processSurroundings } from '../config/corefile-files.ts'
-import type { DaemonLog } from '../process/daemon-log.ts'
-import { daemonPorts } from './daemon-ports.ts'
-import { type Extension, loadExtension } from '../config/extension-file.ts'
-import { interfaceAddresses } from './machine-addresses.ts'
-import type { MetricStore } from '../metrics/metric-store.ts'
-import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
 import type { ClusterLease } from '../cluster/shared-clusters.ts'
+import { type CorefileText, processSurroundings } from '../config/corefile-files.ts'
+import { type Extension, loadExtension } from '../config/extension-file.ts'
+import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
+import type { MetricStore } from '../metrics/metric-store.ts'
+import { monotonicMs } from '../process/clock.ts'
+import type { DaemonLog } from '../process/daemon-log.ts'
 import { resolveHosts } from '../upstream/resolve-hosts.ts'
 import { createUpstreamClient, type UpstreamOptions } from '../upstream/upstream.ts'
+import { daemonPorts } from './daemon-ports.ts'
+import { interfaceAddresses } from './machine-addresses.ts'
 
 /** A running configuration. */
 export interface Instance {

@@ -22,12 +22,12 @@ import {
   rrType,
 } from '@kubewire/dns-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { InFlight } from './in-flight.ts'
-import { planCorefile } from './instance.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import { createMetricStore } from '../metrics/metric-store.ts'
-import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
+import { InFlight } from './in-flight.ts'
+import { planCorefile } from './instance.ts'
+import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 

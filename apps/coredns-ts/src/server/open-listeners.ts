@@ -13,9 +13,6 @@ import {
   type TimeoutsConfig,
   type TlsConfig,
 } from '@kubewire/dns-core'
-import type { Answering } from './answer-bytes.ts'
-import { type Endpoint, endpointsOf, type OpenEndpoint, type Site } from './endpoint.ts'
-import type { InFlight } from './in-flight.ts'
 import type { CountRequest } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
 import type { StreamSocket } from '../sockets/stream-socket.ts'
@@ -24,6 +21,9 @@ import { acceptHttps } from '../streams/listen-https.ts'
 import { acceptTcp, type StreamOptions } from '../streams/listen-tcp.ts'
 import { admissionOf } from '../streams/server-tls.ts'
 import { type ListeningWays, listenUdp } from '../udp/listen-udp.ts'
+import type { Answering } from './answer-bytes.ts'
+import { type Endpoint, endpointsOf, type OpenEndpoint, type Site } from './endpoint.ts'
+import type { InFlight } from './in-flight.ts'
 
 /** Every open socket by transport, address and port. */
 export interface OpenListeners {

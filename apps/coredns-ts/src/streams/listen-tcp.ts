@@ -2,9 +2,9 @@
 
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
+import { type Way, wayOf } from '../metrics/count-requests.ts'
 import { type Answering, answerBytes, type ReplyTarget } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
-import { type Way, wayOf } from '../metrics/count-requests.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
 import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'

@@ -4,11 +4,11 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import type { Arrival } from '@kubewire/dns-core'
+import { wayOf } from '../metrics/count-requests.ts'
 import { answerBytes } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
 import type { Endpoint, OpenEndpoint } from '../server/endpoint.ts'
 import { machineAddresses } from '../server/machine-addresses.ts'
-import { wayOf } from '../metrics/count-requests.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import type { DatagramEnds, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
 

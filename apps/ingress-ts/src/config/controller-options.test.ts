@@ -12,11 +12,11 @@ import { defaultConfigPaths, ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createBase } from '../base.ts'
 import { createSelfSigned } from '../certificates/self-signed.ts'
-import { configPaths, controllerOptions, requestMetricsOf, wantedTempDirectory } from './controller-options.ts'
 import { restoreLinks } from '../nginx/restore-links.ts'
 import { createStaticPush } from '../nginx/static-push.ts'
 import { checkPorts } from '../startup/start-checks.ts'
 import { streamNginxOptions } from '../startup/start-streams.ts'
+import { configPaths, controllerOptions, requestMetricsOf, wantedTempDirectory } from './controller-options.ts'
 
 const flagsOf = (...argv) => parseFlags(ingressFlags, argv, { dialect: 'pflag' }).values
 const pair = await createSelfSigned({

@@ -12,9 +12,9 @@ import { restoreLinks } from '../nginx/restore-links.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
 import { createStaticPush } from '../nginx/static-push.ts'
 import { trackPushFailures } from '../report/push-failures.ts'
+import { type Controller, createController } from '../sync/controller.ts'
 import { type Streams, startStreams } from './start-streams.ts'
 import type { Watched } from './start-watching.ts'
-import { type Controller, createController } from '../sync/controller.ts'
 
 /** What applying needs. `found` and `foundStreams` are the nginx that an earlier controller has left running. */
 export interface ApplyingParts extends Watched {

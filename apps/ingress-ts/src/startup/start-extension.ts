@@ -3,9 +3,9 @@
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
 import type { Base } from '../base.ts'
-import { StartError } from './start-checks.ts'
-import type { Controller } from '../sync/controller.ts'
 import { followExtension, loadExtension } from '../config/extension-file.ts'
+import type { Controller } from '../sync/controller.ts'
+import { StartError } from './start-checks.ts'
 
 export async function firstExtension(file: string): Promise<NamedExtension> {
   try {

@@ -11,9 +11,9 @@ import {
 } from '@kubewire/informer'
 import { EndpointSlices, ServiceCidrs } from '@kubewire/informer/resources'
 import type { EndpointSlice, KubeObject, Service, ServiceCidr } from '@kubewire/kube-model'
-import { serviceSource } from './service-source.ts'
 import type { ServeOptions } from '../shared.ts'
 import type { WatchedObjects } from '../startup/start-family.ts'
+import { serviceSource } from './service-source.ts'
 
 /** Everything rules are made of, as it is in the cluster. */
 export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ServeOptions): WatchedObjects {

@@ -2,8 +2,8 @@
 
 import { type NodeBasis, nodeFault, nodeFaultMessages } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
-import { restartObstacles } from './restart-obstacles.ts'
 import type { Shared } from '../shared.ts'
+import { restartObstacles } from './restart-obstacles.ts'
 import { watchConfig } from './watch-config.ts'
 
 /** Ends the process when the Node goes, or no longer has the addresses that the proxy was set up from. */

@@ -14,8 +14,6 @@ import {
   type Service,
   type ServiceCidr,
 } from '@kubewire/kube-model'
-import { recordEvent } from '../report/events.ts'
-import { createFamilyProxier, type FamilyProxier } from '../sync/family-proxier.ts'
 import { createHealthPorts } from '../health/health-ports.ts'
 import { healthQueued, healthUpdated, isHealthy } from '../health/proxy-health.ts'
 import { chooseConntrack } from '../kernel/choose-conntrack.ts'
@@ -27,9 +25,11 @@ import { lacksNfacctMatch } from '../kernel/nfacct.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
+import { recordEvent } from '../report/events.ts'
+import type { Shared } from '../shared.ts'
+import { createFamilyProxier, type FamilyProxier } from '../sync/family-proxier.ts'
 import { createLeftoverRemoval, removingAfterApply } from '../sync/leftover-removal.ts'
 import { createRunner, type Runner } from '../sync/runner.ts'
-import type { Shared } from '../shared.ts'
 
 const fullIntervalMs = 3_600_000
 const digest = (text: string): string => hash('sha256', text, 'binary')

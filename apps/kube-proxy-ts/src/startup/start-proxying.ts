@@ -1,16 +1,16 @@
 // From the first lists on: the first sync, readiness, and what asks for further syncs.
 
-import { recordEvent } from '../report/events.ts'
+import { zoneOf } from '../cluster/node.ts'
 import { cleanUpNftables } from '../kernel/cleanup.ts'
 import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
 import { createNfacct } from '../kernel/nfacct.ts'
 import type { UsableFamily } from '../kernel/platform.ts'
-import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
 import { collectCounters } from '../metrics/metrics.ts'
-import { zoneOf } from '../cluster/node.ts'
+import { recordEvent } from '../report/events.ts'
 import type { Shared } from '../shared.ts'
-import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
+import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
 import { watchKernel } from '../sync/watch-kernel.ts'
+import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
 
 /** Writes no rule before Services and EndpointSlices are both complete. Resolves after the first attempt to sync. */
 export async function startProxying(

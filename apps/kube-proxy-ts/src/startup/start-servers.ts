@@ -1,9 +1,9 @@
 // Opens the health and metrics ports that the configuration names.
 
 import { type Node, objectKey } from '@kubewire/kube-model'
-import { recordEvent } from '../report/events.ts'
 import { isNodeEligible } from '../health/proxy-health.ts'
 import { listenUntilBound, serveHealth, serveMetrics } from '../health/servers.ts'
+import { recordEvent } from '../report/events.ts'
 import type { Shared } from '../shared.ts'
 
 /** With `bindAddressHardFail`, it rejects if an address is taken. Otherwise that server keeps trying in the background. */

@@ -3,8 +3,8 @@ import { detectNodeIps, familyOptions, withDefaults } from '@kubewire/iptables-g
 import { snapshotOf } from '@kubewire/kube-model'
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
-import { createFamilyProxier } from './family-proxier.ts'
 import { createProxyMetrics } from '../metrics/metrics.ts'
+import { createFamilyProxier } from './family-proxier.ts'
 
 function proxierWith(list, apply = async () => undefined, more = {}) {
   const facts = { nodeName: 'a', nodeIps: detectNodeIps([], '0.0.0.0'), interfaceAddresses: [] }

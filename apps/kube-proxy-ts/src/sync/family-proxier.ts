@@ -19,13 +19,13 @@ import {
   type UdpFlowTracker,
 } from '@kubewire/iptables-gen/internal'
 import { deepEqual, type EndpointSlice, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
-import { createFlowCleaner } from './flow-cleaner.ts'
 import { countsOf, type HealthPorts } from '../health/health-ports.ts'
 import type { Conntrack } from '../kernel/conntrack.ts'
 import { localAddressTest } from '../kernel/interface-addresses.ts'
 import type { RuleBackend, WrittenRules } from '../kernel/rule-backend.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
 import { suggestFix } from '../report/suggest-fix.ts'
+import { createFlowCleaner } from './flow-cleaner.ts'
 import { createTriggerTimes } from './trigger-times.ts'
 
 /** What a proxier works with. */

@@ -1,7 +1,7 @@
 import { fakeClock } from '@kubewire/informer/testing'
 import { expect, it, vi } from 'vitest'
-import { createFlowCleaner } from './flow-cleaner.ts'
 import { createProxyMetrics } from '../metrics/metrics.ts'
+import { createFlowCleaner } from './flow-cleaner.ts'
 
 it('spares a flow whose endpoint came back during the listing, and goes on until the others are deleted', async () => {
   const table = new Set(['live', 'back', 'gone', 'also gone'].map((name) => ({ name, count: 2 })))

@@ -3,9 +3,9 @@
 import { createLog, fakeClock } from '@kubewire/daemon-kit'
 import { proxyOptions, type TrackedFlow } from '@kubewire/iptables-gen'
 import { type EndpointSlice, type KubeObject, keyOf, parseCidr, type Service, snapshotOf } from '@kubewire/kube-model'
-import { createFamilyProxier, type FamilyProxier } from '../../../../apps/kube-proxy-ts/src/sync/family-proxier.ts'
 import { createIptablesBackend } from '../../../../apps/kube-proxy-ts/src/kernel/iptables-backend.ts'
 import { createProxyMetrics } from '../../../../apps/kube-proxy-ts/src/metrics/metrics.ts'
+import { createFamilyProxier, type FamilyProxier } from '../../../../apps/kube-proxy-ts/src/sync/family-proxier.ts'
 import { metricSum } from '../read-metrics.ts'
 import { createMemoryIptables, type MemoryIptables } from './memory-iptables.ts'
 
