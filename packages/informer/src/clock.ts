@@ -1,17 +1,17 @@
-// Injected time. Nothing else in this package reads a clock or starts a timer.
+// The injectable clock that informers, watches, work queues and leader election use, so that tests can control time.
 
-/** Where time comes from; `fakeClock` of `informer/testing` is the other implementation. */
+/** A source of time and delays. Use `systemClock`, or `fakeClock` from `@kubewire/informer/testing` in tests. */
 export interface Clock {
-  /** Milliseconds; only differences matter. */
+  /** Returns the time in milliseconds. Only differences between two values are meaningful. */
   nowMs(): number
-  /** Resolves after `ms`, or at once when the signal aborts (it never rejects). */
+  /** Resolves after `ms`, or immediately when `signal` aborts. It never rejects. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>
 }
 
-/** Longest delay that a timer can hold (2³¹ − 1 ms); longer ones would fire at once. */
+/** The longest delay that `setTimeout` supports (2³¹ − 1 ms). A longer one would fire immediately. */
 const longestTimerMs = 2_147_483_647
 
-// Asked for with every object of a list; as a property it is looked up each time.
+// Cached because `nowMs` is called for every object of a list, and the property is a getter.
 const beganAtMs = performance.timeOrigin
 
 /** A monotonic clock in milliseconds since the epoch. Setting the system time does not affect it. */
@@ -30,12 +30,15 @@ export const systemClock: Clock = {
     }),
 }
 
-/** The time for dates, which follows the system time when that is set. An injected clock stands for both times. */
+/**
+ * Returns the wall-clock time for timestamps. Unlike `systemClock.nowMs`, it follows changes of the system time. With
+ * an injected clock, it returns that clock's time.
+ */
 export function wallMs(clock: Pick<Clock, 'nowMs'> = systemClock): number {
   return clock === systemClock ? Date.now() : clock.nowMs()
 }
 
-/** Lets other work of the process run: resolves in a later turn of the event loop. */
+/** Resolves in a later turn of the event loop, to let other work run. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

@@ -1,10 +1,13 @@
-// Which Gateway API kinds a cluster serves. Their CRDs may be absent, or of an older release.
+// Discovers which Gateway API kinds a cluster serves. Their CRDs may be missing or from an older release.
 
 import { type GatewayKind, gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import type { Cluster } from './api/source.ts'
 import { WatchError } from './api/watch-error.ts'
 
-/** The newest served version of each kind. */
+/**
+ * Returns the newest API version of each Gateway API kind that the cluster serves. Pass a kind and its version to
+ * `gatewayResource`.
+ */
 export async function discoverGatewayKinds(cluster: Cluster): Promise<ReadonlyMap<GatewayKind, string>> {
   const versions = new Map<GatewayKind, string>()
   for (const version of ['v1alpha2', 'v1alpha3', 'v1beta1', 'v1']) {
@@ -16,7 +19,8 @@ export async function discoverGatewayKinds(cluster: Cluster): Promise<ReadonlyMa
       .catch((error: unknown) => {
         if (!(error instanceof WatchError && error.status?.code === 404)) throw error
       })
-    // Other kinds had another schema in v1alpha2.
+    // v1alpha2 is accepted only for TLSRoute, TCPRoute and UDPRoute. The other kinds had a different schema in that
+    // version.
     for (const kind of Object.keys(gatewayKinds) as GatewayKind[])
       if (
         list?.resources?.some((one) => one.kind === kind) &&

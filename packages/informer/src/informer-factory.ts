@@ -1,4 +1,5 @@
-// Shared informers of one cluster, recognised by resource identity and scope (client-go `SharedInformerFactory`).
+// `createInformerFactory`, which lets several parts of a program share one informer per resource and scope, like
+// client-go's `SharedInformerFactory`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -9,27 +10,31 @@ import type { WatchError } from './api/watch-error.ts'
 import { createInformer, type Informer, type InformerOptions } from './informer.ts'
 import type { WatchResourceOptions } from './watch/watch-options.ts'
 
-/** Hands out shared informers and starts and closes them together. */
+/** Creates shared informers, and starts and closes them together. */
 export interface InformerFactory extends AsyncDisposable {
   /**
-   * The informer of this resource and scope: the same one for the same `Resource` value and an equal scope. Indexers of
-   * all callers are merged; two different functions under one name throw. Other options count for the first caller.
+   * Returns the informer for a resource and scope, creating it if necessary. Calls with the same `Resource` object and
+   * an equal scope get the same informer. The indexers of all calls are merged, and two different functions under one
+   * name cause an exception. Other options take effect only in the first call.
    */
   informer<T extends KubeObject, Index extends string = never>(
     resource: Resource<T>,
     options?: InformerOptions<T, Index> & Scope,
   ): Informer<T, Index>
-  /** Starts what was handed out; call it again after handing out more. */
+  /** Starts all informers created so far. Call it again after requesting more. They close when `signal` aborts. */
   start(options?: { readonly signal?: AbortSignal }): this
-  /** Resolves when every informer has its first full state. */
+  /** Resolves when every informer has stored its initial list. Rejects as `Informer.synced` does. */
   synced(options?: { readonly signal?: AbortSignal }): Promise<void>
   /** The errors of all informers. */
   readonly errors$: Observable<WatchError>
-  /** Closes all informers; the cluster stays open. */
+  /** Closes all informers. The cluster connection stays open. */
   close(): Promise<void>
 }
 
-/** A factory; `defaults` apply to every informer unless it says otherwise. */
+/**
+ * Creates a factory of shared informers for a cluster. Request informers with `informer`, then call `start` and await
+ * `synced`. `defaults` apply to every informer that does not override them.
+ */
 export function createInformerFactory(cluster: Cluster, defaults: WatchResourceOptions = {}): InformerFactory {
   const byResource = new Map<Resource<never>, Map<string, Informer<never, never>>>()
   const errors = new Subject<WatchError>()
@@ -61,7 +66,7 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         ...defaults,
         ...definedOptions(informerOptions),
       })
-      // One that was closed on its own is not handed out again.
+      // Forget an informer when it is closed, so that the next request creates a new one.
       informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => scopes.delete(scopeKey) })
       scopes.set(scopeKey, informer as unknown as Informer<never, never>)
       return informer

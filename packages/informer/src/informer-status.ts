@@ -1,4 +1,4 @@
-// How an informer is doing, as a value that changes.
+// Derives an informer's `status$` from the state of its watch, and implements `Informer.synced`.
 
 import { BehaviorSubject } from 'rxjs'
 import { WatchError } from './api/watch-error.ts'
@@ -6,19 +6,27 @@ import type { WatchState } from './watch/watch-state.ts'
 
 /** The phase, progress and last error of an informer. */
 export interface InformerStatus {
+  /** `idle` until `start`, and `backingOff` during the delay after a failure. */
   readonly phase: 'idle' | 'listing' | 'watching' | 'backingOff' | 'closed'
-  /** The first full state is in the store; stays true. */
+  /** True once the initial list is in the store. It never becomes false again. */
   readonly hasSynced: boolean
+  /** The latest resourceVersion seen, from which the watch would resume. */
   readonly resourceVersion: string | undefined
+  /** The time of the last watch event or bookmark, on the informer's clock. */
   readonly lastFrameAtMs: number | undefined
+  /** The number of failures since the last complete list or watch event. */
   readonly consecutiveFailures: number
+  /** The most recent list or watch error. It is not cleared after a recovery. */
   readonly lastError: WatchError | undefined
 }
 
-/** Follows the states of a watch. */
+/** Maintains the `InformerStatus` of one informer. */
 export interface StatusTracker {
   readonly status: BehaviorSubject<InformerStatus>
-  /** After each step of the watch; progress alone is told once a second. */
+  /**
+   * Updates the status after a step of the watch. If only the resourceVersion or event time changed, it emits at most
+   * once a second.
+   */
   follow(state: WatchState, nowMs: number): void
   failed(error: WatchError): void
   close(): void
@@ -26,7 +34,7 @@ export interface StatusTracker {
 
 const progressEveryMs = 1000
 
-/** A tracker that begins idle. */
+/** Creates a tracker in the `idle` phase. */
 export function createStatusTracker(): StatusTracker {
   const status = new BehaviorSubject<InformerStatus>(idleStatus)
   let toldAtMs = Number.NEGATIVE_INFINITY
@@ -55,7 +63,7 @@ export function createStatusTracker(): StatusTracker {
   }
 }
 
-/** Resolves at the first full state; rejects when aborted or closed before. */
+/** Resolves when `hasSynced` becomes true. Rejects if `signal` aborts or the informer closes first. */
 export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     if (status.value.hasSynced) return resolve()
@@ -67,7 +75,7 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
       then()
     }
     signal?.addEventListener('abort', abort)
-    // Of a closed informer the end is told at once.
+    // If the informer is already closed, `complete` is called immediately.
     const subscription = status.subscribe({
       next: ({ hasSynced }) => {
         if (hasSynced) finish(resolve)
@@ -78,7 +86,8 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
   })
 }
 
-// Keeps the name of the reason, by which callers tell a timeout from a shutdown.
+// Adds the informer's last error to the abort reason. The reason's `name` is kept, because callers use it to
+// distinguish a timeout from a shutdown.
 function whyNotSynced(reason: unknown, { lastError }: InformerStatus): unknown {
   if (lastError === undefined || !(reason instanceof Error)) return reason
   const { code, step, status } = lastError

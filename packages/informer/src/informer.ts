@@ -1,4 +1,5 @@
-// The usual composition: a watch, a store, and streams of what changed (client-go `SharedIndexInformer`).
+// `createInformer`, the main export of the package. It combines a watch, a store and RxJS streams of the changes, like
+// client-go's `SharedIndexInformer`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { Observable, Subject } from 'rxjs'
@@ -17,6 +18,7 @@ import type { WatchResourceOptions } from './watch/watch-options.ts'
 
 /** Options of `createInformer`. */
 export interface InformerOptions<T extends KubeObject, Index extends string> extends WatchResourceOptions {
+  /** Index functions by name, for `store.byIndex`. For example: `{ node: (pod) => pod.spec?.nodeName }`. */
   readonly indexers?: Indexers<T, Index>
   /**
    * The interval at which every stored object is emitted as `updated` with the cause `resync`; default 0, which
@@ -25,18 +27,30 @@ export interface InformerOptions<T extends KubeObject, Index extends string> ext
   readonly resyncPeriodMs?: number
 }
 
-/** A store that follows a resource, and the changes it goes through. */
+/**
+ * A local cache of a resource that a watch keeps up to date, with streams of its changes. The streams never fail, and
+ * complete when the informer is closed.
+ */
 export interface Informer<T extends KubeObject, Index extends string = never> extends AsyncDisposable {
+  /** The cached objects, by name or index. They are shared and must not be modified. */
   readonly store: Store<T, Index>
+  /** Lists the cached objects by namespace and label selector. */
   readonly lister: Lister<T>
-  /** On subscription `added` for everything stored, synchronously, then every change. Hot; keeps nothing alive. */
+  /**
+   * Emits `added` synchronously for each stored object on subscription, and then every change. Subscribing does not
+   * start the informer or keep it running.
+   */
   readonly events$: Observable<InformerEvent<T>>
-  /** Changes from now on. */
+  /** Like `events$`, but without the initial `added` events for objects that are already stored. */
   readonly changes$: Observable<InformerEvent<T>>
-  /** Everything that goes wrong, as it happens; no replay. */
+  /** Emits each error as it occurs, without replaying earlier ones. The informer retries by itself. */
   readonly errors$: Observable<WatchError>
-  /** The current status, then every change of it; progress of frames at most once a second. */
+  /**
+   * Emits the current status and then every change. Changes of only the resourceVersion or event time are emitted at
+   * most once a second.
+   */
   readonly status$: Observable<InformerStatus>
+  /** True once the initial list is in the store. */
   readonly hasSynced: boolean
   /** Starts watching; later calls do nothing. The informer closes when the signal aborts or its cluster closes. */
   start(options?: { readonly signal?: AbortSignal }): this
@@ -45,14 +59,19 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
    * request had failed by then, the error has its `code`, `status` and message.
    */
   synced(options?: { readonly signal?: AbortSignal }): Promise<void>
-  /** Adds indexes to a running informer and indexes what is there; an existing name with another function throws. */
+  /**
+   * Adds indexes, also while the informer runs, and indexes the stored objects. Throws if a name is already used for a
+   * different function.
+   */
   addIndexers<More extends string>(indexers: Indexers<T, More>): Informer<T, Index | More>
-  /** Ends the connection and completes all streams; the store stays readable. Resolves when the socket is gone. */
+  /** Stops the watch and completes all streams. The store stays readable. Resolves when the open request has ended. */
   close(): Promise<void>
 }
 
 /**
- * An informer over one source; nothing happens before `start`.
+ * Creates an informer, which lists and watches `source` and keeps the objects in `store`. Call `start`, await `synced`,
+ * and subscribe to `events$` for changes. Failures are retried with backoff and reported on `errors$`. The informer
+ * runs until you close it or its cluster.
  *
  * @example
  * ```ts
@@ -82,7 +101,8 @@ export function createInformer<T extends KubeObject, Index extends string = neve
     ...(options.indexers === undefined ? {} : { indexers: options.indexers }),
     onError: tellError,
   })
-  // Whole batches travel, so that a subscriber who comes in the middle of one gets its objects once.
+  // Events are published in batches, so that a subscriber that joins during a batch gets those objects only once, from
+  // the store.
   const batches = new Subject<readonly InformerEvent<T>[]>()
   const tracker = createStatusTracker()
   const { status } = tracker

@@ -1,6 +1,6 @@
-// Every code a `WatchError` can carry, with what it means and what the informer does. `docs/errors.md` is made from it.
+// The codes of `WatchError` and their descriptions. `docs/errors.md` is generated from this file.
 
-/** Code of a `WatchError`; stable forever. */
+/** The code of a `WatchError`. Codes do not change between releases. */
 export type InformerCode =
   | 'INF_CONNECT'
   | 'INF_TLS'
@@ -23,7 +23,7 @@ export type InformerCode =
   | 'INF_HANDLER'
   | 'INF_REQUEST'
 
-/** Code → one sentence: what happened and what happens next. */
+/** Describes each code: what happened, and what the informer does next. */
 export const informerCodes: { readonly [C in InformerCode]: string } = {
   INF_CONNECT:
     'The connection failed or was lost. It is retried with backoff, and the watch resumes at the last resourceVersion.',

@@ -1,4 +1,5 @@
-// The resources our daemons watch, as values. A kind that is missing here is one `defineResource` away.
+// The entry `@kubewire/informer/resources`: predefined resources to pass to `Cluster.source`. Use `defineResource` for
+// any other kind.
 
 import type {
   ConfigMap,
@@ -36,7 +37,7 @@ export interface KubeEvent extends KubeObject {
   readonly source?: { readonly component?: string; readonly host?: string }
 }
 
-/** core/v1 Endpoints, deprecated by the API since 1.33; only read by tools that must. */
+/** core/v1 Endpoints. Kubernetes deprecated it in 1.33 in favour of EndpointSlice. */
 export interface Endpoints extends KubeObject {
   readonly subsets?: readonly {
     readonly addresses?: readonly { readonly ip: string; readonly hostname?: string; readonly nodeName?: string }[]
@@ -83,7 +84,10 @@ export const ServiceImports: Resource<ServiceImport> = grouped(
   'ServiceImport',
 )
 
-/** A Gateway API kind. `discoverGatewayKinds` says which ones a cluster has, and in which version. */
+/**
+ * Returns the resource of a Gateway API kind. `discoverGatewayKinds` finds the kinds and versions that a cluster
+ * serves.
+ */
 export function gatewayResource<T extends KubeObject>(kind: GatewayKind, version = 'v1'): Resource<T> {
   return grouped(`${gatewayGroup}/${version}`, gatewayKinds[kind].toLowerCase(), kind, kind !== 'GatewayClass')
 }

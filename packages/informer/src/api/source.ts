@@ -1,12 +1,13 @@
-// The port: one resource of one cluster, listed and watched (client-go `ListerWatcher`), and the cluster that hands
-// ports out. Implementations: client/, testing/, daemon-kit's manifest directory.
+// The interfaces between informers and an API server. A `ResourceSource` lists and watches one resource, like
+// client-go's `ListerWatcher`, and a `Cluster` creates sources. They are implemented in client/, in testing/ and by
+// daemon-kit's `manifestCluster`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Resource } from './resource.ts'
 import type { Status } from './status.ts'
 import type { WatchError } from './watch-error.ts'
 
-/** Query of a list; names and meaning are the API's (Kubernetes API concepts, resource versions). */
+/** The query parameters of a list request, as defined by the Kubernetes API. */
 export interface ListOptions {
   readonly labelSelector?: string
   readonly fieldSelector?: string
@@ -16,7 +17,7 @@ export interface ListOptions {
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan'
 }
 
-/** Query of a watch. */
+/** The query parameters of a watch request, as defined by the Kubernetes API. */
 export interface WatchOptions {
   readonly labelSelector?: string
   readonly fieldSelector?: string
@@ -28,83 +29,100 @@ export interface WatchOptions {
 }
 
 /**
- * One page of a list. Items come as they are read; the other fields are only right after the last item, because custom
- * resources write `metadata` behind `items`.
+ * One page of a list. Items are yielded as they are parsed. The other fields are valid only after the last item,
+ * because lists of custom resources have `metadata` after `items`.
  */
 export interface ListPage<T> {
   readonly items: Iterable<T> | AsyncIterable<T>
   readonly resourceVersion: string
   readonly continue?: string
   readonly remainingItemCount?: number
-  /** Objects that could not be used (transform threw, other kind, no name); they are not in `items`. */
+  /** Errors for the objects omitted from `items`, for example because the transform threw or the name was missing. */
   readonly problems?: readonly WatchError[]
 }
 
-/** One line of a watch. */
+/** One event of a watch response, which the server sends as one line of JSON. */
 export type WatchFrame<T> =
   | { readonly type: 'ADDED' | 'MODIFIED'; readonly object: T }
   | {
       readonly type: 'DELETED'
       readonly object: T
-      /** The object exists, but its resource's transform keeps it out; `object` has only its identity. */
+      /**
+       * The object still exists, but the resource's transform filtered it out. `object` has only its name, namespace,
+       * uid and resourceVersion.
+       */
       readonly isHidden?: true
     }
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly isInitialEventsEnd: boolean }
   | { readonly type: 'ERROR'; readonly status: Status }
-  /** A frame that could not be used; it is reported and skipped. */
+  /** An event that is malformed or whose transform threw. It is reported and skipped. */
   | { readonly type: 'INVALID'; readonly error: WatchError; readonly resourceVersion?: string }
 
-/** Lists and watches one resource. Both calls settle when response headers arrive and reject with a `WatchError`. */
+/**
+ * Lists and watches one resource. Both methods resolve when the response headers arrive, and reject with a
+ * `WatchError`.
+ */
 export interface ResourceSource<T extends KubeObject> {
   list(options: ListOptions, signal: AbortSignal): Promise<ListPage<T>>
   watch(options: WatchOptions, signal: AbortSignal): Promise<AsyncIterable<WatchFrame<T>>>
-  /** The `onClose` of its cluster. */
+  /** The cluster's `onClose`, so that closing the cluster also stops the users of this source. */
   readonly onClose?: Cluster['onClose']
 }
 
 /** Selects the objects of a resource that are listed and watched, and how much of each is kept. */
 export interface Scope {
-  /** One namespace; absent means all. */
+  /** Restricts the source to one namespace. Defaults to all namespaces. */
   readonly namespace?: string
+  /** A label selector in kubectl syntax, such as `app=web,tier!=db`. */
   readonly labelSelector?: string
+  /** A field selector, such as `spec.nodeName=node-1`. */
   readonly fieldSelector?: string
-  /** Asks the server for `metadata` only (`PartialObjectMetadata`): less to send, parse and keep. */
+  /** Requests only `metadata` (`PartialObjectMetadata`), which reduces traffic and memory. Defaults to false. */
   readonly metadataOnly?: boolean
   /** Keeps `metadata.managedFields`. They are dropped by default, since they can be half of an object. */
   readonly managedFields?: boolean
-  /** Repeats a call that is answered with a Retry-After. For direct callers: an informer has its own back-off. */
+  /**
+   * Retries a list or watch request whose response has a Retry-After header. Intended for direct calls of the source,
+   * because an informer has its own backoff. Defaults to false.
+   */
   readonly retries?: boolean
 }
 
-/** One request outside of list and watch: status, events, leases, discovery. */
+/** A request other than a list or a watch, such as a status update, an Event, a Lease or discovery. */
 export interface ClusterRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  /** Absolute path on the server; `resourcePath` makes it. */
+  /** The absolute URL path. `resourcePath` builds one. */
   readonly path: string
+  /** The query parameters. Those that are `undefined` are omitted. */
   readonly query?: { readonly [name: string]: string | number | boolean | undefined }
-  /** Sent as JSON. */
+  /** The request body, which is sent as JSON. */
   readonly body?: unknown
-  /** Default `application/json`; a PATCH must say which kind of patch it is. */
+  /** Defaults to `application/json`. A PATCH must set its patch type, such as `application/merge-patch+json`. */
   readonly contentType?: string
+  /** Cancels the request. */
   readonly signal?: AbortSignal
-  /** Until the whole answer is there; default 70 000. */
+  /** The time limit for receiving the complete response. Defaults to 70 seconds. */
   readonly timeoutMs?: number
 }
 
 /** A connection to one API server. */
 export interface Cluster {
+  /**
+   * Returns a source for a resource, to pass to `createInformer` or `watchResource`. It sends no request until it is
+   * used.
+   */
   source<T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T>
   /**
-   * Sends one request and decodes the JSON answer. Rejects with a `WatchError` of step `request` whose `status.code`
-   * says why (404, 409, …); a 401 is repeated once with fresh credentials, a 429 or 5xx with a Retry-After up to
-   * ten times.
+   * Sends a request and returns the decoded JSON response. Rejects with a `WatchError` whose `step` is `request` and
+   * whose `status.code` is the HTTP status. A 401 is retried once with fresh credentials. A 429 or 5xx with a
+   * Retry-After header is retried up to ten times.
    */
   request<T = unknown>(request: ClusterRequest): Promise<T>
   /**
-   * Ends the informers, watches and elections that run on the cluster, and every connection. Resolves when the sockets
-   * are closed. Only a later call of yours connects again.
+   * Stops the informers, watches and leader elections that use the cluster, and closes all connections. Resolves when
+   * the sockets are closed. A later request opens a new connection.
    */
   close(): Promise<void>
-  /** Makes the next `close` call `stop` and wait for it. The returned function cancels that. */
+  /** Registers `stop` to be called and awaited by the next `close`. Returns a function that unregisters it. */
   onClose?(stop: () => void | Promise<void>): () => void
 }

@@ -1,4 +1,4 @@
-// From a kubeconfig to a connection.
+// The entry `@kubewire/informer/kubeconfig`, which connects to the cluster of a kubeconfig context.
 
 import type { Cluster } from '../api/source.ts'
 import { contextConflict } from './auth/context-conflict.ts'
@@ -9,12 +9,18 @@ import { createHttpCluster } from './http/http-cluster.ts'
 
 export { type KubeconfigContext, type KubeconfigOptions, loginOf, readKubeconfig }
 
-/** Connects as a kubeconfig says. Rejects with `INF_CONNECT` when there is no such file, context or server. */
+/**
+ * Connects with a kubeconfig. Unlike `connectCluster`, it never falls back to the Pod's service account. Rejects with
+ * `INF_CONNECT` if the file, context or server is missing.
+ */
 export async function connectKubeconfig(options: KubeconfigOptions & ClientOptions = {}): Promise<Cluster> {
   return connectContext(await readKubeconfig(options), options)
 }
 
-/** Connects with a context that has been read, through its `proxy-url` or else the proxy of the environment. */
+/**
+ * Connects with a context from `readKubeconfig`, through its `proxy-url` or else the proxy set in the environment.
+ * Throws `INF_CONNECT` if the context has conflicting settings.
+ */
 export function connectContext(
   context: KubeconfigContext,
   options: Pick<KubeconfigOptions, 'env'> & ClientOptions = {},
@@ -26,7 +32,7 @@ export function connectContext(
 }
 
 /**
- * What in the context makes the whole of client-node load.
+ * Returns the feature of a context that once required loading all of client-node, or `undefined` if it has none.
  *
  * @deprecated Since 0.2.0. Use `connectContext`, which handles every context.
  */

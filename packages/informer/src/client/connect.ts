@@ -1,4 +1,5 @@
-// Connects with whatever is there: a kubeconfig, the service account, or a `KubeConfig` of the caller.
+// The entry `@kubewire/informer/connect`. `connectCluster` connects with a client-node `KubeConfig`, a kubeconfig file
+// or the Pod's service account.
 
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
@@ -12,18 +13,20 @@ import { connectInCluster } from './in-cluster.ts'
 /** Options of `connectCluster`. */
 export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
   /**
-   * A `KubeConfig` of client-node that is loaded already; `path`, `text` and `server` are then ignored. `context` does not
-   * change its current context.
-   * Only an implementation of your own that keeps its context in a closure, a private field or another object is
-   * switched; pass a separate instance of it.
+   * An already loaded `KubeConfig` of client-node. If it is set, `path`, `text` and `server` are ignored, and `context`
+   * selects a context without modifying the `KubeConfig`. The exception is a custom implementation that keeps its
+   * context in a closure, a private field or another object: its context is switched, so pass a separate instance.
    */
   readonly kubeConfig?: LoadedKubeConfig
 }
 
 /**
- * Connects to a cluster with a `KubeConfig` of client-node, or as kubectl does: with `$KUBECONFIG` or `~/.kube/config`,
- * and with the service account of the Pod if those select no context. Rejects with `INF_CONNECT` if none of these exists,
- * or if the kubeconfig is not valid.
+ * Connects to a cluster. Pass a `KubeConfig` of client-node, or options to connect as kubectl does: with `$KUBECONFIG`
+ * or `~/.kube/config`, or with the Pod's service account if those select no context. Rejects with `INF_CONNECT` if none
+ * of these exists, or if the kubeconfig is not valid.
+ *
+ * No request is sent yet. Pass `cluster.source(resource)` to `createInformer`, and call `cluster.close()` when you are
+ * done.
  *
  * @example
  * ```ts

@@ -1,5 +1,6 @@
-// Login of a pod with its service account. Does not load client-node (saves 80 MB and a second of start).
-// Source: client-go `rest.InClusterConfig`; the token is bound and rotates, so the file is read again.
+// The entry `@kubewire/informer/in-cluster`, which connects with the Pod's service account, like client-go's
+// `rest.InClusterConfig`. It does not load client-node, which saves 80 MB and a second at startup. The kubelet rotates
+// the token, so the file is reread.
 
 import { readFile } from 'node:fs/promises'
 import type { Cluster } from '../api/source.ts'
@@ -9,11 +10,13 @@ import type { ClientOptions } from './http/client-options.ts'
 import { createHttpCluster } from './http/http-cluster.ts'
 import type { Login } from './http/login.ts'
 
-/** Where a pod finds its account; the defaults are the kubelet's. */
+/** Options of `connectInCluster`. The defaults work in any Pod that mounts its service account. */
 export interface InClusterOptions extends ClientOptions {
-  /** Default `/var/run/secrets/kubernetes.io/serviceaccount`. */
+  /**
+   * The directory with `token`, `ca.crt` and `namespace`. Defaults to `/var/run/secrets/kubernetes.io/serviceaccount`.
+   */
   readonly directory?: string
-  /** Default `process.env`. */
+  /** The environment with `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. Defaults to `process.env`. */
   readonly env?: { readonly [name: string]: string | undefined }
 }
 
@@ -30,7 +33,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
     throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
   }
   const token = fileReader(`${directory}/token`)
-  // Without the file, the system's authorities apply.
+  // If the file is missing, the system's CAs are used.
   const ca = fileReader(`${directory}/ca.crt`, '')
   const login: Login = {
     server: `https://${host.includes(':') ? `[${host}]` : host}:${port}`,
@@ -43,12 +46,12 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
       ca.forget()
     },
   }
-  // Missing files should be told at the start, not by a watch that is refused for ever.
+  // Fail now if the token is missing. Otherwise the watches would retry forever.
   await readFile(`${directory}/token`)
   return createHttpCluster(login, options)
 }
 
-/** The namespace of the pod; `undefined` outside of a cluster. */
+/** Returns the Pod's namespace from its service account directory, or `undefined` outside a Pod. */
 export async function inClusterNamespace(options: InClusterOptions = {}): Promise<string | undefined> {
   const { directory = '/var/run/secrets/kubernetes.io/serviceaccount' } = options
   try {

@@ -10,8 +10,9 @@ interface ModelClass<T> {
 }
 
 /**
- * A built-in kind, with objects as client-node's API returns and takes them: timestamps are `Date`s, and fields that its
- * model lacks are dropped. Call it once for each kind, since a factory shares informers by this value.
+ * Returns the `Resource` of a built-in kind, whose objects are instances of client-node's model class and can be passed
+ * to its API clients. Timestamps are `Date`s, and fields that the model lacks are dropped. Call it once for each kind,
+ * because a factory shares informers by the identity of the resource.
  *
  * With a class of another version of client-node, nested fields that client-node 1.4 lacks are kept as JSON.
  *
@@ -32,12 +33,15 @@ export function typedResource<T extends clientNode.KubernetesObject>(
   model: new () => T,
   apiVersion: string,
 ): Resource<T>
-/** A custom resource. Its `metadata` is client-node's `V1ObjectMeta`; the other fields stay JSON and are not checked. */
+/**
+ * Returns the `Resource` of a custom resource. Its `metadata` becomes client-node's `V1ObjectMeta`; the other fields
+ * stay plain JSON and are not validated.
+ */
 export function typedResource<T extends clientNode.KubernetesObject>(custom: {
   readonly apiVersion: string
   readonly kind: string
   readonly plural: string
-  /** The default is `true`. */
+  /** Set this to false for a cluster-scoped resource. Defaults to true. */
   readonly isNamespaced?: boolean
 }): Resource<T>
 export function typedResource(
@@ -59,10 +63,14 @@ export function typedResource(
 
 const exported: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
 
-/** client-node's API classes say which kinds a group has, and whether they are namespaced. */
+/**
+ * Derives the resource of a model class. The methods of client-node's API classes, such as
+ * `AppsV1Api.listNamespacedDeployment`, show which kinds a group has and whether they are namespaced.
+ */
 function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resource<KubeObject> {
   const { group, version } = splitVersion(apiVersion)
-  // A bundler may rename the class, and the caller may have another copy of client-node.
+  // Prefer the export's name, because a bundler may rename the class. `model.name` covers a class from another copy of
+  // client-node.
   const modelName = [...exported].find(([, value]) => value === model)?.[0] ?? model.name
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
   const words = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
@@ -90,7 +98,10 @@ function pluralOf(kind: string): string {
 /** Lists that the models require, and that the API server sends as `null` when they are empty. */
 const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
 
-/** client-node does not export its deserializer, which also leaves each `V1MicroTime` a string. */
+/**
+ * Converts JSON to a model instance. client-node does not export its own deserializer, which would also leave each
+ * `V1MicroTime` as a string.
+ */
 function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown: boolean): T {
   const instance = new model()
   for (const { name, baseName, type } of model.getAttributeTypeMap()) {

@@ -1,5 +1,6 @@
-// Leader election over a Lease: campaigns, renews, and tells. Decisions are in `lease-machine.ts`.
-// Defaults and jitter: client-go `tools/leaderelection` (lease 15 s, renew deadline 10 s, retry 2 s, factor 1.2).
+// Leader election with a Lease: `runAsLeader` and `watchLeadership`. This file makes the requests and handles the
+// timing; the pure decisions are in lease-machine.ts. The defaults are those of client-go's `tools/leaderelection`:
+// lease duration 15 s, renew deadline 10 s, retry period 2 s, jitter factor 1.2.
 
 import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
@@ -18,23 +19,33 @@ import {
   releasedLease,
 } from './lease-machine.ts'
 
-/** The lease to hold and how long things may take. Required: lease > renew deadline > 1.2 × retry. */
+/**
+ * The Lease and the timing of an election. `leaseDurationSeconds` must exceed `renewDeadlineSeconds`, which must exceed
+ * 1.2 × `retryPeriodSeconds`.
+ */
 export interface LeaseOptions {
+  /** The name of the Lease, which is created if it does not exist. */
   readonly name: string
+  /** The namespace of the Lease. */
   readonly namespace: string
-  /** Unique per candidate: pod name, or host name and a random part. */
+  /** A name that is unique among the candidates, such as the Pod name, or the host name with a random suffix. */
   readonly identity: string
-  /** Others may take the lease when they saw no renewal for so long; default 15. */
+  /** Other candidates may take the Lease after seeing no renewal for this long. Defaults to 15. */
   readonly leaseDurationSeconds?: number
-  /** Without a successful renewal for so long we stop leading; default 10. */
+  /** The leader steps down if it cannot renew the Lease for this long. Defaults to 10. */
   readonly renewDeadlineSeconds?: number
-  /** Time between two attempts; default 2. */
+  /** The interval between attempts to acquire or renew the Lease. Defaults to 2. */
   readonly retryPeriodSeconds?: number
   /** Releases the Lease on shutdown, so that another candidate can lead immediately; default true. */
   readonly releaseOnAbort?: boolean
+  /** The clock for intervals and deadlines. Defaults to `systemClock`. */
   readonly clock?: Clock
+  /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
-  /** Time written into the lease, milliseconds since the epoch; default that of `clock`, or else the system time. */
+  /**
+   * Returns the time to write into the Lease, in milliseconds since the epoch. Defaults to the time of `clock`, or else
+   * the system time.
+   */
   readonly wallMs?: () => number
   /** Called for every failed request. The election continues. */
   readonly onError?: (error: WatchError) => void
@@ -43,17 +54,19 @@ export interface LeaseOptions {
 /** The leader of an election, as this candidate last saw it. */
 export interface Leadership {
   readonly isLeader: boolean
+  /** The identity of the leader, or `undefined` if there is none. */
   readonly leader: string | undefined
 }
 
 const jitterFactor = 1.2
-/** The reason of an abort after which no request may follow, so the Lease is left to expire. */
+/** The abort reason when the cluster is closed. No more requests may be sent then, so the Lease is left to expire. */
 const clusterClosed = Symbol('the cluster was closed')
 
 /**
- * Takes part in an election for as long as someone is subscribed. Emits on every change of leader, first with the state
- * that the first attempt found. When the API server cannot be reached within the renew deadline, `isLeader` turns false
- * before others may take the lease. Unsubscribing releases it. Closing the cluster ends the election without a release.
+ * Takes part in an election while subscribed. Emits the result of the first attempt, and then every change of leader.
+ * If the Lease cannot be renewed within the renew deadline, `isLeader` becomes false before other candidates may take
+ * over. Unsubscribing releases the Lease. Closing the cluster ends the election without releasing it. Most programs
+ * need `runAsLeader` instead.
  *
  * @throws Error when the durations contradict each other
  */
@@ -79,9 +92,11 @@ export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observab
 }
 
 /**
- * Campaigns until leading, then runs `lead` with a signal that aborts when leadership is lost or `signal` aborts; after a
- * loss it campaigns again. Resolves when `signal` aborts, the cluster closes, or `lead` returns by itself while leading.
- * The lease is released only after `lead` has returned, and not on a closed cluster.
+ * Runs `lead` whenever this candidate holds the Lease. The signal passed to `lead` aborts when leadership is lost or
+ * `lease.signal` aborts, and `lead` must then return. After a loss, the candidate tries to acquire the Lease again.
+ *
+ * Resolves when `lease.signal` aborts, the cluster closes, or `lead` returns while still leading. Rejects if `lead`
+ * rejects. The Lease is released only after `lead` has returned, and not if the cluster is closed.
  */
 export async function runAsLeader(
   cluster: Cluster,
@@ -164,6 +179,10 @@ function electionOf(options: LeaseOptions): Election {
   }
 }
 
+/**
+ * Acquires and renews the Lease until `signal` aborts, and reports each change of leadership. It then awaits
+ * `beforeRelease` and releases the Lease.
+ */
 async function campaign(
   cluster: Cluster,
   election: Election,
@@ -197,12 +216,14 @@ async function campaign(
     await release(cluster, election)
 }
 
-// We stop when the renew deadline has passed, earlier than others may begin (lease duration).
+// Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
+// take the Lease.
 function stillLeads(state: LeaseState, { claim, clock, renewDeadlineMs }: Election): boolean {
   const nowMs = clock.nowMs()
   return holdsLease(state, claim, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
 }
 
+/** Returns the time left until the renew deadline, or infinity if this candidate is not the leader. */
 function leadRestMs(state: LeaseState, { clock, renewDeadlineMs }: Election, isLeader: boolean): number {
   if (!isLeader || state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
   return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
@@ -210,10 +231,11 @@ function leadRestMs(state: LeaseState, { clock, renewDeadlineMs }: Election, isL
 
 interface Attempt {
   readonly state: LeaseState
-  /** The server answered, so we know who leads. */
+  /** True if the attempt established who leads. False after an error or a lost race. */
   readonly isDecided: boolean
 }
 
+/** Makes one attempt to acquire or renew the Lease. */
 async function tryClaim(
   cluster: Cluster,
   election: Election,
@@ -236,7 +258,7 @@ async function tryClaim(
     const seen = found === undefined ? { ...state, lease: undefined } : observeLease(state, found, clock.nowMs())
     if (!canClaim(seen, claim, clock.nowMs())) return { state: { ...seen, renewedAtMs: undefined }, isDecided: true }
     const written = await writeLease(cluster, election, seen, limits)
-    // Lost the race: who won is known after the next look.
+    // If another candidate wrote first, the next attempt finds out which one.
     return { state: written ?? seen, isDecided: written !== undefined }
   } catch (thrown) {
     if (!signal.aborted) election.onError(asWatchError(thrown, 'request'))
@@ -249,7 +271,8 @@ interface Limits {
   readonly timeoutMs: number
 }
 
-// `undefined`: someone else wrote first; the caller reads again.
+// Creates or updates the Lease with this candidate as its holder. Returns `undefined` on a conflict, after which the
+// caller must read it again.
 async function writeLease(
   cluster: Cluster,
   election: Election,
@@ -259,7 +282,8 @@ async function writeLease(
   const { claim, clock, wallMs } = election
   const body = claimedLease(state, claim, wallMs())
   const path = leasePath(claim)
-  // Counted from before the request: others count from when they see the change, which is later.
+  // Count the lease duration from before the request. Other candidates count from when they see the change, which is
+  // later.
   const startedAtMs = clock.nowMs()
   const isNew = state.lease === undefined
   try {
@@ -276,7 +300,8 @@ async function writeLease(
   }
 }
 
-// Reads the Lease again, as client-go does: a write that the shutdown cut off may have been stored all the same.
+// Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
+// shutdown aborted may still have been stored.
 async function release(cluster: Cluster, { claim, wallMs, onError }: Election): Promise<void> {
   const request = { path: `${leasePath(claim)}/${encodeURIComponent(claim.name)}`, timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {

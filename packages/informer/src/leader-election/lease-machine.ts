@@ -1,10 +1,11 @@
-// The pure half of a leader election over a Lease: what we saw, whether we may take it, what we would write.
-// Source: client-go `tools/leaderelection` (LeaderElector.tryAcquireOrRenew). Expiry never trusts the timestamps in the
-// object, only the time since we saw it change, so a skewed clock cannot steal a lease.
+// The pure logic of leader election, used by leadership.ts: whether a candidate may acquire the Lease, and what it
+// writes. Source: client-go `tools/leaderelection` (LeaderElector.tryAcquireOrRenew). Expiry is measured on the local
+// clock from when the Lease was last seen to change. The timestamps in the Lease are ignored, so clock skew cannot
+// cause a takeover.
 
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** coordination.k8s.io/v1 Lease: who leads, and until when. */
+/** A coordination.k8s.io/v1 Lease, which records the current leader. */
 export interface Lease extends KubeObject {
   readonly spec?: LeaseSpec
 }
@@ -18,17 +19,17 @@ export interface LeaseSpec {
   readonly leaseTransitions?: number
 }
 
-/** What one candidate knows. */
+/** One candidate's view of the Lease. */
 export interface LeaseState {
   /** The lease as last seen or written. */
   readonly lease: Lease | undefined
-  /** On our own clock. */
+  /** When this candidate last saw the Lease change, on its own clock. */
   readonly seenAtMs: number
-  /** When our own claim was last accepted. */
+  /** When this candidate last acquired or renewed the Lease. */
   readonly renewedAtMs: number | undefined
 }
 
-/** Who we are and how long a claim lasts. */
+/** The Lease to acquire, the candidate's identity and the lease duration. */
 export interface LeaseClaim {
   readonly name: string
   readonly namespace: string
@@ -36,25 +37,28 @@ export interface LeaseClaim {
   readonly leaseDurationSeconds: number
 }
 
-/** Nothing seen yet. */
+/** The state before the Lease has been read. */
 export const initialLeaseState: LeaseState = {
   lease: undefined,
   seenAtMs: Number.NEGATIVE_INFINITY,
   renewedAtMs: undefined,
 }
 
-/** The state after a lease was read; only a changed record counts as a sign of life of its holder. */
+/** Returns the state after reading the Lease. Only a changed `spec` counts as a renewal by its holder. */
 export function observeLease(state: LeaseState, lease: Lease, nowMs: number): LeaseState {
   const isSame = JSON.stringify(lease.spec) === JSON.stringify(state.lease?.spec)
   return isSame && state.lease !== undefined ? { ...state, lease } : { ...state, lease, seenAtMs: nowMs }
 }
 
-/** The holder as last seen; `undefined` when nobody holds it. */
+/** Returns the last known holder, or `undefined` if there is none. */
 export function leaseHolder({ lease }: LeaseState): string | undefined {
   return lease?.spec?.holderIdentity || undefined
 }
 
-/** Whether we may write the lease: it is ours, nobody's, or its holder was silent for its whole duration. */
+/**
+ * Reports whether the candidate may write the Lease: it is the holder, there is no holder, or the holder has not
+ * renewed for the lease duration.
+ */
 export function canClaim(state: LeaseState, claim: LeaseClaim, nowMs: number): boolean {
   const holder = leaseHolder(state)
   if (holder === undefined || holder === claim.identity) return true
@@ -62,13 +66,13 @@ export function canClaim(state: LeaseState, claim: LeaseClaim, nowMs: number): b
   return nowMs >= state.seenAtMs + durationMs
 }
 
-/** Whether what we know says that we lead and our lease is still valid at `nowMs`. */
+/** Reports whether the candidate is the last known holder and its Lease has not expired at `nowMs`. */
 export function holdsLease(state: LeaseState, claim: LeaseClaim, nowMs: number): boolean {
   if (leaseHolder(state) !== claim.identity || state.renewedAtMs === undefined) return false
   return nowMs < state.renewedAtMs + claim.leaseDurationSeconds * 1000
 }
 
-/** The lease with our claim on it. `wallMs` is the time written into it. */
+/** Returns the Lease to write in order to acquire or renew it. `wallMs` becomes its `renewTime`. */
 export function claimedLease(state: LeaseState, claim: LeaseClaim, wallMs: number): Lease {
   const before = state.lease?.spec
   const isOurs = before?.holderIdentity === claim.identity
@@ -89,7 +93,7 @@ export function claimedLease(state: LeaseState, claim: LeaseClaim, wallMs: numbe
   }
 }
 
-/** The lease given up: no holder, expired after a second (client-go `release`). */
+/** Returns the Lease to write in order to release it: no holder and a duration of one second (client-go `release`). */
 export function releasedLease(lease: Lease, wallMs: number): Lease {
   const time = microTime(wallMs)
   return {
@@ -98,7 +102,7 @@ export function releasedLease(lease: Lease, wallMs: number): Lease {
   }
 }
 
-/** RFC 3339 with six digits of the second, the API's MicroTime. */
+/** Formats a time as the API's MicroTime, which is RFC 3339 with six fractional digits. */
 export function microTime(wallMs: number): string {
   return new Date(wallMs).toISOString().replace('Z', '000Z')
 }

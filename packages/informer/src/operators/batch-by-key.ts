@@ -1,12 +1,13 @@
-// The net change per object within a window.
+// An RxJS operator that merges an informer's events into one net change per object and time window.
 
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 import { asyncScheduler, Observable, type OperatorFunction, type SchedulerLike, type Subscription } from 'rxjs'
 import type { InformerEvent } from '../api/event.ts'
 
 /**
- * Collects events for `maxMs` after the first and emits the net change per key: `added` then `deleted` cancel out,
- * `deleted` then `added` is a replaced update, several updates are one from the first state to the last.
+ * Collects events for `maxMs` after the first one, and emits a map with the net change for each key. `added` followed
+ * by `deleted` cancels out. `deleted` followed by `added` becomes `updated` with `isReplaced`. Several updates become
+ * one, from the first state to the last.
  */
 export function batchByKey<T extends KubeObject>(options: {
   readonly maxMs: number
@@ -44,7 +45,7 @@ export function batchByKey<T extends KubeObject>(options: {
     })
 }
 
-/** One event for two events of the same key; `undefined` when they cancel out. */
+/** Merges two consecutive events of the same key. Returns `undefined` if they cancel out. */
 export function mergeEvents<T extends KubeObject>(
   first: InformerEvent<T> | undefined,
   second: InformerEvent<T>,

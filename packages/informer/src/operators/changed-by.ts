@@ -1,10 +1,13 @@
-// Drops updates that do not touch what a reader is interested in.
+// An RxJS operator that filters out an informer's irrelevant updates.
 
 import { deepEqual, type KubeObject } from '@kubewire/kube-model'
 import { filter, type MonoTypeOperatorFunction } from 'rxjs'
 import type { InformerEvent } from '../api/event.ts'
 
-/** Passes additions, deletions and replacements, and those updates whose chosen value differs (`deepEqual` by default). */
+/**
+ * Drops an `updated` event if `select` returns equal values for the old and the new object. Additions, deletions and
+ * replacements always pass. `isEqual` defaults to deep equality.
+ */
 export function changedBy<T extends KubeObject>(
   select: (object: T) => unknown,
   isEqual: (a: unknown, b: unknown) => boolean = deepEqual,
@@ -14,14 +17,17 @@ export function changedBy<T extends KubeObject>(
   )
 }
 
-/** Usual choices for `changedBy`. */
+/** Common selectors for `changedBy`, as in `changedBy(predicates.generation)`. */
 export const predicates: {
   readonly generation: (object: KubeObject) => unknown
   readonly resourceVersion: (object: KubeObject) => unknown
   readonly labels: (object: KubeObject) => unknown
   readonly annotations: (object: KubeObject) => unknown
 } = {
-  /** The generation, or the version for kinds that have none (Service, Node, Namespace, ConfigMap, Secret, Lease). */
+  /**
+   * Falls back to the resourceVersion for kinds without a generation (Service, Node, Namespace, ConfigMap, Secret,
+   * Lease).
+   */
   generation: ({ metadata }) => metadata?.generation ?? metadata?.resourceVersion,
   resourceVersion: ({ metadata }) => metadata?.resourceVersion,
   labels: ({ metadata }) => metadata?.labels,

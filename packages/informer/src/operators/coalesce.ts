@@ -1,19 +1,22 @@
-// Turns a stream of changes into "something changed", at a pace of the reader's choosing.
+// An RxJS operator that turns bursts of changes into rate-limited sync triggers.
 
 import { asyncScheduler, Observable, type OperatorFunction, type SchedulerLike, type Subscription } from 'rxjs'
 
-/** Limits of `coalesce`, in milliseconds. */
+/** Options of `coalesce`. Durations are in milliseconds. */
 export interface CoalesceOptions {
   /** The minimum time between two emissions. The first change after a quiet period is emitted immediately. */
   readonly minMs: number
-  /** Emits also without a change after this long; `Infinity` for never. */
+  /** Emits again this long after the previous emission, even without a change. Pass `Infinity` to disable this. */
   readonly maxMs: number
+  /** The RxJS scheduler for the timers. Defaults to `asyncScheduler`. */
   readonly scheduler?: SchedulerLike
 }
 
 /**
- * Emits when something came in, at most once every `minMs`, and at least once every `maxMs`; what comes in between is
- * one emission at the end of the interval (kube-proxy `pkg/proxy/runner` bounded frequency runner). Values are dropped.
+ * Emits `undefined` when the source emits, but at most once per `minMs`. Values that arrive sooner cause a single
+ * emission at the end of the interval. After the first emission, it also emits at least once per `maxMs`. This is the
+ * behaviour of kube-proxy's bounded frequency runner (`pkg/proxy/runner`). The values are discarded, so read the
+ * current state from the store.
  *
  * @example
  * ```ts

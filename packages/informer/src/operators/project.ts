@@ -1,11 +1,12 @@
-// Projection of a stream of resource events, for pipelines without a `transformed` resource.
+// An RxJS operator that maps the objects of a `watchResource` stream. With an informer, use `transformed` instead.
 
 import { concatMap, type OperatorFunction } from 'rxjs'
 import type { ResourceEvent } from '../api/event.ts'
 
 /**
- * Maps the object of every event; `undefined` leaves a listed object out and turns a later change into a deletion.
- * The projection must keep `metadata`'s name, namespace, uid and version if a store follows.
+ * Applies `select` to the object of each event. If it returns `undefined`, a listed object is omitted and a later
+ * change becomes a deletion. If the events go into a store, `select` must keep the name, namespace, uid and
+ * resourceVersion.
  */
 export function project<T, S>(
   select: (object: T) => S | undefined,
@@ -19,6 +20,6 @@ function projected<T, S>(event: ResourceEvent<T>, select: (object: T) => S | und
   if (event.type === 'initApply') return object === undefined ? [] : [{ type: 'initApply', object }]
   if (event.type === 'apply' && object !== undefined) return [{ type: 'apply', object }]
   if (event.type === 'delete' && object !== undefined) return [{ ...event, object }]
-  // Only the identity is known to be of use; the store answers with what it had.
+  // The object is passed unprojected, because the store reads only its metadata and emits the stored object.
   return [{ type: 'delete', object: event.object as unknown as S, isHidden: true }]
 }

@@ -1,9 +1,9 @@
-// Waits until several informers have their first full state.
+// Waits until several informers have stored their initial lists, like client-go's `WaitForCacheSync`.
 
 import { distinctUntilChanged, filter, forkJoin, map, type Observable, of, take } from 'rxjs'
 import type { Informer } from '../informer.ts'
 
-/** Emits once, and completes, when every given informer has synced. Completes silently when one closes before. */
+/** Emits once and completes when all the informers have synced. Completes without emitting if one closes first. */
 // biome-ignore lint/suspicious/noExplicitAny: an informer of any object type counts, and the type is invariant.
 export function whenSynced(...informers: readonly Informer<any, any>[]): Observable<void> {
   if (informers.length === 0) return of(undefined)

@@ -1,12 +1,12 @@
-// What an informer's subscribers hear. Events travel in batches, one per watch event, so that a subscriber who comes in
-// the middle of one gets its objects once: from the store, not from the batch.
+// Helpers that produce the event streams of `createInformer`. The informer publishes one batch of changes per watch
+// event. A subscriber that joins during a batch then gets those objects only once: from the store, not from the batch.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { Observable } from 'rxjs'
 import type { InformerEvent } from '../api/event.ts'
 import type { Store } from './store.ts'
 
-/** The events of batches one by one; a subscriber that leaves hears no more, also of the batch at hand. */
+/** Emits the events of each batch one by one. Unsubscribing takes effect immediately, even in the middle of a batch. */
 export function flatten<T>(batches: Observable<readonly T[]>): Observable<T> {
   return new Observable((subscriber) =>
     batches.subscribe({
@@ -21,7 +21,7 @@ export function flatten<T>(batches: Observable<readonly T[]>): Observable<T> {
   )
 }
 
-/** `added` for everything stored now. */
+/** Yields an `added` event for each stored object. */
 export function* currentEvents<T extends KubeObject>(store: Store<T, string>): Iterable<InformerEvent<T>> {
   for (const key of [...store.keys()]) {
     const object = store.getByKey(key)
@@ -29,7 +29,7 @@ export function* currentEvents<T extends KubeObject>(store: Store<T, string>): I
   }
 }
 
-/** `updated` from itself for everything stored now. */
+/** Returns an `updated` event with the cause `resync` for each stored object. */
 export function resyncEvents<T extends KubeObject>(store: Store<T, string>): InformerEvent<T>[] {
   const events: InformerEvent<T>[] = []
   for (const key of store.keys()) {

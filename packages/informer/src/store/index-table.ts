@@ -1,15 +1,18 @@
-// One named index of a store: value → keys. A value with one key holds it bare and becomes a set at the second; a
-// million single values then cost 28 MiB instead of 178. Empty values vanish (kubernetes/kubernetes#84959).
+// One index of a store, which maps each index value to object keys. A single key is stored as a string, and a Set is
+// allocated only for a second one, so a million unique values take 28 MiB instead of 178. Values without keys are
+// deleted (kubernetes/kubernetes#84959).
 
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 
-/** The values an object is found under; `undefined` or an empty list means not at all. */
+/**
+ * Returns the values under which an object is indexed. `undefined` or an empty array omits the object from the index.
+ */
 export type IndexFunction<T> = (object: T) => string | readonly string[] | undefined
 
-/** Named index functions. */
+/** Index functions by index name. */
 export type Indexers<T, Name extends string> = { readonly [N in Name]: IndexFunction<T> }
 
-/** A mutable index; only the store writer holds one. */
+/** A mutable index, which is private to the store. */
 export class IndexTable<T extends KubeObject> {
   readonly #valuesOf: IndexFunction<T>
   readonly #onThrow: (error: unknown, object: T) => void
@@ -20,7 +23,10 @@ export class IndexTable<T extends KubeObject> {
     this.#onThrow = onThrow
   }
 
-  /** Moves `key` from the values of `before` to those of `after`; either may be absent. */
+  /**
+   * Moves `key` from the index values of `before` to those of `after`. Either may be `undefined`, for an addition or a
+   * deletion.
+   */
   update(key: ObjectKey, before: T | undefined, after: T | undefined): void {
     const oldValues = before === undefined ? none : this.#values(before, false)
     const newValues = after === undefined ? none : this.#values(after, true)
@@ -29,14 +35,14 @@ export class IndexTable<T extends KubeObject> {
     for (const value of newValues) this.#add(value, key)
   }
 
-  /** Keys under a value. */
+  /** Returns the keys indexed under `value`. */
   keys(value: string): Iterable<ObjectKey> {
     const held = this.#keys.get(value)
     if (held === undefined) return []
     return typeof held === 'string' ? [held] : held
   }
 
-  /** Every value with at least one key. */
+  /** Returns all values that have at least one key. */
   values(): Iterable<string> {
     return this.#keys.keys()
   }

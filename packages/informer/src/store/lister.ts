@@ -1,17 +1,22 @@
-// A reader's view of a store by namespace and label selector (client-go `Lister`).
+// Queries a store by namespace and label selector, like client-go's `Lister`. Each informer has one as `lister`.
 
 import { type KubeObject, matchesSelector, objectKey, parseSelector } from '@kubewire/kube-model'
 import type { Store } from './store.ts'
 
-/** Lists objects of one store, or of one namespace of it. */
+/** Lists the objects of a store, or of one namespace in it. */
 export interface Lister<T extends KubeObject> {
-  /** Objects whose labels match, in no order. Throws when the selector does not parse. */
+  /** Returns the objects whose labels match, in no particular order. Throws if the selector is invalid. */
   list(options?: { readonly labelSelector?: string }): readonly T[]
+  /**
+   * Returns the object with this name in the lister's namespace. Without a namespace, it finds only cluster-scoped
+   * objects.
+   */
   get(name: string): T | undefined
+  /** Returns a lister for one namespace. */
   namespace(namespace: string): Lister<T>
 }
 
-/** A lister over everything in `store`, or over one namespace. Listing looks at every object of the store. */
+/** Creates a lister for the whole store or for one namespace. `list` scans every object in the store. */
 export function createLister<T extends KubeObject>(store: Store<T, never>, namespace?: string): Lister<T> {
   return {
     list: ({ labelSelector = '' } = {}) => {

@@ -1,16 +1,16 @@
-// Operators that tie a stream of resource events to a store's writer.
+// RxJS operators that write the events of `watchResource` into a store, for programs that assemble their own informer.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { concatMap, type MonoTypeOperatorFunction, type OperatorFunction, tap } from 'rxjs'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
 import type { StoreWriter } from './store.ts'
 
-/** Applies every event to the store before passing it on (kube-rs `reflector`). */
+/** Applies each event to the store and then passes it on unchanged, like kube-rs's `reflector`. */
 export function reflectInto<T extends KubeObject>(writer: StoreWriter<T>): MonoTypeOperatorFunction<ResourceEvent<T>> {
   return tap((event) => void writer.apply(event))
 }
 
-/** Applies every event to the store and emits what changed, deletions found by a relist included. */
+/** Applies each event to the store and emits the resulting changes, including deletions found by a relist. */
 export function deltas<T extends KubeObject>(
   writer: StoreWriter<T>,
 ): OperatorFunction<ResourceEvent<T>, InformerEvent<T>> {

@@ -1,22 +1,22 @@
-// What a store holds at one moment: objects by key and the indexes over them. Replaced as a whole by a relist.
+// The data of a store: its objects by key and their indexes. A relist builds a new `StoreContent` and swaps it in.
 
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 import type { IndexTable } from './index-table.ts'
 
-/** Objects, indexes, version; mutable, held by the store alone. */
+/** The mutable objects, indexes and resourceVersion of a store. It is never exposed to readers. */
 export class StoreContent<T extends KubeObject> {
   readonly objects: Map<ObjectKey, T> = new Map()
   resourceVersion: string | undefined
   readonly #indexes = new Map<string, IndexTable<T>>()
 
-  /** Adds an index over what is there; a name that exists is left alone. */
+  /** Adds an index and indexes the existing objects. Does nothing if the name is in use. */
   addIndex(name: string, table: IndexTable<T>): void {
     if (this.#indexes.has(name)) return
     this.#indexes.set(name, table)
     for (const [key, object] of this.objects) table.update(key, undefined, object)
   }
 
-  /** Stores or, with `undefined`, removes an object. */
+  /** Stores an object, or removes it if `object` is `undefined`, and updates the indexes. */
   set(key: ObjectKey, object: T | undefined): void {
     const before = this.objects.get(key)
     if (object === undefined) this.objects.delete(key)

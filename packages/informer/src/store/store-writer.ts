@@ -1,5 +1,6 @@
-// Applies watch events to a store's content and says what changed. Decides which frames are stale: a connection that is
-// resumed, or a faulty server, may say things twice or out of order. Lists are never doubted, only compared.
+// Applies watch events to a store and computes the resulting `InformerEvent`s, for `createStore`. It drops stale
+// events, because a resumed watch or a faulty server may repeat or reorder them. A list is always trusted, and is
+// compared with the store to find the changes.
 
 import { deepEqual, type KubeObject, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
@@ -7,39 +8,40 @@ import { compareVersions, newerVersion } from '../api/resource-version.ts'
 import type { StoreContent } from './store-content.ts'
 
 /**
- * How many deletions are remembered so that a late frame cannot revive an object. A uid comes back only with a newer
- * version: an object that a selector left out for a while. Only those that the server told: what a list left out it may
- * have left out wrongly (a streamed one whose end was marked too early).
+ * The number of deleted uids that are remembered, so that a late event cannot bring an object back. A remembered uid is
+ * accepted again only with a newer resourceVersion, as when an object matches a selector again. Only deletions from
+ * watch events are remembered. A list may omit an object by mistake, for example if the end of a streamed list is
+ * marked too early.
  */
 const rememberedDeletions = 4096
 
-/** The cell that holds a store's content; a relist puts another one in. */
+/** A mutable reference to the store's content, which a relist replaces. */
 export interface ContentCell<T extends KubeObject> {
   content: StoreContent<T>
 }
 
-/** Writes into the cell. */
+/** The implementation of `StoreWriter`. */
 export class ContentWriter<T extends KubeObject> {
   readonly #current: ContentCell<T>
   readonly #emptyContent: () => StoreContent<T>
-  // The content under preparation, between `init` and `initDone`.
+  // The content that the current list is building, between `init` and `initDone`.
   #next: StoreContent<T> | undefined
   #isHistoryUncertain = false
   #hasSynced = false
-  // The version of the deletion by uid.
+  // Maps the uid of a deleted object to the resourceVersion of its deletion.
   readonly #deletedUids = new Map<string, string | undefined>()
-  // Keys that the list under way brought in another state than stored.
+  // The keys of objects that are new or changed in the current list.
   readonly #changed = new Set<ObjectKey>()
-  /** Frames dropped because they were older than the stored object. */
+  /** The number of events dropped as stale or duplicate. */
   staleFrames = 0
 
-  /** `emptyContent` makes content with the store's indexes. */
+  /** `emptyContent` must return an empty content that has all of the store's indexes. */
   constructor(current: ContentCell<T>, emptyContent: () => StoreContent<T>) {
     this.#current = current
     this.#emptyContent = emptyContent
   }
 
-  /** Applies one event; what `StoreWriter.apply` says. */
+  /** See `StoreWriter.apply`. */
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[] {
     switch (event.type) {
       case 'init':
@@ -63,7 +65,7 @@ export class ContentWriter<T extends KubeObject> {
     }
   }
 
-  /** Brings indexes that were added meanwhile to the content under preparation. */
+  /** If a list is in progress, calls `add` so that its content also gets the newly added indexes. */
   indexersAdded(add: (content: StoreContent<T>) => void): void {
     if (this.#next !== undefined) add(this.#next)
   }
@@ -71,7 +73,8 @@ export class ContentWriter<T extends KubeObject> {
   #applyInitial(object: T): readonly InformerEvent<T>[] {
     const key = keyOf(object)
     const before = this.#current.content.objects.get(key)
-    // The old object stands for an equal new one: what was parsed is garbage at once and a relist needs no memory.
+    // Reuse the stored object if it is unchanged. The parsed copy can be collected at once, so a relist does not double
+    // memory use.
     const isUnchanged = before !== undefined && isSameState(before, object, this.#isHistoryUncertain)
     this.#next?.set(key, isUnchanged ? before : object)
     if (!isUnchanged) this.#changed.add(key)
@@ -111,7 +114,7 @@ export class ContentWriter<T extends KubeObject> {
     const before = content.objects.get(key)
     if (before === undefined || isStaleDeletion(object, before)) {
       if (before !== undefined) this.staleFrames++
-      // A deletion of what we never had still says that this object is gone.
+      // Remember the deletion even though the object was never stored, in case its ADDED event arrives late.
       else if (!isHidden) this.#remember(object)
       return []
     }
@@ -138,8 +141,9 @@ export class ContentWriter<T extends KubeObject> {
   }
 }
 
-// Deletions first, then what the list brought in its order; an object in the same state makes no event. Only what
-// changed is looked at, so that a relist of a hundred thousand unchanged objects ends as fast as one of ten.
+// Returns the events of a completed list: deletions first, then additions and updates in list order. Only the keys in
+// `changed` are examined, and the store is scanned only if something was deleted, so unchanged objects cost nothing
+// here.
 function relistEvents<T extends KubeObject>(
   before: ReadonlyMap<ObjectKey, T>,
   after: ReadonlyMap<ObjectKey, T>,
@@ -171,7 +175,7 @@ function relistEvents<T extends KubeObject>(
 function isSameState(a: KubeObject, b: KubeObject, isHistoryUncertain: boolean): boolean {
   const [before, after] = [a.metadata, b.metadata]
   if (before?.uid !== after?.uid || before?.resourceVersion !== after?.resourceVersion) return false
-  // Without versions, or with versions that may have been given twice, only the content tells.
+  // Compare the content if there are no resourceVersions, or if the server may have reused one after losing history.
   return after?.resourceVersion !== undefined && !isHistoryUncertain ? true : deepEqual(a, b)
 }
 
@@ -180,6 +184,7 @@ function isReplaced(before: KubeObject, after: KubeObject): boolean {
   return old !== undefined && fresh !== undefined && old !== fresh
 }
 
+/** Reports whether an added or modified object is no newer than the stored one, or than its remembered deletion. */
 function isStale(
   object: KubeObject,
   before: KubeObject | undefined,
@@ -195,7 +200,7 @@ function isStale(
   return order !== undefined && order <= 0
 }
 
-// The deletion's version is newer than anything the object ever had; an older one speaks of a former object.
+// Reports whether a deletion is older than the stored object. It then refers to an earlier object of the same name.
 function isStaleDeletion(object: KubeObject, before: KubeObject): boolean {
   const order = compareVersions(object.metadata?.resourceVersion, before.metadata?.resourceVersion)
   return order !== undefined && order < 0

@@ -1,5 +1,5 @@
-// Objects by key with named indexes (client-go `Indexer`). Reader and writer are separate values: only who holds the
-// writer can change anything. A relist is prepared beside the content and swapped in at once.
+// `createStore`, the informer's cache of objects by key with named indexes, like client-go's `Indexer`. The store is
+// read-only, and a separate writer changes it. A relist builds new content separately and swaps it in atomically.
 
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
@@ -8,41 +8,56 @@ import { type Indexers, type IndexFunction, IndexTable } from './index-table.ts'
 import { StoreContent } from './store-content.ts'
 import { ContentWriter } from './store-writer.ts'
 
-/** Read access. Iteration and lookups are live; objects are shared and must not be changed. */
+/**
+ * A read-only, iterable cache of objects. It always reflects the current state. The objects are shared and must not be
+ * modified.
+ */
 export interface Store<T extends KubeObject, Index extends string = never> extends ObjectCollection<T> {
+  /** The number of stored objects. */
   readonly size: number
-  /** Version of the newest list, change or bookmark that the content includes. */
+  /** The resourceVersion of the latest list, change or bookmark that was applied. */
   readonly resourceVersion: string | undefined
+  /** Returns an object by name. Omit `namespace` for a cluster-scoped object. */
   get(name: string, namespace?: string): T | undefined
+  /** Returns an object by its key, which is `namespace/name` or `name`. `keyOf` computes the key. */
   getByKey(key: ObjectKey): T | undefined
   keys(): Iterable<ObjectKey>
-  /** Objects under an index value, in no order; a fresh array. Throws on an index that does not exist. */
+  /**
+   * Returns a new array of the objects indexed under `value`, in no particular order. Throws if the index does not
+   * exist.
+   */
   byIndex(name: Index, value: string): readonly T[]
-  /** All values of an index. */
+  /** Returns all values under which the index has objects. */
   indexValues(name: Index): Iterable<string>
 }
 
-/** The only handle that can change a store. */
+/** Changes a store. `createStore` returns it along with the store. */
 export interface StoreWriter<T extends KubeObject> {
   /**
    * Applies one event to the store and returns the changes, if any. After a relist, deletions come first, then
    * additions and updates in list order.
    */
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[]
-  /** Adds indexes and indexes what is there. Throws when a name exists with another function. */
+  /** Adds indexes and indexes the stored objects. Throws if a name is already used for a different function. */
   addIndexers(indexers: { readonly [name: string]: IndexFunction<T> }): void
-  /** Watch frames dropped because they were older than the stored object, since the start. */
+  /** The total number of watch events dropped as stale or duplicate. */
   readonly staleFrames: number
 }
 
 /** Options of `createStore`. */
 export interface StoreOptions<T extends KubeObject, Index extends string> {
+  /** Index functions by name, for `Store.byIndex`. */
   readonly indexers?: Indexers<T, Index>
-  /** Called with `INF_INDEX` when an index function throws; the object stays stored, without values in that index. */
+  /**
+   * Called with `INF_INDEX` when an index function throws. The object is still stored, but is missing from that index.
+   */
   readonly onError?: (error: WatchError) => void
 }
 
-/** Creates an empty store and its writer. */
+/**
+ * Creates an empty store and its writer. Most programs need `createInformer`, which creates a store and keeps it up to
+ * date.
+ */
 export function createStore<T extends KubeObject, Index extends string = never>(
   options: StoreOptions<T, Index> = {},
 ): { readonly store: Store<T, Index>; readonly writer: StoreWriter<T> } {

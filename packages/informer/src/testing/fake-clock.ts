@@ -1,12 +1,15 @@
-// A clock that only moves when told to.
+// A manually advanced `Clock` for tests, exported by `@kubewire/informer/testing`.
 
 import type { Clock } from '../clock.ts'
 
 /** A clock for tests that moves only when it is advanced. */
 export interface FakeClock extends Clock {
-  /** Moves time forward, waking sleepers in order of their due times; work they start is let run in between. */
+  /**
+   * Moves time forward by `ms` and resolves the sleeps that become due, in order. The work that each one triggers runs
+   * before the next.
+   */
   advance(ms: number): Promise<void>
-  /** How many sleeps are pending. */
+  /** The number of pending sleeps. */
   readonly sleepers: number
 }
 
@@ -15,7 +18,7 @@ interface Sleeper {
   readonly wake: () => void
 }
 
-/** A clock at `startMs` (default 0). */
+/** Creates a fake clock that starts at `startMs`. Pass it as the `clock` option, and call `advance` to move time. */
 export function fakeClock(startMs = 0): FakeClock {
   let nowMs = startMs
   const sleepers = new Set<Sleeper>()
@@ -52,7 +55,7 @@ export function fakeClock(startMs = 0): FakeClock {
   }
 }
 
-/** Lets everything that is ready run: microtasks to the end, and one turn of the event loop. */
+/** Lets pending asynchronous work run, by waiting for three turns of the event loop. */
 export async function settle(): Promise<void> {
   for (let round = 0; round < 3; round++) await new Promise((resolve) => setImmediate(resolve))
 }

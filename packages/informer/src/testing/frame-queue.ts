@@ -1,16 +1,16 @@
-// An async iterable that is pushed to: what a scripted watch hands out.
+// An async iterable queue, through which `scriptedSource` delivers the events of one watch.
 
 /** A queue with one reader. */
 export interface FrameQueue<F> {
   push(frame: F): void
-  /** Ends the iteration after what was pushed, with an error if given. */
+  /** Ends the iteration after the queued frames. If `error` is given, the iteration then throws it. */
   end(error?: Error): void
   frames(): AsyncIterable<F>
-  /** Resolves when the reader is gone. */
+  /** Resolves when the reader has stopped iterating. */
   readonly closed: Promise<void>
 }
 
-/** A queue that ends when the signal aborts. */
+/** Creates a queue that ends when `signal` aborts. */
 export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
   const waiting: F[] = []
   let isEnded = false
@@ -28,7 +28,7 @@ export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
   let isRead = false
   signal.addEventListener('abort', () => {
     end()
-    // A reader that never began has no end either.
+    // If iteration never started, the generator's `finally` block will not run, so close here.
     if (!isRead) close()
   })
   return {

@@ -1,5 +1,5 @@
-// A source that a test plays by hand: objects with versions, watches that can be dropped, refused or told anything.
-// Behaves as a small API server without watch-list (422) unless told otherwise. No time, no sockets.
+// The entry `@kubewire/informer/testing`. `scriptedSource` is an in-memory `ResourceSource` that a test controls: it
+// can change objects, drop watches, fail requests and send arbitrary events. It uses no timers or sockets.
 
 import { type KubeObject, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { isOlder } from '../api/resource-version.ts'
@@ -12,7 +12,10 @@ export { type FakeClock, fakeClock, settle } from './fake-clock.ts'
 
 /** Options of `scriptedSource`. */
 export interface ScriptedSourceOptions {
-  /** Streams initial events when asked; default false: such a watch is answered 422, as by servers before 1.27. */
+  /**
+   * Supports streamed lists (`sendInitialEvents`). Defaults to false, which rejects them with 422, like API servers
+   * before 1.27.
+   */
   readonly hasWatchList?: boolean
 }
 
@@ -20,31 +23,40 @@ export interface ScriptedSourceOptions {
 export interface ScriptedSource<T extends KubeObject> extends ResourceSource<T> {
   /** Every request so far, such as `list limit=500&resourceVersion=0` or `watch resourceVersion=7&…`. */
   readonly requests: readonly string[]
-  /** What a list answers now. */
+  /** The current objects, which a list returns. */
   readonly objects: ReadonlyMap<ObjectKey, T>
-  /** The newest version given out; a plain number, set it to make versions jump. */
+  /** The latest resourceVersion, as a number. Set it to make versions jump. */
   version: number
-  /** Stores the object under its own resourceVersion, or else the next one, and sends it to open watches. */
+  /**
+   * Stores the object and sends ADDED to the open watches. It keeps its own resourceVersion if that is newer than
+   * `version`, and otherwise gets the next one.
+   */
   add(object: T): void
+  /** Like `add`, but sends MODIFIED. */
   modify(object: T): void
+  /** Removes the object and sends DELETED to the open watches. */
   delete(object: T): void
-  /** Changes the content without telling any watch: an event that got lost. */
+  /** Runs `change` without notifying any watch, to simulate lost events. */
   silently(change: () => void): void
+  /** Sends a bookmark with the current version to the open watches. */
   bookmark(): void
-  /** Sends any frame to open watches. */
+  /** Sends an arbitrary frame to the open watches. */
   frame(frame: WatchFrame<T>): void
-  /** The next watch answers 410. */
+  /** Makes the next watch request fail with 410. */
   expire(): void
-  /** The open watches end, cleanly or with an error. */
+  /** Ends the open watches, with `error` if given. */
   drop(error?: WatchError): void
-  /** The next `times` requests of this kind are answered with this status or error. */
+  /** Makes the next `times` list or watch requests fail with this status or error. `times` defaults to 1. */
   refuse(verb: 'list' | 'watch', answer: Status | WatchError, times?: number): void
-  /** Requests of this kind get no answer until it is called with `false`. */
+  /** Makes new list or watch requests hang until they are aborted. Pass `false` to serve new requests again. */
   stall(verb: 'list' | 'watch', isStalled?: boolean): void
+  /** The number of watches that are open. */
   readonly openWatches: number
 }
 
-/** A scripted source that holds `objects`. */
+/**
+ * Creates a fake source with the given initial objects. Pass it to `createInformer` to test code without an API server.
+ */
 export function scriptedSource<T extends KubeObject>(
   objects: readonly T[] = [],
   options: ScriptedSourceOptions = {},
@@ -78,7 +90,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
     await this.#answer('list', query, signal)
     const all = [...this.objects.values()]
     const from = Number(query.continue ?? 0)
-    // Version "0" is answered by the watch cache, which does not cut into pages.
+    // kube-apiserver serves version "0" from its watch cache, which does not paginate.
     const size = query.limit === undefined || query.resourceVersion === '0' ? all.length : query.limit
     const items = all.slice(from, from + size)
     const isLast = from + size >= all.length

@@ -1,10 +1,11 @@
-// Delay policy between failed attempts. Figures: client-go `reflector.go` (0.8 s, ×2, 30 s, jitter 1.0).
+// The backoff between failed list and watch attempts. The defaults are those of client-go's `reflector.go` (0.8 s, ×2,
+// 30 s, jitter 1.0).
 
 import { type Clock, systemClock } from '../clock.ts'
 
-/** Gives one delay per failure. */
+/** A backoff policy, for the `backoff` option of a watch or informer. */
 export interface Backoff {
-  /** Milliseconds to wait before the next attempt. */
+  /** Records a failure and returns the delay before the next attempt, in milliseconds. */
   next(): number
   /** Forgets past failures. */
   reset(): void
@@ -12,21 +13,26 @@ export interface Backoff {
 
 /** Options of `exponentialBackoff`; the defaults are client-go's. */
 export interface ExponentialBackoffOptions {
-  /** First delay; default 800. */
+  /** The first delay. Defaults to 800 ms. */
   readonly initialMs?: number
-  /** Largest delay before jitter; default 30 000. */
+  /** The maximum delay before jitter. Defaults to 30 seconds. */
   readonly maxMs?: number
-  /** Growth per failure; default 2. */
+  /** The factor by which the delay grows with each failure. Defaults to 2. */
   readonly factor?: number
-  /** At most this fraction of the delay is added at random; default 1 (so 0.8–1.6 s, 1.6–3.2 s, …). */
+  /**
+   * The maximum fraction of the delay that is added at random. Defaults to 1, which gives 0.8–1.6 s, 1.6–3.2 s, and so
+   * on.
+   */
   readonly jitter?: number
-  /** A failure that comes this long after the previous one starts again at `initialMs`; default 120 000. */
+  /** The delay returns to `initialMs` after this long without a failure. Defaults to 2 minutes. */
   readonly resetAfterMs?: number
+  /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
+  /** The clock that measures `resetAfterMs`. Defaults to `systemClock`. */
   readonly clock?: Clock
 }
 
-/** Exponential delays with jitter; quiet time resets them. */
+/** Creates an exponential backoff with jitter. It has state, so create one for each informer. */
 export function exponentialBackoff(options: ExponentialBackoffOptions = {}): Backoff {
   const { initialMs = 800, maxMs = 30_000, factor = 2, jitter = 1, resetAfterMs = 120_000 } = options
   const { random = Math.random, clock = systemClock } = options
@@ -38,7 +44,7 @@ export function exponentialBackoff(options: ExponentialBackoffOptions = {}): Bac
       if (nowMs - lastFailureAtMs > resetAfterMs) delayMs = initialMs
       const currentMs = Math.min(delayMs, maxMs)
       delayMs = Math.min(delayMs * factor, maxMs)
-      // Quiet time counts from when the attempt after this delay begins, not from the failure itself.
+      // Count the time without failures from the end of this delay, not from the failure.
       lastFailureAtMs = nowMs + currentMs
       return currentMs * (1 + jitter * random())
     },

@@ -1,11 +1,13 @@
-// Keeps a report from being repeated at every relist.
+// Stops an informer from reporting the same transform or index error again at every relist.
 
 import type { WatchError } from '../api/watch-error.ts'
 
-/** Objects whose report is remembered; beyond that some are told again. */
+/** The number of errors remembered. Beyond that, some are reported again. */
 const rememberedReports = 1000
 
-/** Says of each error whether it is news. */
+/**
+ * Creates a filter whose `isNew` returns false for a repeated transform or index error, and true for all other errors.
+ */
 export function createReportFilter(): { isNew(error: WatchError): boolean } {
   const seen = new Set<string>()
   return {

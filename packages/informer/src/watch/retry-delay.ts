@@ -1,5 +1,6 @@
-// How long a watch waits after a failure. client-go first repeats a request that was turned away, ten times at the pace
-// that the server asks for, and only then backs off. Source: rest/with_retry.go, and Request.Watch in rest/request.go.
+// Computes how long `runWatch` waits after a failure. As in client-go, a request that got a Retry-After header or lost
+// its connection is first retried up to ten times, after the requested delay or one second. Only then does exponential
+// backoff apply. Source: rest/with_retry.go, and Request.Watch in rest/request.go.
 
 import type { WatchError } from '../api/watch-error.ts'
 import type { Clock } from '../clock.ts'
@@ -9,18 +10,21 @@ const maxRepeats = 10
 const afterLostConnectionMs = 1000
 const lostConnectionCodes: readonly unknown[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT']
 
-/** The waits of one watch. */
+/** The retry delays of one watch. */
 export interface RetryDelays {
-  /** `refusal` is the error of a request that got no successful response; `atLeastMs` is what the server asked for. */
+  /**
+   * Returns the next delay. `refusal` is the error if the request got no successful response. `atLeastMs` is the
+   * server's Retry-After.
+   */
   next(refusal: WatchError | undefined, atLeastMs: number): number
   /** Forgets past failures. */
   reset(): void
 }
 
-/** A caller's own backoff decides every wait. */
+/** Creates the delay policy. If the caller passes its `own` backoff, that replaces the ten initial retries too. */
 export function createRetryDelays(own: Backoff | undefined, clock: Clock, random: () => number): RetryDelays {
   const backoff = own ?? exponentialBackoff({ clock, random })
-  // Keeps a fleet from coming back together.
+  // Jitter keeps many clients from reconnecting at the same moment.
   const withJitter = (ms: number): number => ms * (1 + 0.2 * random())
   let repeats = 0
   return {
@@ -40,7 +44,7 @@ export function createRetryDelays(own: Backoff | undefined, clock: Clock, random
   }
 }
 
-/** Zero if the request is not repeated. */
+/** Returns the delay for a retry without backoff, or 0 if the error does not qualify for one. */
 function repeatDelayMs({ cause }: WatchError, askedMs: number): number {
   const isLost = cause instanceof Error && 'code' in cause && lostConnectionCodes.includes(cause.code)
   return isLost ? afterLostConnectionMs : askedMs

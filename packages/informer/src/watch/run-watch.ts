@@ -1,5 +1,6 @@
-// Runs the watch machine over a source: carries out its commands, turns what the source does into signals. The only
-// place that holds a connection. It never errors and never ends by itself.
+// Drives the watch state machine (watch-machine.ts) for `createInformer` and `watchResource`. It executes the machine's
+// commands on a `ResourceSource`, and feeds responses, errors and timeouts back as signals. All requests and timers of
+// a watch are here. It never fails, and runs until it is closed.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
@@ -19,17 +20,17 @@ import {
   type WatchState,
 } from './watch-state.ts'
 
-/** Where a running watch delivers. */
+/** Receives the output of a running watch. */
 export interface WatchSink<T> {
   event(event: ResourceEvent<T>): void
   error(error: WatchError): void
-  /** After every step that changed the state. */
+  /** Called after each step that changed the state. */
   state?(state: WatchState): void
 }
 
-/** A watch that runs. */
+/** The handle that `runWatch` returns. */
 export interface RunningWatch {
-  /** Aborts whatever is open; resolves when the source let go of it. Nothing is delivered afterwards. */
+  /** Aborts the open request and resolves when it has ended. The sink receives nothing afterwards. */
   close(): Promise<void>
 }
 
@@ -42,11 +43,13 @@ export function runWatch<T extends KubeObject>(
   return new WatchRun(source, options, sink)
 }
 
-/** How often the machine is told of initial events. */
+/**
+ * The interval at which an event of a streamed list is passed through the state machine, to extend its idle deadline.
+ */
 const aliveEveryMs = 500
-/** A watch that lasts this long says that its server is well. */
+/** The minimum time that a watch must stay open before the backoff is reset. */
 const heldMs = 5000
-/** Synchronous work after which the reader lets the rest of the process run. */
+/** The reader yields to the event loop after this much synchronous work. */
 const sliceMs = 5
 
 class WatchRun<T extends KubeObject> implements RunningWatch {
@@ -59,9 +62,9 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #life = new AbortController()
   #connection = new AbortController()
   #state = initialWatchState
-  // The latest change among the objects that the open list or stream has brought so far.
+  // The most recently changed object of the current list so far (see landmark.ts).
   #landmark: Landmark | undefined
-  // Work that still holds a connection or a timer; `close` waits for it.
+  // The requests and timers that `close` must wait for.
   readonly #pending = new Set<Promise<void>>()
   #wake = new AbortController()
   #asleepUntilMs = Number.POSITIVE_INFINITY
@@ -95,7 +98,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const { state, commands } = watchStep(before, signal, context)
     this.#state = state
     if (before.phase === 'watching' && state.phase !== 'watching') this.#forgetFailuresAfter(before, context.nowMs)
-    // Otherwise each throttled page of a long list would wait twice as long as the one before.
+    // Reset the backoff after a retried page succeeds. Otherwise each throttled page of a long list would wait twice as
+    // long as the previous one.
     if (signal.kind === 'page' && before.listing?.repeats) this.#delays.reset()
     if (signal.kind === 'opened') this.#hasResponse = true
     const refusal = signal.kind === 'failed' && !this.#hasResponse ? signal.error : undefined
@@ -106,7 +110,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   }
 
   #execute(command: WatchCommand<T>, delayMs: number | undefined): void {
-    // A subscriber may have closed us while it was told the command before.
+    // A subscriber may have closed the watch while handling the previous command.
     if (this.#life.signal.aborted) return
     switch (command.kind) {
       case 'emit':
@@ -136,9 +140,9 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     return this.#lastDelayMs
   }
 
-  // A watch that held, and for longer than it had been waited for, shows a server that is well: what fails next is news, and
-  // is not waited for as if the server had never come back. One that soon lets go of every watch is asked ever less often.
-  // client-go forgets after two minutes only, and is up to a minute late with a server that restarts more often.
+  // Resets the backoff if the watch stayed open for longer than both `heldMs` and the previous delay, because the
+  // server has then recovered. A server that drops every watch quickly still gets growing delays. client-go resets only
+  // after two minutes, so it reconnects up to a minute late to a server that restarts more often than that.
   #forgetFailuresAfter({ connection }: WatchState, nowMs: number): void {
     if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(heldMs, this.#lastDelayMs))
       this.#delays.reset()
@@ -158,7 +162,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     try {
       await read(signal)
     } catch (thrown) {
-      // After an abort the machine has moved on; what the old connection says no longer counts.
+      // After an abort the state machine has moved on, so errors of the old request are ignored.
       if (!signal.aborted) this.#dispatch({ kind: 'failed', error: asWatchError(thrown, step) })
     }
   }
@@ -205,7 +209,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     return this.#state.phase === 'streaming' && (frame.type === 'ADDED' || frame.type === 'MODIFIED')
   }
 
-  // Like an item of a list, an initial event asks for no decision; the machine hears of one a while, as a sign of life.
+  // Emits an event of a streamed list directly, since it needs no decision. One event per `aliveEveryMs` goes through
+  // the state machine, to show that the connection is alive.
   #initialEvent(object: T): void {
     this.#landmark = laterLandmark(this.#landmark, object)
     const nowMs = this.#clock.nowMs()
@@ -217,7 +222,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#dispatch({ kind: 'frame', frame: { type: 'ADDED', object }, landmark: this.#landmark })
   }
 
-  // One sleeper for the deadline of whatever connection is open; frames only move the deadline, they arm nothing.
+  // Sends `tick` when the state's deadline passes. One timer serves all connections, and events only move the deadline,
+  // so they start no timers.
   async #guardSilence(): Promise<void> {
     while (!this.#life.signal.aborted) {
       this.#wake = new AbortController()
@@ -233,6 +239,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   }
 }
 
+/** Measures synchronous work, so that a reader can yield to the event loop every `sliceMs`. */
 function createSlices(clock: Clock): { isOver(): boolean; pause(): Promise<void> } {
   let startedAtMs = clock.nowMs()
   return {

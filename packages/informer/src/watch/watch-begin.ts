@@ -1,17 +1,23 @@
-// The four ways a watch goes on: read the state streamed or by pages, probe, follow changes. Pure.
-// Parameters: client-go 1.36 `reflector.go` (list, watch, watchList).
+// The transitions of the watch state machine that start a request: a streamed list, a paged list, a probe or a watch.
+// watch-machine.ts and watch-recovery.ts call them. The request parameters follow client-go 1.36 `reflector.go` (list,
+// watch, watchList).
 
 import type { ListOptions, WatchOptions } from '../api/source.ts'
 import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
 const unmarkedStreamMs = 10_000
 
-/** How long a streamed list may be silent. Where a list can take over, the server is soon taken not to mark the end. */
+/**
+ * Returns the idle timeout of a streamed list. With `initialList: 'auto'` it is short, so that the watch soon falls
+ * back to a paged list if the server never marks the end.
+ */
 export function streamingIdleMs({ settings }: WatchContext): number {
   return settings.initialList === 'auto' ? unmarkedStreamMs : Math.max(unmarkedStreamMs, settings.connectTimeoutMs)
 }
 
-/** Obtains the state: streamed when the server is believed to do that, else by pages. */
+/**
+ * Starts a list of all objects. The list is streamed unless the settings, or a recent failure to stream, require pages.
+ */
 export function beginState<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
@@ -31,18 +37,18 @@ function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTrans
   return connect(state, 'streaming', options, context)
 }
 
-/** Lists from the first page. `isFull` asks for everything in one piece. */
+/** Starts an ordinary list at its first page. `isFull` requests all objects without pagination. */
 export function beginList<T>(state: WatchState, context: WatchContext, isFull = false): WatchTransition<T> {
   const { settings } = context
   const first = settings.listSemantics === 'any' ? '0' : ''
   const version = state.isVersionUnavailable ? '' : (state.lastVersion ?? first)
-  // A list at a real version is answered from the watch cache only without a limit (client-go `Reflector.list`).
+  // The watch cache serves a list at a specific version only if it has no limit (client-go `Reflector.list`).
   const isRealVersion = version !== '' && version !== '0'
   const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || !isRealVersion)
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),
     ...(version === '' ? {} : { resourceVersion: version }),
-    // With a limit, the default is exactly that version, from which a watch would expire again.
+    // With a limit, the server would return exactly that version by default, and a watch from it would expire again.
     ...(isPaged && isRealVersion ? { resourceVersionMatch: 'NotOlderThan' } : {}),
   }
   const next: WatchState = {
@@ -55,7 +61,10 @@ export function beginList<T>(state: WatchState, context: WatchContext, isFull = 
   return { state: next, commands: [{ kind: 'list', options, isProbe: false }] }
 }
 
-/** Asks for a later page. Its token carries the version, so version and match must be clear. */
+/**
+ * Requests a later page. The continue token encodes the version, so `resourceVersion` and `resourceVersionMatch` must
+ * be omitted.
+ */
 export function beginPage<T>(
   state: WatchState,
   listing: Listing,
@@ -67,8 +76,9 @@ export function beginPage<T>(
 }
 
 /**
- * Looks, before a watch is resumed, whether the server still has the history we followed: asks for the landmark alone.
- * A watch from a version that the server has not reached (again) is answered with silence (kube-apiserver 1.36).
+ * Starts a probe, which checks before a watch resumes that the server has not lost history. The probe lists only the
+ * landmark, the object that changed last. It is needed because a watch from a version that the server has not reached
+ * stays silent instead of failing (kube-apiserver 1.36).
  */
 export function beginProbe<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const deadlineMs = context.nowMs + context.settings.connectTimeoutMs
@@ -82,7 +92,7 @@ export function beginProbe<T>(state: WatchState, context: WatchContext): WatchTr
   return { state: next, commands: [{ kind: 'list', options, isProbe: true }] }
 }
 
-/** Follows changes from the last version. */
+/** Starts a watch from the last resourceVersion. */
 export function beginWatch<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const options: WatchOptions = {
     resourceVersion: state.lastVersion ?? '',
@@ -92,7 +102,7 @@ export function beginWatch<T>(state: WatchState, context: WatchContext): WatchTr
   return connect(state, 'connecting', options, context)
 }
 
-/** The same state with nothing to do. */
+/** Returns a transition to `state` without commands. */
 export function stay<T>(state: WatchState): WatchTransition<T> {
   return { state, commands: [] }
 }
@@ -118,7 +128,8 @@ function connect<T>(
   return { state: next, commands: [{ kind: 'watch', options }] }
 }
 
-// client-go: uniformly random in [min, 2·min), so that the watches of a fleet do not end together.
+// As in client-go, the timeout is uniformly random in [min, 2·min), so that the watches of many clients do not end
+// together.
 function pickTimeoutSeconds({ settings, random }: WatchContext): number {
   return Math.floor(settings.minWatchTimeoutSeconds * (1 + random()))
 }

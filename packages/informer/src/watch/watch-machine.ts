@@ -1,6 +1,9 @@
-// The decisions of a self-healing watch as a pure function: (state, signal, now) → state and commands. No clock, no
-// I/O; `watch-resource.ts` carries the commands out. What each failure leads to is in `watch-recovery.ts`.
-// Behaviour: client-go 1.36 `tools/cache/reflector.go`, kube-rs `watcher.rs`, and what both miss (see README).
+// The pure state machine of a list-and-watch loop: it maps a state and a signal to the next state and a list of
+// commands. run-watch.ts executes the commands, and watch-recovery.ts handles failures. It follows client-go 1.36
+// `tools/cache/reflector.go` and kube-rs `watcher.rs`, and also detects stalled watches and etcd restores.
+//
+// To detect a restore, it remembers a landmark: the object that changed last. Before an interrupted watch resumes, a
+// probe lists that object, and the machine relists if the result shows that the server lost history.
 //
 //   idle ─start─▶ streaming ─end bookmark──────────▶ watching ─ended─▶ probing ─▶ connecting ─▶ watching
 //           └───▶ listing ──last page──▶ connecting ─opened─▶ ┘                └─ versions went back ─▶ listing
@@ -25,15 +28,16 @@ import type {
   WatchTransition,
 } from './watch-state.ts'
 
-/** Grace after the server should have ended the watch by itself. */
+/** The client waits this much longer than `timeoutSeconds` for the server to end the watch. */
 const timeoutGraceMs = 15_000
-/** A resumed watch replays what was missed at once, so after this much silence no deletion will come. */
+/** A resumed watch replays missed events immediately, so an awaited deletion is not coming after this much silence. */
 const replayIdleMs = 5000
-/** How exactly the time of the last frame is kept. */
+/** The precision of `lastFrameAtMs`. */
 const lifeGrainMs = 1000
 
 /**
- * One step of the watch. Total: a signal that makes no sense in a phase changes nothing.
+ * Returns the next state of a watch and the commands to execute. A signal that does not apply to the current phase
+ * changes nothing. Most programs need `createInformer` or `watchResource`, which run this state machine.
  *
  * @see client-go `Reflector.ListAndWatchWithContext`
  */
@@ -85,14 +89,16 @@ function opened<T>(state: WatchState, context: WatchContext): WatchTransition<T>
   return stay(watchDeadline({ ...open, phase: 'watching' }, context))
 }
 
-// At the most recent state after a refusal, the server may have lost history: equal versions prove nothing then.
+// Returns the `init` event. If the last version was rejected or the landmark is missing, the server may have lost
+// history, and the store must then compare contents, not just versions.
 function initEvent<T>(state: WatchState): ResourceEvent<T> {
   return (state.isVersionUnavailable || state.isLandmarkGone) && state.hasSynced
     ? { type: 'init', isHistoryUncertain: true }
     : { type: 'init' }
 }
 
-// A quiet watch cannot be told from a hung connection, so both end after the idle timeout.
+// Sets the deadline of an open watch. A quiet watch is indistinguishable from a hung connection, so both end after the
+// idle timeout.
 function watchDeadline(state: WatchState, { nowMs, settings }: WatchContext): WatchState {
   const { connection } = state
   if (!connection) return state
@@ -101,7 +107,8 @@ function watchDeadline(state: WatchState, { nowMs, settings }: WatchContext): Wa
   return { ...state, deadlineMs: Math.min(nowMs + idleMs, untilEndMs) }
 }
 
-// Kept to the second: a list streamed as a hundred thousand frames must not make as many states.
+// Records that a frame arrived. The time is updated at most once a second, so that a burst of 100,000 frames does not
+// allocate as many states.
 function signOfLife(state: WatchState, connection: Connection, isBookmark: boolean, context: WatchContext): WatchState {
   const { nowMs } = context
   const isFresh = nowMs - (connection.lastFrameAtMs ?? Number.NEGATIVE_INFINITY) < lifeGrainMs
@@ -144,10 +151,10 @@ function pageDone<T>(
   return { state: watch.state, commands: [...synced.commands, ...watch.commands] }
 }
 
-// The whole state is there: tell it, and report when the server's versions went backwards meanwhile.
+// Completes a list: emits `initDone`, and reports an error if the server's resourceVersion went backwards.
 function syncedAt<T>(state: WatchState, resourceVersion: string, landmark: Landmark | undefined): WatchTransition<T> {
   const commands: WatchCommand<T>[] = [{ kind: 'emit', event: { type: 'initDone', resourceVersion } }]
-  // Only the most recent state is never older than what we saw; a cache ("0") may be.
+  // Only a consistent read proves a rollback. A list from the cache (version "0") may legitimately be older.
   if (state.isVersionUnavailable && isOlder(resourceVersion, state.lastVersion)) {
     commands.push({ kind: 'report', error: rollbackError(state.lastVersion, resourceVersion) })
   }
@@ -166,8 +173,9 @@ function syncedAt<T>(state: WatchState, resourceVersion: string, landmark: Landm
   return { state: next, commands }
 }
 
-// Every client of a server reconnects at the same moment, so a list without a version, which etcd has to answer, needs
-// proof that history was lost (a restored or wiped etcd). Ordinary change is no such proof.
+// Decides after a probe whether to resume or relist. All clients of a server reconnect at once, and a list without a
+// version is served by etcd, so it relists only on proof that history was lost (a restored or wiped etcd). An ordinary
+// change of the landmark is not such proof.
 function probeDone<T>(
   state: WatchState,
   page: Extract<WatchSignal<T>, { readonly kind: 'page' }>,
@@ -175,7 +183,8 @@ function probeDone<T>(
 ): WatchTransition<T> {
   const { landmark, lastVersion } = state
   const found = page.landmark
-  // We saw every change up to `lastVersion`, so no other version of the landmark can lie before it.
+  // Every change up to `lastVersion` was seen, so a different landmark at or before that version means that history was
+  // rewritten.
   const isRewritten =
     landmark !== undefined &&
     found !== undefined &&
@@ -185,7 +194,8 @@ function probeDone<T>(
     return beginState({ ...state, isVersionUnavailable: true }, context)
   if (landmark === undefined || landmark.uid === found?.uid)
     return beginWatch({ ...state, listing: undefined }, context)
-  // Deleted meanwhile, or lost by an etcd whose counter has overtaken ours. The resumed watch tells which.
+  // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
+  // `lastVersion`. If it was deleted, the resumed watch will deliver that event.
   const awaitedDeletion = state.awaitedDeletion ?? { landmark, byVersion: page.resourceVersion }
   return beginWatch({ ...state, isLandmarkGone: true, awaitedDeletion }, context)
 }
@@ -227,13 +237,13 @@ function streamedFrame<T>(
   context: WatchContext,
 ): WatchTransition<T> {
   if (frame.type === 'BOOKMARK') {
-    // A version-less end mark would leave nothing to resume from.
+    // Ignore an end bookmark without a version, because the watch could not resume from it.
     if (!frame.isInitialEventsEnd || !frame.resourceVersion) return stay(state)
     const synced = syncedAt<T>(state, frame.resourceVersion, landmark)
     return { state: watchDeadline({ ...synced.state, phase: 'watching' }, context), commands: synced.commands }
   }
   if (frame.type === 'INVALID') return { state, commands: [{ kind: 'report', error: frame.error }] }
-  // Versions of synthetic ADDED frames come in no order and are not taken over.
+  // The initial ADDED events are not in version order, so they do not advance `lastVersion`.
   const event = frame.type === 'DELETED' ? deleteEvent(frame) : ({ type: 'initApply', object: frame.object } as const)
   return { state, commands: [{ kind: 'emit', event }] }
 }
@@ -255,13 +265,14 @@ function watchedFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransit
   }
 }
 
+/** Advances `lastVersion` and the landmark for one watch event. */
 function followVersion<T>(state: WatchState, frame: UsableFrame<T>): WatchState {
   if (frame.type === 'BOOKMARK' || frame.type === 'INVALID') {
     const lastVersion = newerVersion(state.lastVersion, frame.resourceVersion)
     return lastVersion === state.lastVersion ? state : { ...state, lastVersion }
   }
   const changed = landmarkOf(frame.object as KubeObject)
-  // A frame said twice or late is no news.
+  // A late event does not move the version or the landmark back.
   if (changed === undefined || isOlder(changed.version, state.lastVersion)) return state
   const survivor = state.landmark?.uid === changed.uid ? undefined : state.landmark
   const landmark = frame.type === 'DELETED' ? survivor : changed

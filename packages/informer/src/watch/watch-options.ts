@@ -1,25 +1,46 @@
-// How a watch behaves; one set of options for `watchResource`, informers and factories.
+// The options shared by `watchResource`, `createInformer` and `createInformerFactory`.
 
 import type { WatchError } from '../api/watch-error.ts'
 import type { Clock } from '../clock.ts'
 import type { Backoff } from './backoff.ts'
 
-/** Options of every watch; the defaults are client-go's where it has one. */
+/** Controls how a resource is listed and watched. The defaults match client-go's, where it has an equivalent. */
 export interface WatchResourceOptions {
-  /** How the state is obtained: `auto` tries the streamed list once and falls back to pages for an hour. */
+  /**
+   * How to list the objects. `streaming` uses a watch with `sendInitialEvents`, and `paged` uses list requests. `auto`,
+   * the default, tries streaming, and uses pages for an hour if the server does not support it.
+   */
   readonly initialList?: 'auto' | 'streaming' | 'paged'
-  /** Objects per page; default 500. Set, it is used for every list, also those a cache would serve whole. */
+  /**
+   * The number of objects per page. Defaults to 500. If set, it also applies to relists that the watch cache would
+   * otherwise serve in one response.
+   */
   readonly pageSize?: number
-  /** `any` (default): the first list may be answered from a cache (version "0"); `mostRecent`: a consistent read. */
+  /**
+   * The consistency of the first paged list. `any`, the default, allows a cached response (version "0"). `mostRecent`
+   * requests a consistent read.
+   */
   readonly listSemantics?: 'any' | 'mostRecent'
-  /** Each watch asks the server to end it after 1–2 times this; default 300. */
+  /**
+   * Each watch asks the server to end it after a random time between this and twice this, and is then resumed. Defaults
+   * to 300.
+   */
   readonly minWatchTimeoutSeconds?: number
-  /** A watch is resumed on a new connection after this long without a frame; default 70 000. Bookmarks come every 60 s. */
+  /**
+   * A watch reconnects after this long without an event or bookmark. Defaults to 70 seconds, because kube-apiserver
+   * sends a bookmark every 60.
+   */
   readonly idleTimeoutMs?: number
-  /** Until response headers; default 300 000, because asking a slow server again only adds to its load. */
+  /**
+   * The time limit for receiving response headers. Defaults to 5 minutes, because retrying only adds load to a slow
+   * server.
+   */
   readonly connectTimeoutMs?: number
+  /** The delays between failed attempts. Defaults to client-go's policy; see `exponentialBackoff`. */
   readonly backoff?: Backoff
+  /** The clock for delays and timeouts. Defaults to `systemClock`; tests can pass `fakeClock()`. */
   readonly clock?: Clock
+  /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
   /** Called for every error, including those that the next retry fixes. */
   readonly onError?: (error: WatchError) => void

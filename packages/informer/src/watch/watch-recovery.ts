@@ -1,29 +1,33 @@
-// What follows when a list, a watch or its silence failed: which error is told, whether to wait, and whether to
-// follow changes again or to read the whole state again. Pure; the other half of `watch-machine.ts`.
-// Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch), informer reference §2 and §14.2.
+// The failure handling of the watch state machine (watch-machine.ts). When a request fails, ends or times out, these
+// pure functions decide which error to report, whether to wait, and whether to resume the watch or to relist. A probe
+// is a small list before a resume, which checks that the server still has the landmark, the object that changed last.
+// Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
 import { WatchError } from '../api/watch-error.ts'
 import { beginList, beginProbe, beginState, beginWatch, stay } from './watch-begin.ts'
 import type { WatchCommand, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
-/** A connection's end: by the server, with an error, or by our giving up on silence. */
+/** How a request ended: the server closed it (`ended`), it failed (`failed`), or the client timed out (`silent`). */
 export type Outage =
   | { readonly kind: 'ended' }
   | { readonly kind: 'failed'; readonly error: WatchError }
   | { readonly kind: 'silent' }
 
-/** How long a server that refused a streamed initial list is not asked for one again. */
+/** How long paged lists are used after a server turns out not to support streamed lists. */
 const pagedForMs = 3_600_000
-/** A watch that ends sooner and brought nothing must not be reopened at once (client-go: "very short watch"). */
+/** A watch that ends sooner than this without any event is retried with backoff (client-go: "very short watch"). */
 const shortWatchMs = 1000
-/** A watch that ends this close to its own timeout was ended by the server on purpose. */
+/** A watch that ends this close to its `timeoutSeconds` is considered to have ended normally. */
 const timeoutSlackMs = 5000
-/** As for any request in client-go. */
+/** The number of retries for one page, as for any request in client-go. */
 const maxPageRepeats = 10
-/** A server that keeps failing a watch may be unable to replay an event, and only a list gets past that. */
+/**
+ * Relist after more failed resumes than this. The server may be unable to replay an event, and only a list gets past
+ * it.
+ */
 const maxFailedResumes = 3
 
-/** The step after an outage, in whatever phase it came. */
+/** Returns the transition after a request has ended, failed or timed out, in any phase. */
 export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
   if (outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED') {
     const isResumed = state.phase === 'connecting' || state.phase === 'watching'
@@ -53,7 +57,10 @@ export function recover<T>(state: WatchState, outage: Outage, context: WatchCont
   }
 }
 
-/** The server cannot show the landmark's deletion. All clients notice that together, so the list follows one delay. */
+/**
+ * Relists because the landmark is missing and the watch did not deliver its deletion, which means that the server lost
+ * history. All clients notice this together, so the list is preceded by one backoff delay, unless one has just elapsed.
+ */
 export function relistOtherHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.hasWaited) return disconnected(beginState(state, context))
   const next: WatchState = {
@@ -66,13 +73,15 @@ export function relistOtherHistory<T>(state: WatchState, context: WatchContext):
   return disconnected({ state: next, commands: [{ kind: 'wait', atLeastMs: 0 }] })
 }
 
-// A restarted server has no history. The delay that just ended has spread its clients, so the list needs no second one.
+// Relists immediately after a 410 that follows a backoff delay, as when a restarted server has no history. That delay
+// has already spread out the clients.
 function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   const list = beginState<T>(state, context)
   return disconnected({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
 
-// A server that is behind the version asked for keeps the request waiting before it says so; perhaps longer than we do.
+// Makes the next list omit the resourceVersion after a relist timed out. A server that is behind the requested version
+// delays its error, possibly beyond the client's timeout.
 function unsureOf(state: WatchState, outage: Outage): WatchState {
   return outage.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
 }
@@ -81,9 +90,10 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   const isRefusedVersion = error.code === 'INF_EXPIRED' || error.code === 'INF_TOO_LARGE_VERSION'
   const { listing } = state
   if (isRefusedVersion && listing) {
-    // The token's snapshot is gone: one list without pages cannot be cut in the middle (client-go `pager.List`).
+    // The continue token has expired. List again without pagination, which cannot expire midway (client-go
+    // `pager.List`).
     if (listing.page > 1 && error.code === 'INF_EXPIRED') return disconnected(beginList(state, context, true))
-    // The version is gone or not there yet: ask at once, and only once, for whatever is most recent.
+    // The version is too old or too new. Retry immediately, once, at the most recent version.
     if (listing.version !== '') return disconnected(beginList({ ...state, isVersionUnavailable: true }, context))
   }
   const wait = waitAfter<T>(state, error, 'state')
@@ -96,7 +106,8 @@ function streamingFailed<T>(state: WatchState, outage: Outage, context: WatchCon
   const { initialList } = context.settings
   const canFallBack = initialList === 'auto'
   if (outage.kind !== 'failed') {
-    // It took the request and never marked the end: an old server, or a proxy in between.
+    // The server accepted the request but never marked the end of the initial events. It is an old server, or there is
+    // a proxy in between.
     return canFallBack ? fallBack(state, context, pagedForMs) : waitAfter(state, errorOf(state, outage), 'state')
   }
   const { error } = outage
@@ -108,7 +119,7 @@ function streamingFailed<T>(state: WatchState, outage: Outage, context: WatchCon
       return waitAfter(state, error, 'state')
     case 'INF_SERVER': {
       const code = error.status?.code ?? 500
-      // 400, 405, 415, 422: it does not know the parameters. 5xx says nothing about them: only this round is paged.
+      // A 400, 405, 415 or 422 means that streaming is unsupported. A 5xx does not, so only this one list is paged.
       return canFallBack ? fallBack(state, context, code < 500 ? pagedForMs : 0) : waitAfter(state, error, 'state')
     }
     case 'INF_FORBIDDEN':
@@ -120,12 +131,13 @@ function streamingFailed<T>(state: WatchState, outage: Outage, context: WatchCon
   }
 }
 
+/** Switches to a paged list, and keeps using pages for `forMs`. */
 function fallBack<T>(state: WatchState, context: WatchContext, forMs: number): WatchTransition<T> {
   const pagedUntilMs = forMs > 0 ? context.nowMs + forMs : state.pagedUntilMs
   return disconnected(beginList({ ...state, pagedUntilMs }, context))
 }
 
-// The stream ended as it should, early, or without ever being one.
+// Handles a watch that the server closed: immediately and without events, at its timeout, or early.
 function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { connection } = state
   if (!connection) return stay(state)
@@ -135,7 +147,7 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
     return waitAfter(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }), 'state')
   }
   if (lastedMs >= connection.timeoutSeconds * 1000 - timeoutSlackMs) return disconnected(beginWatch(state, context))
-  // Ended early: a server that went away, perhaps to come back with older data. See where its versions stand first.
+  // The watch ended early. The server may have restarted with older data, so probe before resuming.
   return disconnected(beginProbe(state, context))
 }
 
@@ -156,16 +168,19 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
   }
 }
 
-// A passing error says nothing about the version, so the watch resumes. After any other, the state is listed again.
+// Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes. Any other
+// error causes a relist.
 function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
   if (!isPassing(error)) return waitAfter(state, error, 'state')
-  // A load balancer without a backend fails the probe too, and would fail a list.
+  // An outage does not count as a failed resume, because a list would fail too. That includes a 5xx on the probe, as
+  // from a load balancer without backends.
   const isOutage = isUnreachable(error) || (state.phase === 'probing' && error.code === 'INF_SERVER')
   const failedResumes = (state.failedResumes ?? 0) + (isOutage ? 0 : 1)
   return waitAfter({ ...state, failedResumes }, error, failedResumes > maxFailedResumes ? 'state' : 'probe')
 }
 
-// A starting API server answers 403 until it has read the RBAC rules.
+// Reports whether an error is transient. That includes 403, which a starting API server returns until it has loaded the
+// RBAC rules.
 function isPassing(error: WatchError): boolean {
   if (error.code === 'INF_SERVER') return error.isRetryable
   return isUnreachable(error) || error.code === 'INF_FORBIDDEN'

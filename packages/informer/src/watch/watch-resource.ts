@@ -1,4 +1,4 @@
-// A self-healing watch as an Observable (client-go `Reflector`, kube-rs `watcher`).
+// Exposes a list-and-watch loop as an Observable, without a store (client-go `Reflector`, kube-rs `watcher`).
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { Observable } from 'rxjs'
@@ -8,9 +8,9 @@ import { runWatch } from './run-watch.ts'
 import type { WatchResourceOptions } from './watch-options.ts'
 
 /**
- * Watches a resource for as long as someone is subscribed: the whole state first, then changes, healed after any
- * failure. The stream never errors, and completes only when the cluster closes; failures go to `onError`.
- * Unsubscribing aborts the request.
+ * Lists and watches a resource while subscribed. It emits all existing objects and then each change, and resumes or
+ * relists after any failure. The stream never fails, and completes only when the cluster closes; errors go to
+ * `onError`. Unsubscribing aborts the request. Most programs need `createInformer`, which adds a store.
  *
  * @see client-go `Reflector`, kube-rs `watcher`
  * @example

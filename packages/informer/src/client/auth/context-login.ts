@@ -1,4 +1,5 @@
-// The credentials that a kubeconfig context describes. Source: client-go `clientcmd`, `transport`.
+// Derives the request headers and TLS options from a kubeconfig context, for `connectContext`. Source: client-go
+// `clientcmd`, `transport`.
 
 import { resolve } from 'node:path'
 import type { Credentials, Login } from '../http/login.ts'
@@ -9,10 +10,13 @@ import type { UserEntry } from './kubeconfig-schema.ts'
 import { providerToken } from './provider-token.ts'
 import { type FileReader, fileReader } from './read-file.ts'
 
-/** The server and credentials of a kubeconfig context. */
+/**
+ * Returns the server URL and a credential provider for a kubeconfig context. Most programs call `connectCluster`
+ * instead.
+ */
 export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): Login {
   const server = serverUrl(cluster.server ?? '')
-  // Credentials never travel in clear text.
+  // Never send credentials over plain HTTP.
   if (!server.startsWith('https:'))
     return { server, credentials: async () => ({ headers: impersonation(user), tls: {} }), refresh: () => {} }
   const file = (path: string | undefined, base = userDirectory): FileReader | undefined =>
@@ -58,14 +62,17 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
   }
 }
 
-/** kubectl then does not run the exec plugin (client-go `Authenticator.UpdateTransportConfig`). */
+/**
+ * Reports whether the user has static credentials. If so, kubectl does not run the exec plugin (client-go
+ * `Authenticator.UpdateTransportConfig`).
+ */
 function hasOwnCredentials(user: UserEntry): boolean {
   const hasCertificate = user['client-certificate'] || user['client-certificate-data']
   const hasKey = user['client-key'] || user['client-key-data']
   return Boolean(user.token || user.tokenFile || user.username || (hasCertificate && hasKey))
 }
 
-// Data in the file wins over a path (client-go).
+// Returns one TLS option. As in client-go, inline base64 data takes precedence over a file.
 function material(name: 'ca' | 'cert' | 'key', data: string | undefined, fromFile: string | undefined): TlsMaterial {
   if (data) return { [name]: Buffer.from(data, 'base64') }
   return fromFile ? { [name]: fromFile } : {}
@@ -91,11 +98,12 @@ function impersonation(user: UserEntry): Credentials['headers'] {
   }
 }
 
+/** Percent-encodes the characters that are not allowed in a header name. */
 function headerToken(text: string): string {
   return encodeURIComponent(text).replaceAll('(', '%28').replaceAll(')', '%29')
 }
 
-/** `spec.cluster` of an ExecCredential. */
+/** Returns the `spec.cluster` field of an ExecCredential. */
 function clusterInfo(cluster: KubeconfigContext['cluster'], caFile: string | undefined): object {
   const { 'certificate-authority': _path, extensions, ...rest } = cluster
   return {

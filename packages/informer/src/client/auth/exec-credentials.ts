@@ -1,4 +1,5 @@
-// Runs a kubeconfig's credential plugin. Source: client-go `plugin/pkg/client/auth/exec`.
+// Runs the exec credential plugin of a kubeconfig user and caches its credentials. Source: client-go
+// `plugin/pkg/client/auth/exec`.
 
 import { spawn } from 'node:child_process'
 import { isatty } from 'node:tty'
@@ -7,13 +8,16 @@ import { WatchError } from '../../api/watch-error.ts'
 import { errorCode } from '../transport/connection.ts'
 import { decodePluginOutput, type ExecCredential, type ExecPlugin } from './kubeconfig-schema.ts'
 
-/** Long enough for a login in a browser. */
+/** The plugin's time limit, which is long enough for the user to sign in with a browser. */
 const timeoutMs = 300_000
 const maxOutputBytes = 1 << 20
-/** Credentials are renewed this long before they expire, so that no request carries one that dies on the way. */
+/** Credentials are renewed this long before they expire, so that they do not expire while a request is in flight. */
 const renewBeforeMs = 10_000
 
-/** Runs `plugin` when needed and keeps its answer until it expires. */
+/**
+ * Returns a provider that runs `plugin` on demand and caches the result until it expires or `forget` is called.
+ * Concurrent callers share one run.
+ */
 export function execCredentials(
   plugin: ExecPlugin,
   clusterInfo: () => Promise<object>,
@@ -48,7 +52,7 @@ async function runPlugin(
   if (plugin.interactiveMode === 'Always' && !interactive) throw pluginError(plugin, 'needs a terminal')
   const output = await pluginOutput(plugin, { interactive, cluster }, signal)
   const [document] = decodeDocuments(output)
-  // A parser's message would quote the output, which may hold a secret.
+  // Omit the parser's message, because it would quote the output, which may contain a secret.
   if (document === undefined || 'error' in document) throw pluginError(plugin, 'did not print valid JSON')
   const decoded = decodePluginOutput(document.value)
   if ('error' in decoded) throw pluginError(plugin, `did not print valid JSON: ${decoded.error}`)
@@ -73,7 +77,8 @@ function pluginOutput(
     KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: 'ExecCredential', spec }),
   }
   return new Promise((resolve, reject) => {
-    // stderr is inherited: an agent that the plugin leaves running would hold a pipe open.
+    // stderr is inherited instead of piped, because a background process started by the plugin would keep the pipe
+    // open.
     const child = spawn(command, plugin.args ?? [], {
       env,
       stdio: [spec.interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
@@ -93,7 +98,7 @@ function pluginOutput(
     const timer = setTimeout(() => fail(`no result after ${timeoutMs / 1000} s`), timeoutMs)
     let output = ''
     child.on('error', (error) => fail(errorCode(error) === 'ENOENT' ? installHint : error.message))
-    // Without free descriptors it has no pipes, and the error follows.
+    // If file descriptors have run out, the child has no `stdout`, and an `error` event follows.
     child.stdout?.setEncoding('utf8').on('data', (chunk: string) => {
       output += chunk
       if (output.length > maxOutputBytes) fail('its output is too long')

@@ -1,5 +1,5 @@
-// The fields of a kubeconfig and of a credential plugin's output. Unknown fields are allowed, as in kubectl.
-// Source: client-go `clientcmd/api/v1` and `clientauthentication/v1`.
+// Types and schemas for a kubeconfig file and for the output of a credential plugin. Unknown fields are allowed, as in
+// kubectl. Source: client-go `clientcmd/api/v1` and `clientauthentication/v1`.
 
 import * as v from 'valibot'
 
@@ -68,10 +68,12 @@ export interface KubeconfigFile {
   readonly contexts?: readonly NamedEntry[]
 }
 
-/** The error names the field and never quotes its value, which may be a secret. */
+/**
+ * The decoded value or an error message. The message names the field but never quotes its value, which may be a secret.
+ */
 type Decoded<T> = { readonly value: T } | { readonly error: string }
 
-// Each message says what was expected.
+// Each schema's message completes the sentence "expected …".
 const string = v.string('a string')
 const text = v.exactOptional(string)
 const textOrEmpty = v.optional(string, '')
@@ -141,7 +143,7 @@ const pluginOutput = mapping({
   }),
 })
 
-/** Checks a parsed kubeconfig file. */
+/** Validates the field types of a parsed kubeconfig file, and rejects duplicate names. */
 export function decodeKubeconfig(document: unknown): Decoded<KubeconfigFile> {
   const decoded = decode(kubeconfig, document)
   if ('error' in decoded) return decoded
@@ -153,7 +155,7 @@ export function decodeKubeconfig(document: unknown): Decoded<KubeconfigFile> {
   return decoded
 }
 
-/** Checks a parsed ExecCredential. */
+/** Validates the field types of a parsed ExecCredential. */
 export function decodePluginOutput(
   document: unknown,
 ): Decoded<{ readonly apiVersion?: string; readonly status?: ExecCredential }> {

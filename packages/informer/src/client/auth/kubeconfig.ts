@@ -1,5 +1,6 @@
-// The one kubeconfig reader. client-node's own cannot merge files as client-go's `clientcmd` does, and loading it would
-// cost a daemon two seconds at startup.
+// Reads and merges kubeconfig files and resolves a context, for `connectCluster` and `connectKubeconfig`. client-node's
+// reader is not used, because it cannot merge files as client-go's `clientcmd` does, and loading it would add two
+// seconds to a daemon's startup.
 
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -18,32 +19,39 @@ import {
 
 /** Selects a kubeconfig file and one of its contexts. */
 export interface KubeconfigOptions {
-  /** A file, or several joined like `$PATH`; default `$KUBECONFIG`, else `~/.kube/config`. */
+  /**
+   * The path of the kubeconfig, or several paths separated as in `$PATH`. Defaults to `$KUBECONFIG`, or else
+   * `~/.kube/config`.
+   */
   readonly path?: string
-  /** The text itself instead of a file. */
+  /** The content of a kubeconfig, to use instead of a file. */
   readonly text?: string
-  /** Default: the file's `current-context`. */
+  /** The name of the context. Defaults to the kubeconfig's `current-context`. */
   readonly context?: string
-  /** Replaces the server's URL, as kubectl's `--server`. */
+  /** Overrides the server URL, like kubectl's `--server`. */
   readonly server?: string
+  /** The environment from which `KUBECONFIG`, `HOME` and the proxy variables are read. Defaults to `process.env`. */
   readonly env?: { readonly [name: string]: string | undefined }
 }
 
-/** The parts of a kubeconfig that a context selects. */
+/** A resolved kubeconfig context, with its cluster and user entries. */
 export interface KubeconfigContext {
   readonly contextName: string
   readonly namespace?: string
   readonly cluster: ClusterEntry
   readonly user: UserEntry
-  /** Relative paths of the cluster count from here. */
+  /** The directory against which relative paths in `cluster` are resolved. */
   readonly directory: string
-  /** The same for the user, who may be defined in another file; default `directory`. */
+  /** The directory for relative paths in `user`, which may come from another file. Defaults to `directory`. */
   readonly userDirectory?: string
 }
 
 type Located<T> = T & { readonly directory: string }
 
-/** What a context of a kubeconfig names. Rejects with `INF_CONNECT` when something is missing or has the wrong type. */
+/**
+ * Reads a kubeconfig and resolves the selected context, without connecting. Rejects with `INF_CONNECT` if the file,
+ * context or server is missing, or if a field has the wrong type.
+ */
 export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<KubeconfigContext> {
   const found = await findContext(options)
   if (found instanceof WatchError) throw found
@@ -51,8 +59,8 @@ export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<K
 }
 
 /**
- * The same, but if no context was asked for, neither by the caller nor by a file, the error is returned and not thrown.
- * Only then may the Pod's service account stand in.
+ * Like `readKubeconfig`, but returns the error instead of throwing it if neither the caller nor a file selects a
+ * context. Only in that case may `connectCluster` fall back to the Pod's service account.
  */
 export async function findContext(options: KubeconfigOptions): Promise<KubeconfigContext | WatchError> {
   const { path, text, env = process.env } = options
@@ -85,17 +93,20 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
   }
 }
 
-/** COMPAT: for kubectl, `host:port` is plain HTTP even if the cluster has a CA. */
+/**
+ * Adds a missing URL scheme, or converts it to lower case. COMPAT: for kubectl, `host:port` is plain HTTP even if the
+ * cluster has a CA.
+ */
 export function serverUrl(server: string): string {
   return server.includes('://') ? server.replace(/^\w+/, (scheme) => scheme.toLowerCase()) : `http://${server}`
 }
 
-/** The error for a kubeconfig that cannot be used. */
+/** Creates the `INF_CONNECT` error for an unusable kubeconfig. */
 export function kubeconfigError(message: string): WatchError {
   return new WatchError({ code: 'INF_CONNECT', step: 'connect', message: `kubeconfig: ${message}` })
 }
 
-// Of several files, the first that defines a name counts. A missing name is the empty one.
+// Returns the entry from the first file that defines `name`. An omitted name matches an entry with an empty name.
 function findEntry(
   files: readonly Located<KubeconfigFile>[],
   list: 'clusters' | 'users' | 'contexts',
@@ -121,7 +132,7 @@ async function readFiles(paths: string, isDefault: boolean): Promise<readonly Lo
   const files: Located<KubeconfigFile>[] = []
   for (const name of paths.split(delimiter)) {
     const bytes = await readFile(name).catch((error: Error) => {
-      // A Pod's user often may not enter the home directory of its image.
+      // In a Pod, the user often has no access to the image's home directory. Treat that as a missing file.
       const isAbsent = errorCode(error) === 'ENOENT' || (isDefault && !existsSync(name))
       if (!isAbsent) throw kubeconfigError(`cannot read ${name}: ${error.message}`)
     })

@@ -1,8 +1,9 @@
-// Auth providers come from client-node, which is loaded only for them.
+// Supports the `auth-provider` field of a kubeconfig user, such as OIDC, by delegating to client-node. client-node is
+// slow to load, so it is imported on first use.
 
 import type { KubeConfig } from '@kubernetes/client-node'
 
-/** Reads the bearer token of a kubeconfig's `auth-provider`; client-node refreshes it when it expires. */
+/** Returns a function that obtains the provider's bearer token. client-node refreshes the token when it expires. */
 export function providerToken(server: string, authProvider: unknown): () => Promise<string | undefined> {
   let config: Promise<KubeConfig> | undefined
   let reading: Promise<string | undefined> | undefined

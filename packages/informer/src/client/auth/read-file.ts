@@ -1,18 +1,25 @@
-// Credential files that are rotated in place: content cached for a minute, the time client-go caches token files.
+// Reads credential files that may be rotated in place, such as a service account token. The content is cached for a
+// minute, as client-go does for token files.
 
 import { readFile } from 'node:fs/promises'
 
 const cachedMs = 60_000
 
-/** Reads one file again and again. */
+/** A cached reader of one file. */
 export interface FileReader {
-  /** The text, at most a minute old. Rejects when the file cannot be read and never could. */
+  /**
+   * Returns the content, cached for up to a minute. Rejects only if the read fails and there is no earlier content or
+   * fallback.
+   */
   read(): Promise<string>
-  /** Makes the next `read` go to the file. */
+  /** Expires the cache, so that the next `read` reads the file. */
   forget(): void
 }
 
-/** A reader of `path`. An empty file counts as unreadable; `fallback` stands in until the file has been read. */
+/**
+ * Creates a reader for `path`. An empty file counts as unreadable. `fallback` is returned until the first successful
+ * read.
+ */
 export function fileReader(path: string, fallback?: string): FileReader {
   let content = fallback
   let readAtMs = Number.NEGATIVE_INFINITY
@@ -25,7 +32,7 @@ export function fileReader(path: string, fallback?: string): FileReader {
         content = text
         readAtMs = performance.now()
       } catch (error) {
-        // In the middle of a rotation the file may be missing or empty; what was good a minute ago is the best there is.
+        // During a rotation the file may briefly be missing or empty, so keep using the previous content.
         if (content === undefined) throw error
       }
       return content

@@ -1,10 +1,13 @@
-// The options that every way to connect takes.
+// The options shared by `connectCluster`, `connectKubeconfig` and `connectInCluster`.
 
-/** How a client presents itself and limits its requests. */
+/** The API client's rate limit, user agent and warning handler. */
 export interface ClientOptions {
-  /** Requests a second, as `--kube-api-qps` sets them; absent, zero or negative means no limit. */
+  /**
+   * The maximum number of requests per second, like `--kube-api-qps`. Watches are not counted. Unlimited if omitted,
+   * zero or negative.
+   */
   readonly qps?: number
-  /** Default 10. */
+  /** The number of requests that may be sent at once before `qps` applies. Defaults to 10. */
   readonly burst?: number
   /** Names your program in audit logs and `managedFields`, such as `my-operator/1.2`. Default `kubewire-informer`. */
   readonly userAgent?: string

@@ -1,5 +1,5 @@
-// Requests to one API server: adds credentials, reads them again once after a 401, follows redirects, and turns failures
-// into errors. Knows nothing of lists and watches.
+// The HTTP client beneath `createHttpCluster`. It adds credentials to each request, reloads them and retries once after
+// a 401, follows redirects, and converts failures to `WatchError`. Lists and watches are built on it in http-source.ts.
 
 import { setMaxListeners } from 'node:events'
 import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
@@ -13,50 +13,51 @@ import type { Credentials, Login } from './login.ts'
 import { readBody, readStatus, readWarnings } from './read-response.ts'
 import { redirectTarget } from './redirect.ts'
 
-/** One HTTP request. */
+/** A request to the API server. */
 export interface HttpRequest {
+  /** The operation that errors of this request report. */
   readonly step: WatchStep
   readonly method: string
-  /** Path and query on the server. */
+  /** The URL path and query string. */
   readonly target: string
   readonly accept: string
   readonly body?: string
   readonly contentType?: string
   readonly signal: AbortSignal
-  /** Fails the request when no byte comes for so long; absent: never. */
+  /** Fails the request if no data arrives for this long. By default there is no limit. */
   readonly idleTimeoutMs?: number
 }
 
-/** A successful (2xx) answer whose body is still to be read. */
+/** A successful (2xx) response whose body has not been read yet. */
 export interface HttpAnswer {
   readonly statusCode: number
   readonly contentType: string
-  /** Decompressed chunks. Ends or throws a `WatchError` when the signal aborts. */
+  /** The decompressed body. Iteration ends or throws a `WatchError` when the request's signal aborts. */
   readonly body: AsyncIterable<Buffer>
 }
 
-/** Requests to one server. */
+/** An authenticated HTTP client for one API server. */
 export interface HttpClient {
-  /** Settles on response headers; rejects with a `WatchError` for anything but 2xx. */
+  /** Resolves when the response headers arrive. Rejects with a `WatchError` unless the status is 2xx. */
   send(request: HttpRequest): Promise<HttpAnswer>
-  /** Waits before a request is sent; rejects if it is aborted or the client is closed meanwhile. */
+  /** Waits `ms` before `request` is sent. Rejects if the request is aborted or the client is closed in the meantime. */
   delay(request: HttpRequest, ms: number): Promise<void>
-  /** Ends every request and wait, closes every socket and resolves when they are gone. */
+  /** Aborts all requests and delays, and resolves when all sockets are closed. */
   close(): Promise<void>
 }
 
-/** How a client works. */
+/** Options of `createHttpClient`. */
 export interface HttpClientOptions extends ClientOptions, TransportOptions {
-  /** Asks for gzip; default true. */
+  /** Requests gzip-compressed responses. Defaults to true. */
   readonly isCompressed?: boolean
   readonly clock?: Clock
 }
 
-/** As in Go's net/http. */
+/** The same limit as in Go's net/http. */
 const maxRedirects = 10
 const rememberedWarnings = 100
 
-/** A client for the login's server. */
+/** Creates a client for the server and credentials of `login`. */
 export function createHttpClient(login: Login, options: HttpClientOptions = {}): HttpClient {
   const { clock = systemClock } = options
   const transport = createTransport(options)
@@ -65,7 +66,8 @@ export function createHttpClient(login: Login, options: HttpClientOptions = {}):
 
   const attempt = async (request: HttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
-    // A plugin outlives the request that started it: a login in a browser takes longer than a request may.
+    // Only closing the client cancels a credential plugin. It must outlive this request, because signing in with a
+    // browser can take longer than the request's timeout.
     const credentials = await cancellable([signal, closing.signal], () => login.credentials(closing.signal))
     const headers = requestHeaders(request, credentials, options)
     let server = new URL(login.server)
@@ -117,7 +119,7 @@ export function createHttpClient(login: Login, options: HttpClientOptions = {}):
       cancellable([request.signal, closing.signal], (signal) => clock.sleep(ms, signal)).catch(failure(request)),
     close: () => {
       closing.abort()
-      // A later request connects again.
+      // The client stays usable: a later request reconnects.
       closing = sharedController()
       return transport.close()
     },
@@ -138,21 +140,24 @@ function requestHeaders(
     ...(body === undefined ? {} : { 'content-type': contentType, 'content-length': Buffer.byteLength(body) }),
   }
   for (const [name, value] of Object.entries(credentials.headers)) {
-    // Node sends Latin-1, and the API server reads UTF-8.
+    // Node encodes header values as Latin-1, but the API server expects UTF-8.
     const values = [value].flat().map((text) => Buffer.from(text.trim()).toString('latin1'))
-    // Over HTTP/2 an invalid header may be dropped, and the request would run as another user.
+    // HTTP/2 may silently drop an invalid header. Without an impersonation header, the request would run as a different
+    // user.
     for (const text of values) validateHeaderValue(name, text)
     headers[name.toLowerCase()] = values
   }
   return headers
 }
 
+/** Creates a controller whose signal may have any number of listeners without a warning from Node. */
 function sharedController(): AbortController {
   const controller = new AbortController()
   setMaxListeners(Number.POSITIVE_INFINITY, controller.signal)
   return controller
 }
 
+/** Wraps `report` to suppress repeated texts. */
 function onceEach(report: (text: string) => void): (text: string) => void {
   const seen = new Set<string>()
   return (text) => {

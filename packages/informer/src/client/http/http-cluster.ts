@@ -1,4 +1,5 @@
-// A `Cluster` over HTTP: what in-cluster, kubeconfig and client-node logins have in common.
+// Implements `Cluster` over HTTP. All the connect functions call it with their credentials, whether these come from a
+// service account, a kubeconfig or client-node.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Resource } from '../../api/resource.ts'
@@ -11,10 +12,10 @@ import type { Login } from './login.ts'
 import { printQuery } from './print-query.ts'
 import { withRateLimit, withRetries } from './throttle.ts'
 
-/** Longer than the API server's own limit of 60 s. */
+/** The default request timeout, which is longer than the API server's own limit of 60 s. */
 const requestTimeoutMs = 70_000
 
-/** A cluster that talks to the login's server. */
+/** Creates a `Cluster` for the server and credentials of `login`, with rate limiting and retries. */
 export function createHttpCluster(login: Login, options: HttpClientOptions = {}): Cluster {
   const { clock = systemClock } = options
   const client = withRateLimit(createHttpClient(login, options), options, clock)

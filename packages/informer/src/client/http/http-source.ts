@@ -1,5 +1,5 @@
-// Lists and watches one resource over HTTP. Objects are cut from the byte stream one by one, parsed, projected and
-// handed on, so nothing larger than one object is ever held as text.
+// Implements `ResourceSource` over HTTP, for `Cluster.source`. Objects are split from the response stream, parsed and
+// transformed one at a time, so a whole list is never held in memory as text.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { type Resource, resourcePath } from '../../api/resource.ts'
@@ -10,10 +10,12 @@ import { printQuery } from './print-query.ts'
 import { readFrames } from './read-frames.ts'
 import { readPage } from './read-page.ts'
 
-/** A list that sends nothing for so long is given up (a watch is judged by the watch machine). */
+/**
+ * A list request fails if no data arrives for this long. Idle watches are detected by the watch state machine instead.
+ */
 const listIdleMs = 300_000
 
-/** The source of a resource within a scope. */
+/** Creates the source that lists and watches `resource` within `scope`. */
 export function createHttpSource<T extends KubeObject>(
   client: HttpClient,
   resource: Resource<T>,
@@ -61,7 +63,7 @@ function watchQuery(options: WatchOptions): Query {
 
 type Query = { readonly [name: string]: string | number | boolean | undefined }
 
-// Both the scope's and the call's selectors must hold: requirements are joined by commas.
+// Combines the selectors of the scope and of the call. A comma means that both must match.
 function scopedSelectors(scope: Scope, options: Pick<ListOptions, 'labelSelector' | 'fieldSelector'>): Query {
   const both = (a: string | undefined, b: string | undefined): string | undefined =>
     [a, b].filter((text) => text !== undefined && text !== '').join(',') || undefined
@@ -71,7 +73,8 @@ function scopedSelectors(scope: Scope, options: Pick<ListOptions, 'labelSelector
   }
 }
 
-// api-server content negotiation: the singular name is refused for lists with 406, the plural for watches.
+// Returns the Accept header. `kind` must be `PartialObjectMetadataList` for a list and `PartialObjectMetadata` for a
+// watch, or the API server responds with 406.
 function acceptOf(scope: Scope, kind: string): string {
   return scope.metadataOnly ? `application/json;as=${kind};g=meta.k8s.io;v=v1` : 'application/json'
 }

@@ -1,5 +1,6 @@
-// From bytes to one parsed object, without `metadata.managedFields`: they are a quarter to a half of what the API
-// sends and nobody who follows a resource reads them. Leaving them out before parsing costs less than parsing them.
+// Parses one API object from the bytes of a list or watch response, omitting `metadata.managedFields`. They are a
+// quarter to a half of a response and informers rarely need them. Cutting them out before `JSON.parse` is cheaper than
+// parsing them.
 
 const quote = 0x22
 const comma = 0x2c
@@ -11,16 +12,20 @@ const closeBracket = 0x5d
 const managedFields = Buffer.from('"managedFields":[')
 const metadataKey = Buffer.from('"metadata"')
 
-/** Parses objects out of a buffer; remembers where the next managed fields are, so that none is searched twice. */
+/**
+ * Parses consecutive objects from a buffer. It remembers the position of the next `managedFields`, so that no byte is
+ * searched twice.
+ */
 export interface ObjectParser {
   /**
-   * The JSON value in `bytes[start, end)`. `metadataDepth` is how deep the object with `metadata` lies: 1 for an item of
-   * a list, 2 for the object of a watch frame. Throws a `SyntaxError` when it is no complete JSON.
+   * Parses the JSON value in `bytes[start, end)`. `metadataDepth` is the nesting depth of the object that has
+   * `metadata`: 1 for a list item, 2 for the object in a watch event. Throws a `SyntaxError` if the JSON is invalid or
+   * incomplete.
    */
   parse(bytes: Buffer, start: number, end: number, metadataDepth: 1 | 2): unknown
 }
 
-/** A parser for consecutive objects. */
+/** Creates a parser that drops `managedFields` unless `keepsManagedFields` is set. */
 export function createObjectParser(options: { readonly keepsManagedFields?: boolean } = {}): ObjectParser {
   let searched: Buffer | undefined
   let searchedFrom = 0
@@ -38,7 +43,7 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
       if (at < 0 || at >= end || !isInMetadata(bytes, start, at, metadataDepth)) {
         return JSON.parse(bytes.toString('utf8', start, end)) as unknown
       }
-      // One of the two commas around the member goes with it.
+      // Remove the field together with one of the adjacent commas.
       const after = skipValue(bytes, at + managedFields.length - 1, end)
       const hasCommaBefore = bytes[at - 1] === comma
       const headEnd = hasCommaBefore ? at - 1 : at
@@ -48,7 +53,7 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
   }
 }
 
-/** The position behind the array or object that begins at `start`; `end` when it is not complete. */
+/** Returns the offset just after the array or object that begins at `start`, or `end` if it is incomplete. */
 export function skipValue(bytes: Buffer, start: number, end: number): number {
   let depth = 0
   for (let at = start; at < end; at++) {
@@ -61,7 +66,10 @@ export function skipValue(bytes: Buffer, start: number, end: number): number {
   return end
 }
 
-/** The position of the quote that closes the string opened at `open`; negative when it is not there yet. */
+/**
+ * Returns the offset of the quote that closes the string opened at `open`, or a negative number if the string is
+ * incomplete.
+ */
 export function closingQuote(bytes: Buffer, open: number): number {
   for (let at = bytes.indexOf(quote, open + 1); at >= 0; at = bytes.indexOf(quote, at + 1)) {
     let escapes = 0
@@ -71,7 +79,8 @@ export function closingQuote(bytes: Buffer, open: number): number {
   return Number.NEGATIVE_INFINITY
 }
 
-// Whether `at` lies directly in the `metadata` of the object at that depth: some kinds embed other objects' metadata.
+// Reports whether offset `at` is directly inside the API object's own `metadata`. Some kinds also embed the metadata of
+// other objects, such as a Pod template.
 function isInMetadata(bytes: Buffer, start: number, at: number, metadataDepth: number): boolean {
   let depth = 0
   let isKeyMetadata = false

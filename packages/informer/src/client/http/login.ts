@@ -1,27 +1,28 @@
-// What a connection needs to know about whom it talks to and as whom. Every way to log in produces one of these.
+// The interface through which the HTTP client gets the server URL and credentials. It is implemented for kubeconfig
+// contexts, service accounts and client-node's `KubeConfig`.
 
 import type { Agent as HttpAgent } from 'node:http'
 import type { Agent as HttpsAgent } from 'node:https'
 import type { TlsMaterial } from '../transport/trust.ts'
 
-/** What one request carries. */
+/** The headers and TLS options that authenticate one request. */
 export interface Credentials {
-  /** A list is sent as so many headers. */
+  /** An array value is sent as one header per element. */
   readonly headers: { readonly [name: string]: string | readonly string[] }
   readonly tls: TlsMaterial
   /** @deprecated Since 0.2.0. There is no public successor; it is never set. */
   readonly agent?: HttpAgent | HttpsAgent
 }
 
-/** An API server and the right to ask it. */
+/** The URL of an API server and a provider of credentials for it. */
 export interface Login {
-  /** Base URL, `http:` or `https:`; a path in it is kept (proxies). */
+  /** The base URL, `http:` or `https:`. It may have a path prefix, for a server behind a reverse proxy. */
   readonly server: string
   /**
-   * Credentials for the next request; called for each, so it caches. Rejects when they cannot be read. The signal ends a
-   * credential plugin that this call starts.
+   * Returns the credentials for a request. It is called for every request, so implementations cache the result. Rejects
+   * if the credentials cannot be read. `signal` cancels a credential plugin that this call starts.
    */
   credentials(signal?: AbortSignal): Promise<Credentials>
-  /** Forgets cached credentials: the server refused them. */
+  /** Discards the cached credentials. Called after a 401 or a TLS error. */
   refresh(): void
 }

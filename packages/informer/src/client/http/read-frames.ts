@@ -1,4 +1,5 @@
-// The body of a watch → frames. What cannot be used is told and skipped; what cannot be read ends the stream.
+// Parses the body of a watch response into `WatchFrame` events, for `createHttpSource`. An unusable object becomes an
+// `INVALID` frame and the stream continues. Invalid JSON ends the stream with an error.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { identityOf, projectObject, type Resource } from '../../api/resource.ts'
@@ -12,7 +13,7 @@ import { badJson, transformError } from './unusable.ts'
 
 const initialEventsEnd = 'k8s.io/initial-events-end'
 
-/** Frames of a watch, parsed and projected as they arrive. Throws a `WatchError` when the stream breaks. */
+/** Yields the events of a watch, parsed and transformed as they arrive. Throws a `WatchError` if the stream breaks. */
 export async function* readFrames<T extends KubeObject>(
   body: AsyncIterable<Buffer>,
   resource: Resource<T>,
@@ -32,7 +33,7 @@ export async function* readFrames<T extends KubeObject>(
   } catch (thrown) {
     throw badJson(thrown, 'watch')
   }
-  // The change in the torn line comes again after resuming at the last version.
+  // The truncated event is not lost: the server sends it again when the watch resumes from the last resourceVersion.
   if (splitter.restBytes > 0) {
     const message = 'the watch stream ended in the middle of an event'
     throw new WatchError({ code: 'INF_CONNECT', step: 'watch', message })
@@ -90,7 +91,7 @@ function collectProjected<T extends KubeObject>(
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })
   }
   if (object !== undefined) frames.push({ type, object })
-  // Kept out by its transform: whatever is stored under this name goes.
+  // The transform filtered the object out or threw, so delete any stored object of that name.
   else if (type === 'DELETED') frames.push({ type, object: identityOf<T>(raw) })
   else frames.push({ type: 'DELETED', object: identityOf<T>(raw), isHidden: true })
 }

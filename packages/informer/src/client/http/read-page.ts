@@ -1,4 +1,4 @@
-// The body of a list → a page whose items come one by one.
+// Parses the body of a list response into a `ListPage`, for `createHttpSource`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { projectObject, type Resource } from '../../api/resource.ts'
@@ -13,7 +13,10 @@ interface Envelope {
   readonly metadata?: { resourceVersion?: string; continue?: string; remainingItemCount?: number }
 }
 
-/** One page of a list; items are parsed and projected as they arrive. */
+/**
+ * Returns a page whose items are parsed and transformed as they arrive. The page's other fields are filled in when the
+ * iteration ends.
+ */
 export function readPage<T extends KubeObject>(
   body: AsyncIterable<Buffer>,
   resource: Resource<T>,
@@ -36,7 +39,7 @@ export function readPage<T extends KubeObject>(
         if (object !== undefined) yield object
       }
       const { kind, metadata = {} } = envelope as Envelope
-      // A Table or a Status has no items, and would empty the store.
+      // Reject other documents, such as a Table or a Status. They have no items and would empty the store.
       const found = String(kind ?? 'List')
       if (!found.endsWith('List')) throw new TypeError(`${found.slice(0, 80)} is not a list`)
       page.resourceVersion = metadata.resourceVersion ?? ''
@@ -51,6 +54,7 @@ export function readPage<T extends KubeObject>(
 
 type Mutable<P> = { -readonly [K in keyof P]: P[K] }
 
+/** Returns the transformed item, or `undefined` if it is filtered out or invalid. Errors are appended to `problems`. */
 function usableItem<T extends KubeObject>(
   resource: Resource<T>,
   raw: KubeObject,

@@ -1,4 +1,5 @@
-// What a response says: its decompressed body, the Status of a failure, and its warnings.
+// Reads HTTP responses for `createHttpClient`: the decompressed body, the `Status` of a failed request, and `Warning`
+// headers.
 
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
@@ -6,12 +7,15 @@ import { type Status, statusOf } from '../../api/status.ts'
 import type { WireResponse } from '../transport/connection.ts'
 import { parseRetryAfter } from './retry-after.ts'
 
-/** Most of an error body worth reading. */
+/** Reading an error response stops after this many bytes. */
 const errorBodyBytes = 64 * 1024
-/** Each chunk is a round trip to the thread pool, and memory that only a garbage collection frees. */
+/**
+ * The size of decompressed chunks is a trade-off: each chunk costs a round trip to the thread pool, and its memory is
+ * freed only by garbage collection.
+ */
 const gunzipChunkBytes = 32 * 1024
 
-/** The chunks of the body. Throws what `asError` returns if the body is cut off. */
+/** Yields the decompressed chunks of the body. If reading fails, throws the result of `asError`. */
 export async function* readBody(response: WireResponse, asError: (thrown: unknown) => unknown): AsyncGenerator<Buffer> {
   const { body, headers } = response
   try {
@@ -24,7 +28,7 @@ export async function* readBody(response: WireResponse, asError: (thrown: unknow
   }
 }
 
-/** The Status of a response that is not 2xx. */
+/** Reads the `Status` of a response that is not 2xx. */
 export async function readStatus(response: WireResponse, nowMs: number): Promise<Status> {
   const pieces: Buffer[] = []
   let size = 0
@@ -36,13 +40,14 @@ export async function readStatus(response: WireResponse, nowMs: number): Promise
   return statusOfAnswer(response, Buffer.concat(pieces).toString('utf8'), nowMs)
 }
 
-/** The texts of the `Warning` headers with code 299, which is the one that Kubernetes uses (RFC 7234 §5.5). */
+/** Returns the texts of the `Warning` headers with code 299, which Kubernetes uses (RFC 7234 §5.5). */
 export function readWarnings({ headers }: WireResponse): readonly string[] {
   const warnings = Buffer.from(headers.warning ?? '', 'latin1').toString('utf8')
   return [...warnings.matchAll(/\b299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) => text.replace(/\\(.)/g, '$1'))
 }
 
-// kube-apiserver's own throttle and proxies answer with plain text or HTML: read a Status only where JSON is declared.
+// Parses the body as a `Status` only if the content type is JSON. Proxies and kube-apiserver's own throttling respond
+// with plain text or HTML.
 function statusOfAnswer(response: WireResponse, text: string, nowMs: number): Status {
   const code = response.statusCode
   const isJson = /\bjson\b/.test(response.headers['content-type'] ?? '')
@@ -50,7 +55,7 @@ function statusOfAnswer(response: WireResponse, text: string, nowMs: number): St
   try {
     if (isJson) status = statusOf(JSON.parse(text))
   } catch {
-    // Half a body of an error is still that error.
+    // The body is truncated or malformed. The HTTP status code still describes the error.
   }
   const { 'retry-after': retryAfter, date } = response.headers
   const seconds = Math.max(status.retryAfterSeconds ?? 0, parseRetryAfter(retryAfter, date, nowMs))

@@ -1,12 +1,12 @@
-// An object from the wire, in the one shape that consumers see, whether it came in a list or in a watch.
+// Normalizes a parsed object, so that it has the same shape whether it came from a list or from a watch.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { withoutNulls } from '@kubewire/kube-model/internal'
 import type { Resource } from '../../api/resource.ts'
 
 /**
- * Fills in `kind` and `apiVersion`, which the items of built-in lists lack, and drops the nulls that Go writes for empty
- * lists. In a custom resource or its definition, null can be a value, and stays.
+ * Fills in `kind` and `apiVersion`, which the items of built-in lists lack, and drops the nulls that Go writes for
+ * empty lists. Custom resources and CRDs keep their nulls, because null can be a meaningful value there.
  */
 export function receiveObject(raw: KubeObject, { group, version, kind }: Resource<KubeObject>): KubeObject {
   const typed = raw as { kind?: string; apiVersion?: string }

@@ -1,14 +1,18 @@
-// Which redirects are followed. Unlike in client-go, credentials and request bodies never leave the API server's host.
+// Decides which redirects the HTTP client follows. Unlike client-go, it never sends credentials or request bodies to
+// another host.
 
 import type { WireResponse } from '../transport/connection.ts'
 
-/** Where to repeat a request, or why not; `undefined` if the response is final. */
+/**
+ * Returns the URL to follow, the reason for rejecting the redirect, or `undefined` if the response is not a redirect
+ * that applies to this method.
+ */
 export function redirectTarget(
   method: string,
   url: string,
   { statusCode, headers: { location } }: Pick<WireResponse, 'statusCode' | 'headers'>,
 ): URL | { readonly refusal: string } | undefined {
-  // The older codes turn a write into a GET, whose success would pass for that of the write.
+  // 301, 302 and 303 would turn a write into a GET, whose success would be mistaken for that of the write.
   const codes = method === 'GET' ? [301, 302, 303, 307, 308] : [307, 308]
   if (!codes.includes(statusCode) || location === undefined || !URL.canParse(location, url)) return undefined
   const from = new URL(url)

@@ -1,13 +1,13 @@
-// How long a server asks to be left alone: the `Retry-After` header, in seconds or as a date. Source: RFC 9110, 10.2.3.
-// kube-apiserver sends seconds; proxies in front of it also send dates.
+// Parses the `Retry-After` header (RFC 9110, 10.2.3). kube-apiserver sends a number of seconds, but proxies in front of
+// it may send a date.
 
 const imfDate = /^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun), \d{2} [A-Z][a-z]{2} \d{4} \d{2}:\d{2}:\d{2} GMT$/
 
 /**
- * Seconds to wait; 0 when the header is absent, past or unreadable.
+ * Returns the number of seconds to wait, or 0 if the header is missing, invalid or in the past.
  *
- * @param sentAt - the answer's own `Date` header, which a date is measured against: the clocks of both ends may differ
- * @param nowMs - the local clock, for answers without a date of their own
+ * @param sentAt - the response's `Date` header; a date is measured against it, because the two clocks may differ
+ * @param nowMs - the local time, used if the response has no `Date` header
  */
 export function parseRetryAfter(text: string | undefined, sentAt: string | undefined, nowMs: number): number {
   const trimmed = text?.trim() ?? ''

@@ -1,24 +1,24 @@
-// Cuts a byte stream into lines. Works on bytes: a line becomes text only when it is complete, so a multi-byte
-// character cut between two chunks is never seen in two halves. A long line is kept as a list of chunks.
+// Splits a watch response into lines for `readFrames`. It works on bytes, so a multi-byte character that spans two
+// chunks is decoded correctly. An incomplete line is kept as a list of chunks until its end arrives.
 
 const newline = 0x0a
 const carriageReturn = 0x0d
 
-/** Longest line accepted; an API object is at most 3 MiB, a frame of a watch little more. */
+/** The maximum line length. An API object is at most 3 MiB, and a watch event is only slightly larger. */
 const longestLineBytes = 64 * 1024 * 1024
 
-/** Feeds chunks in and hands complete lines out. */
+/** An incremental line splitter. */
 export interface LineSplitter {
   /**
-   * Calls `line` for every line completed by this chunk, as a range of bytes without the line's end; empty lines are left
-   * out. A range instead of a buffer of its own: a watch may bring hundreds of thousands.
+   * Calls `line` for each non-empty line that this chunk completes, without the line ending. Lines are passed as byte
+   * ranges to avoid allocating a buffer for each of possibly hundreds of thousands.
    */
   push(chunk: Buffer, line: (bytes: Buffer, start: number, end: number) => void): void
-  /** Bytes of an incomplete line at the end. */
+  /** The length of the buffered incomplete line. */
   readonly restBytes: number
 }
 
-/** A splitter; `push` throws a `RangeError` on a line longer than `maxBytes`. */
+/** Creates a splitter whose `push` throws a `RangeError` for a line longer than `maxBytes`. */
 export function createLineSplitter(maxBytes: number = longestLineBytes): LineSplitter {
   let rest: Buffer[] = []
   let restBytes = 0

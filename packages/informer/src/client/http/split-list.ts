@@ -1,7 +1,9 @@
-// Cuts a JSON list (`{"kind":…,"metadata":{…},"items":[…]}`) into items while it arrives, so that neither the text nor
-// the whole list is ever in memory and the event loop is never blocked for the length of one `JSON.parse`.
-// Fast path: items of one list begin alike, so the text between two of them (`},{"metadata":`) is searched natively.
-// A hit is only a guess; that an item parses proves it, and what does not parse is cut by counting brackets.
+// Splits a JSON list (`{"kind":…,"metadata":{…},"items":[…]}`) into items as it arrives, for `readPage`. The whole list
+// is therefore never in memory, and no single `JSON.parse` blocks the event loop for long.
+//
+// Fast path: all items of a list usually start with the same key, so `Buffer.indexOf` can find the separator between
+// two items, such as `},{"metadata":`. A match is only a guess, which is confirmed if the item parses. Otherwise the
+// splitter falls back to counting brackets.
 
 import { closingQuote, createObjectParser } from './json-object.ts'
 
@@ -12,21 +14,28 @@ const closeBrace = 0x7d
 const openBracket = 0x5b
 const closeBracket = 0x5d
 const empty = Buffer.alloc(0)
-/** So much text without a hit is no item any more but a list whose items do not begin alike. */
+/**
+ * After this many bytes without a separator, the items are assumed to start with different keys, and brackets are
+ * counted instead.
+ */
 const longestGuessBytes = 1024 * 1024
 
-/** Feeds chunks in, takes parsed items out, and the envelope at the end. */
+/** An incremental parser for one list response. */
 export interface ListSplitter {
-  /** Items completed by this chunk. Throws a `SyntaxError` on what is no JSON. */
+  /** Returns the items that this chunk completes. Throws a `SyntaxError` for invalid JSON. */
   push(chunk: Buffer): unknown[]
-  /** The remaining items and the document with `items` emptied. Throws a `SyntaxError` when it is incomplete. */
+  /**
+   * Returns the remaining items and the envelope, which is the list with empty `items`. Throws a `SyntaxError` if the
+   * list is incomplete.
+   */
   end(): { readonly items: unknown[]; readonly envelope: unknown }
 }
 
-/** A splitter for one document. Only `items` of the outermost object counts, wherever it stands. */
+/** Creates a splitter. It splits only the top-level `items` field, which may be at any position in the object. */
 export function createListSplitter(options: { readonly keepsManagedFields?: boolean } = {}): ListSplitter {
   const parser = createObjectParser(options)
-  // What stands before and behind the items; custom resources write `metadata` behind them.
+  // `head` is the text up to and including `"items":[`. `rest` is the unparsed text; at the end it holds what follows
+  // the items, which includes `metadata` for custom resources.
   let head: Buffer | undefined
   let rest: Buffer = empty
   let waiting: Buffer[] = []
@@ -45,7 +54,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       items.push(item)
       start = hit + 2
     }
-    // No further guess holds: count brackets, at the end of the list and where items do not begin alike.
+    // The fast path found no more items. Count brackets at the end of the list, or if the separator is unreliable.
     const isGuessing =
       separator !== undefined && rest.length - start < longestGuessBytes && rest.indexOf(separator, start) < 0
     if (isLast || !isGuessing) {
@@ -68,7 +77,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     waiting = []
     waitingBytes = 0
   }
-  // The item cut between two chunks is put together alone, so that not every chunk is copied for its sake.
+  // Completes the item that spans the previous chunk and this one. Only that item is concatenated, to avoid copying the
+  // whole chunk.
   const finishCutItem = (chunk: Buffer): { readonly item: unknown; readonly next: number } | undefined => {
     const hit = separator === undefined ? -1 : chunk.indexOf(separator)
     if (hit < 0 || rest.length === 0 || waiting.length > 0) return undefined
@@ -92,7 +102,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       }
       waiting.push(chunk)
       waitingBytes += chunk.length
-      // An item larger than a chunk is put together only when its known part has doubled: linear, not quadratic.
+      // For an item larger than a chunk, concatenate only when the buffered size has doubled. This keeps copying
+      // linear.
       if (waitingBytes < rest.length) return []
       gather()
       if (head === undefined) {
@@ -115,7 +126,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   }
 }
 
-// `},` and the beginning of the first item up to its first value; `undefined` when the text is not written compactly.
+// Returns the expected separator: `},` followed by the opening brace and first key of the item at `start`. Returns
+// `undefined` if the JSON is not compact or the key is incomplete.
 function separatorOf(bytes: Buffer, start: number): Buffer | undefined {
   if (bytes[start] !== openBrace || bytes[start + 1] !== quote) return undefined
   const close = closingQuote(bytes, start + 1)
@@ -123,7 +135,7 @@ function separatorOf(bytes: Buffer, start: number): Buffer | undefined {
   return Buffer.concat([Buffer.from('},'), bytes.subarray(start, close + 2)])
 }
 
-/** The position behind `"items":[` of the outermost object; `undefined` when it is not there (yet). */
+/** Returns the offset just after the top-level `"items":[`, or `undefined` if it has not arrived. */
 function findItems(bytes: Buffer): number | undefined {
   let depth = 0
   let key = ''
@@ -142,7 +154,8 @@ function findItems(bytes: Buffer): number | undefined {
   return undefined
 }
 
-// Complete items from `start`; what is left begins at `next`, with the array's closing bracket when that was reached.
+// Finds the byte ranges of the complete items from `start` by counting brackets. `next` is the offset of the first
+// incomplete item, or of the array's closing bracket.
 function cutByBrackets(bytes: Buffer, start: number): { readonly items: [number, number][]; readonly next: number } {
   const items: [number, number][] = []
   let from = start

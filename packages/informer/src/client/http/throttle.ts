@@ -1,4 +1,5 @@
-// Client-side flow control. Source: client-go rest/request.go (tryThrottle) and rest/with_retry.go.
+// Wrappers that add client-side rate limiting and retries to an `HttpClient`. Source: client-go rest/request.go
+// (tryThrottle) and rest/with_retry.go.
 
 import { WatchError } from '../../api/watch-error.ts'
 import type { Clock } from '../../clock.ts'
@@ -10,7 +11,7 @@ import type { HttpClient, HttpRequest } from './http-client.ts'
 const maxRetries = 10
 const afterResetMs = 1000
 
-/** Delays requests beyond the limit. Watches are exempt, as in client-go. */
+/** Delays requests that exceed `qps`. Watches are exempt, as in client-go. */
 export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOptions, clock: Clock): HttpClient {
   if (qps <= 0) return client
   const bucket = rateLimiters.bucket<void>({ perSecond: qps, burst: burst || 10, clock })
@@ -24,7 +25,10 @@ export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOpti
   }
 }
 
-/** Repeats a request up to ten times while it is answered 429 or 5xx with a Retry-After, and a GET once after a reset. */
+/**
+ * Retries a request up to ten times after a 429 or 5xx with a Retry-After header, and retries a GET once after a
+ * connection reset.
+ */
 export function withRetries(client: HttpClient): HttpClient {
   return {
     ...client,
@@ -35,7 +39,7 @@ export function withRetries(client: HttpClient): HttpClient {
         } catch (error) {
           const delayMs = error instanceof WatchError ? retryDelayMs(request, error, retries) : undefined
           if (delayMs === undefined) throw error
-          // What the server said explains more than the abort.
+          // If the delay is aborted, report the server's error, which is more informative than the abort.
           await client.delay(request, delayMs).catch(() => Promise.reject(error))
         }
       }

@@ -1,9 +1,9 @@
-// Errors for what a server sent and we could not use.
+// Creates the errors for list and watch responses that cannot be parsed or transformed.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { asWatchError, WatchError } from '../../api/watch-error.ts'
 
-/** A transform threw for an object. */
+/** Creates the `INF_TRANSFORM` error for an object whose transform threw. */
 export function transformError(raw: KubeObject, cause: unknown): WatchError {
   const { namespace, name = '', resourceVersion = '' } = raw.metadata ?? {}
   const key = namespace ? `${namespace}/${name}` : name
@@ -15,7 +15,7 @@ export function transformError(raw: KubeObject, cause: unknown): WatchError {
   })
 }
 
-/** What reading a body threw: no JSON of the API, or a broken connection. */
+/** Classifies an exception from reading a response body as either malformed JSON or a connection error. */
 export function badJson(thrown: unknown, step: 'list' | 'watch'): WatchError {
   if (thrown instanceof SyntaxError || thrown instanceof RangeError || thrown instanceof TypeError) {
     const code = step === 'list' ? 'INF_BAD_LIST' : 'INF_BAD_FRAME'

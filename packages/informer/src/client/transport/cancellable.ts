@@ -1,6 +1,9 @@
-// Makes any wait end with a signal.
+// Makes asynchronous operations of the HTTP client and transport cancellable by abort signals.
 
-/** Rejects as soon as one of the signals aborts, and passes that on to `wait`. Leaves no listener behind. */
+/**
+ * Runs `wait`, and rejects as soon as any of `signals` aborts. `wait` receives a signal that aborts at the same time.
+ * All listeners are removed afterwards.
+ */
 export async function cancellable<T>(
   signals: readonly AbortSignal[],
   wait: (signal: AbortSignal) => Promise<T>,
@@ -17,7 +20,7 @@ export async function cancellable<T>(
   }
 }
 
-/** The error of a request that was cancelled. */
+/** Creates the error for a cancelled request. */
 export function abortError(): Error {
   return Object.assign(new Error('the request timed out or was aborted'), { code: 'ABORT_ERR' })
 }

@@ -1,5 +1,6 @@
-// Connects to the first address of a host that answers. Source: RFC 8305, with the delay of Go's net.Dialer.
-// Node's own `autoSelectFamily` abandons an address when it tries the next, so it never reaches a distant server.
+// Opens the TCP connection for dial.ts by racing the addresses of a host (Happy Eyeballs, RFC 8305), with the delay of
+// Go's net.Dialer. Node's `autoSelectFamily` abandons each attempt when it starts the next, so it cannot reach a server
+// with high latency.
 
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
@@ -8,14 +9,20 @@ import { keepAliveMs } from './http1.ts'
 
 const nextAddressAfterMs = 300
 
-/** Rejects with the error of the first address if none answers. The signal has no effect once the socket is connected. */
+/**
+ * Resolves with the first socket that connects, or rejects with the earliest error if all addresses fail. `signal` has
+ * no effect once the socket is connected.
+ */
 export async function connectTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const found = await lookup(host, { all: true })
   const addresses = found.map(({ address }) => address)
   return raceAddresses(addresses, (address, stop) => connectAddress(address, port, stop), signal)
 }
 
-/** Starts the next attempt when one fails or is slow, and keeps the earlier ones running. Stops them all at the end. */
+/**
+ * Tries the addresses in turn. The next attempt starts when one fails or takes 300 ms, and earlier attempts keep
+ * running. The first success aborts all the others.
+ */
 export function raceAddresses<T>(
   addresses: readonly string[],
   attempt: (address: string, signal: AbortSignal) => Promise<T>,
@@ -60,6 +67,7 @@ export function raceAddresses<T>(
   })
 }
 
+/** Interleaves IPv4 and IPv6 addresses, starting with the family of the first one. */
 function alternateFamilies(addresses: readonly string[]): string[] {
   const isIpv6 = (address = ''): boolean => address.includes(':')
   const preferred = addresses.filter((address) => isIpv6(address) === isIpv6(addresses[0]))
@@ -69,7 +77,7 @@ function alternateFamilies(addresses: readonly string[]): string[] {
 
 async function connectAddress(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const options = { host, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }
-  // An error also reaches whatever is using the socket.
+  // This listener only prevents an uncaught exception. The user of the socket receives the error too.
   const socket = connect(options).on('error', () => undefined)
   try {
     await once(socket, 'connect', { signal })

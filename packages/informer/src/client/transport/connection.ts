@@ -1,16 +1,16 @@
-// What HTTP/1.1 and HTTP/2 connections have in common.
+// The interface that HTTP/1.1 and HTTP/2 connections implement for the connection pool, and their error codes.
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import type { Readable } from 'node:stream'
 
-/** A request as it is sent. */
+/** An HTTP request with its final headers, ready to send. */
 export interface WireRequest {
   readonly method: string
-  /** Path and query. */
+  /** The URL path and query string. */
   readonly path: string
   readonly headers: OutgoingHttpHeaders
   readonly body: string | undefined
-  /** Also ends the body of the response. */
+  /** Aborts the request, including the reading of the response body. */
   readonly signal: AbortSignal
   readonly idleTimeoutMs: number | undefined
 }
@@ -19,30 +19,34 @@ export interface WireRequest {
 export interface WireResponse {
   readonly statusCode: number
   readonly headers: IncomingHttpHeaders
-  /** Read it to its end, or call `cancel`. It fails if the response is cut off. */
+  /** The caller must read this stream to its end or call `cancel`. The stream fails if the response is truncated. */
   readonly body: Readable
-  /** Drops the rest of the body, if there is any. */
+  /** Discards the rest of the body. */
   cancel(): void
 }
 
 /** An open connection. While it is idle, it does not keep the process alive. */
 export interface Connection {
+  /** True for HTTP/2, which carries many requests at once. */
   readonly isMultiplexed: boolean
   /** Resolves when the socket is closed. */
   readonly closed: Promise<unknown>
   canSend(): boolean
   send(request: WireRequest): Promise<WireResponse>
-  /** Takes no more requests, and closes after the open ones. */
+  /** Stops accepting requests, and closes the connection when the open ones have finished. */
   retire(): void
   destroy(): void
 }
 
-/** `ECONNRESET`: the connection or stream was lost. `REFUSED_STREAM`: the server did not process the request. */
+/**
+ * Creates an error with a Node-style `code`. `ECONNRESET` means that the connection or stream was lost, and
+ * `REFUSED_STREAM` that the server did not process the request.
+ */
 export function connectionError(code: 'ECONNRESET' | 'ETIMEDOUT' | 'REFUSED_STREAM', message: string): Error {
   return Object.assign(new Error(message), { code })
 }
 
-/** The `code` of an error of Node or of `connectionError`. */
+/** Returns the `code` of an error, or an empty string if it has none. */
 export function errorCode(thrown: unknown): string {
   return typeof thrown === 'object' && thrown !== null && 'code' in thrown ? String(thrown.code) : ''
 }

@@ -1,4 +1,5 @@
-// Opens one connection: TCP, the proxy's tunnel, TLS, and then the protocol that the server chose.
+// Opens a connection for the connection pool. The steps are TCP, the proxy tunnel if any, TLS, and HTTP/2 or HTTP/1.1
+// as negotiated by ALPN.
 
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -13,7 +14,10 @@ import type { Environment } from './proxy-of.ts'
 import { anyUsageTrust, proxyTrust, serverTrust, type TlsMaterial } from './trust.ts'
 import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
 
-/** The limits of client-go's transport/cache.go and Go's net/http. For the settings, they are those of its health check. */
+/**
+ * The timeout of each step, from client-go's transport/cache.go and Go's net/http. The timeout for the HTTP/2 settings
+ * is that of client-go's health check.
+ */
 const limitsMs = {
   'the TCP connection': 30_000,
   'the TLS handshake': 10_000,
@@ -21,10 +25,10 @@ const limitsMs = {
   'the HTTP/2 settings': 45_000,
 }
 
-/** The certificate that an INVALID_PURPOSE error is about. */
+/** Maps an INVALID_PURPOSE error to the rejected server certificate, so that `anyUsageTrust` can examine it. */
 const refusedForUsage = new WeakMap<Error, X509Certificate>()
 
-/** How a server is reached. */
+/** The server, proxy and TLS settings of a connection. */
 export interface Route {
   readonly server: URL
   readonly proxy: URL | undefined
@@ -35,11 +39,14 @@ export interface Route {
 /** Opens a connection. The signal has no effect once it is open. */
 export type Dial = (signal: AbortSignal) => Promise<Connection>
 
-/** Reads the certificates once for all connections. Throws if they are not valid. */
+/**
+ * Returns a function that opens connections to the server. Certificates are loaded once, here, and an invalid one
+ * causes an exception.
+ */
 export function createDial({ server, proxy, tls, env }: Route): Dial {
   const toProxy = proxy?.protocol === 'https:' ? proxyTrust(socketAddress(proxy).host, tls, env) : undefined
   const toServer = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
-  // The switch of client-go.
+  // client-go honours the same environment variable.
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
   const direct = { headers: { host: server.host }, pathPrefix: '' }
 
@@ -77,6 +84,7 @@ export function createDial({ server, proxy, tls, env }: Route): Dial {
   return (signal) => dial(signal)
 }
 
+/** Runs one step of connecting, with the timeout that `limitsMs` gives for `name`. */
 async function step<T>(
   name: keyof typeof limitsMs,
   signal: AbortSignal,
@@ -97,9 +105,9 @@ async function step<T>(
 
 async function handshake(socket: Socket, options: ConnectionOptions): Promise<TLSSocket> {
   const secure = connectTls({ ...options, socket }).on('error', () => undefined)
-  // After a reset at the end of the handshake, Node may never finish a write, and so never close the socket by itself.
+  // After a reset at the end of the handshake, Node may never finish a write, and would then never close the socket.
   secure.once('end', () => secure.destroy())
-  // Node's own listener destroys the socket of a peer that it refuses.
+  // Save the certificate before Node's own listener runs, because that destroys the socket if verification fails.
   let peer: Buffer | undefined
   secure.prependOnceListener('secure', () => {
     peer = secure.getPeerCertificate().raw

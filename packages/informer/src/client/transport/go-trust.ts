@@ -1,5 +1,6 @@
-// Whom a Go program trusts over TLS, where Node differs: the system's authorities, and how a name is checked. The API
-// client and the DNS server's upstreams share it. Source: Go crypto/x509 (root_linux.go, root_unix.go, verify.go).
+// Verifies TLS certificates as Go does, where Node differs: finding the system's CAs, and matching host names. The API
+// client and the DNS server's upstream connections use it. Source: Go crypto/x509 (root_linux.go, root_unix.go,
+// verify.go).
 
 import { X509Certificate } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -18,7 +19,10 @@ const bundles = [
 ]
 const directories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
 
-/** The system's bundle or `SSL_CERT_FILE`, its directories or `SSL_CERT_DIR`, and `NODE_EXTRA_CA_CERTS`, as PEM. */
+/**
+ * Returns the system's CA certificates as PEM. They come from `SSL_CERT_FILE` or the default bundle, from
+ * `SSL_CERT_DIR` or the default directories, and from `NODE_EXTRA_CA_CERTS`.
+ */
 export function systemAuthorities(env: Environment = {}): string[] {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: directory, NODE_EXTRA_CA_CERTS: extra } = { ...process.env, ...env }
   const files = (directory ? directory.split(':') : directories).flatMap(filesIn)
@@ -26,14 +30,17 @@ export function systemAuthorities(env: Environment = {}): string[] {
   return [...new Set([...(file ? readCertificates(file) : defaultBundle()), ...files.flatMap(readCertificates)])]
 }
 
-/** The certificates in a PEM text. OpenSSL stops reading a text at a damaged one, so it must get them one by one. */
+/**
+ * Splits PEM text into certificates. OpenSSL stops reading at the first damaged certificate, so they must be passed to
+ * it separately.
+ */
 export function certificatesIn(text: string): string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
 }
 
 /**
- * The reason why a certificate is not valid for a host name or address, if there is one. Node's own check would also
- * accept the Common Name and partial wildcards.
+ * Returns an error unless the certificate is valid for the host name or IP address. Unlike Node's check, it does not
+ * accept the Common Name or partial wildcards.
  */
 export function checkName(host: string, certificate: Buffer | string): Error | undefined {
   const parsed = new X509Certificate(certificate)
@@ -44,13 +51,16 @@ export function checkName(host: string, certificate: Buffer | string): Error | u
 }
 
 function hasName(certificate: X509Certificate, name: string): boolean {
-  // To OpenSSL, a leading dot means any subdomain.
+  // OpenSSL would treat a leading dot as matching any subdomain.
   if (name === '' || name.startsWith('.')) return false
   const wildcard = name.replace(/^[^.]+(?=\.)/, '*')
   return [name, wildcard].some((text) => certificate.checkHost(text, { subject: 'never', wildcards: false }))
 }
 
-/** Node's own list stands in for a missing bundle, and for the verifiers of macOS and Windows, which Go would ask. */
+/**
+ * Returns the first system bundle found. Adds Node's built-in CAs if there is none, and on macOS and Windows, where Go
+ * would use the platform's verifier.
+ */
 function defaultBundle(): readonly string[] {
   const bundle = bundles.map(readCertificates).find(({ length }) => length > 0) ?? []
   if (process.platform === 'linux' && bundle.length > 0) return bundle

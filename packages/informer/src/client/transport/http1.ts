@@ -1,23 +1,27 @@
-// One HTTP/1.1 connection, for plain HTTP and for servers and proxies that do not offer HTTP/2.
+// Implements `Connection` over HTTP/1.1. dial.ts uses it for plain HTTP, and for servers and proxies that do not offer
+// HTTP/2.
 
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http'
 import type { Socket } from 'node:net'
 import { abortError } from './cancellable.ts'
 import { type Connection, connectionError, type WireRequest, type WireResponse } from './connection.ts'
 
-/** What every request on the connection carries. */
+/** The headers and path prefix that are added to every request on the connection. */
 export interface Http1Target {
   readonly headers: OutgoingHttpHeaders
-  /** The origin, if the peer is a forwarding proxy. */
+  /** The server's origin if the peer is a forward proxy, which needs absolute URLs. Otherwise empty. */
   readonly pathPrefix: string
 }
 
-/** TCP keep-alive finds a vanished host. A stuck peer is found by the watch's own idle timeout. */
+/**
+ * The TCP keep-alive delay. Keep-alive detects an unreachable host; the watch's idle timeout detects a server that is
+ * reachable but stuck.
+ */
 export const keepAliveMs = 30_000
 
-/** Speaks HTTP/1.1 on a connected socket. */
+/** Wraps a connected socket as an HTTP/1.1 connection. */
 export function http1Connection(socket: Socket, target: Http1Target): Connection {
-  // An agent of one socket, because it knows when the socket can take another request.
+  // A dedicated agent for this one socket. Its `free` event signals that the socket can take another request.
   const agent = new Agent({ keepAlive: true, keepAliveMsecs: keepAliveMs })
   Object.assign(agent, { createConnection: () => socket })
   socket.unref()
@@ -54,7 +58,7 @@ function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise
       headers: { ...target.headers, ...headers },
     })
     let response: IncomingMessage | undefined
-    // After the end of a response, its connection may already belong to the next request.
+    // Do not destroy a finished response, because its connection may already carry the next request.
     const abort = (): void => void (response?.readableEnded || (response ?? request).destroy(abortError()))
     const cancel = (): void => void (response?.complete ? response.resume() : abort())
     signal.addEventListener('abort', abort)
@@ -64,7 +68,7 @@ function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise
     })
     request.on('error', reject)
     request.once('response', (message) => {
-      // The reader of the body gets the error; until there is one, it must not end the process.
+      // The reader of the body receives any error. This listener prevents an uncaught exception before reading starts.
       response = message.on('error', () => undefined)
       resolve({ statusCode: message.statusCode ?? 0, headers: message.headers, body: message, cancel })
     })

@@ -1,30 +1,33 @@
-// One request on an HTTP/2 connection.
+// Handles a single request and its response on an HTTP/2 stream, for http2.ts.
 
 import { type ClientHttp2Stream, constants } from 'node:http2'
 import { PassThrough } from 'node:stream'
 import { abortError } from './cancellable.ts'
 import { connectionError, errorCode, type WireRequest, type WireResponse } from './connection.ts'
 
-/** A request under way. */
+/** A request in flight. */
 export interface Exchange {
   readonly response: Promise<WireResponse>
-  /** Takes a response that has arrived whole out of Node's stream, which drops it when the connection ends. */
+  /**
+   * If the response is complete, moves its buffered data out of Node's stream, which would discard it when the
+   * connection ends.
+   */
   keepIfWhole(): void
-  /** Fails the request or the rest of its body, unless that has arrived. */
+  /** Fails the request or the response body, unless the response is already complete. */
   fail(error: Error): void
 }
 
 /**
- * Sends the body and reads the response.
+ * Sends the request body and starts reading the response.
  *
- * Resetting a stream while nghttp2 is parsing its data is a use after free in Node (seen with 20.20).
- * So the reader never gets the stream itself, and a reset waits for the next turn of the event loop.
+ * Resetting a stream while nghttp2 is parsing its data causes a use-after-free in Node (seen with 20.20). The caller
+ * therefore reads from a separate stream, and a reset is deferred to the next turn of the event loop.
  */
 export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Exchange {
   const { signal, idleTimeoutMs = 0 } = request
   const body = new PassThrough()
   let hasResponse = false
-  // A stream also ends when it is cancelled or its socket closes.
+  // The `end` event alone does not prove success: a stream also ends when it is cancelled or its socket closes.
   const isIntact = (): boolean => hasResponse && !stream.rstCode && !stream.destroyed
   const keepIfWhole = (): void => {
     if (!body.writable || !stream.closed || !isIntact()) return
@@ -66,7 +69,7 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
   return { response, keepIfWhole, fail }
 }
 
-/** The error of a request whose stream or connection went away. */
+/** Creates the error for a request whose stream or connection was closed. */
 export function lostError(): Error {
   return connectionError('ECONNRESET', 'the HTTP/2 stream or connection was closed')
 }

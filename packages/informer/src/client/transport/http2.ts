@@ -1,4 +1,5 @@
-// One HTTP/2 connection: many requests at once, and pings while it is quiet.
+// Implements `Connection` over HTTP/2, for dial.ts. It multiplexes requests, and sends a ping when the connection is
+// idle to detect a dead server.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -8,17 +9,21 @@ import { abortError } from './cancellable.ts'
 import { type Connection, connectionError } from './connection.ts'
 import { type Exchange, lostError, startExchange } from './http2-stream.ts'
 
-// Silence is counted in ticks, so that a blocked event loop does not look like a dead server. That gives a ping after 20 to
-// 25 s, within the idle timeout of common load balancers, and the end after 45 to 50 s. client-go has 30 s and 45 s.
+// Idle time is counted in timer ticks, so that a blocked event loop is not mistaken for a dead server. A ping is sent
+// after 20 to 25 s, within the idle timeout of common load balancers, and the connection is closed after 45 to 50 s.
+// client-go uses 30 s and 45 s.
 const tickMs = 5000
 const pingAtTick = 4
 const deadAtTick = 9
-/** The most that a slow reader holds, and that a large list can queue ahead of another response. */
+/**
+ * The flow control window of a stream. It limits the data buffered for a slow reader, and how much a large list can
+ * queue ahead of another response.
+ */
 const streamWindowBytes = 1 << 20
-/** As in Go: so large that only the windows of the streams count. */
+/** As in Go, the connection's window is so large that only the stream windows matter. */
 const connectionWindowBytes = 1 << 30
 
-/** Speaks HTTP/2 on a connected socket. Resolves when the server has sent its limits. */
+/** Starts an HTTP/2 session on a connected socket. Resolves when the server's SETTINGS frame has arrived. */
 export async function http2Connection(socket: Socket, origin: string): Promise<Connection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
   const wire = withoutHandle(socket)
@@ -28,7 +33,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
     maxSessionMemory: connectionWindowBytes >> 20,
   })
   await new Promise((resolve, reject) => {
-    // Later errors reach each open stream.
+    // After the handshake these listeners have no effect; errors are then reported to each open stream.
     session.on('error', reject).once('remoteSettings', resolve)
     socket.on('error', reject)
     void closed.then(() => reject(lostError()))
@@ -55,7 +60,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
     else if (ticks === pingAtTick) ping(session)
   })
   session.once('close', () => destroy(lostError()))
-  // After a GOAWAY with an error, Node destroys every stream.
+  // After a GOAWAY with an error code, Node destroys every stream, so save the complete responses first.
   session.on('goaway', () => {
     for (const exchange of open) exchange.keepIfWhole()
   })
@@ -96,11 +101,11 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
   }
 }
 
-// Given the socket itself, Node takes over its handle, stops reading during a write, and ignores a write that fails. It then
-// never notices that the peer has reset the connection.
+// Wraps the socket in a plain stream. Given the socket itself, Node's HTTP/2 session takes over its handle, stops
+// reading during a write, and ignores a failed write. It then never notices that the peer has reset the connection.
 function withoutHandle(socket: Socket): Duplex {
   const stream = new Duplex({
-    // The windows of the streams bound what arrives.
+    // No backpressure is needed, because HTTP/2 flow control limits the incoming data.
     read: () => undefined,
     writev: (chunks, done) => {
       socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)), () => done())
@@ -110,7 +115,10 @@ function withoutHandle(socket: Socket): Duplex {
   return stream
 }
 
-/** Resolves when the session has read all that arrived. It pauses during each write, until the next turn of the event loop. */
+/**
+ * Resolves when the session has consumed all received data. The session pauses during each write until the next turn of
+ * the event loop, so this waits for two idle turns.
+ */
 async function parsed(wire: Duplex): Promise<void> {
   for (let quietTurns = 0; quietTurns < 2 && !wire.destroyed; ) {
     await nextTurn()
@@ -118,6 +126,7 @@ async function parsed(wire: Duplex): Promise<void> {
   }
 }
 
+/** Calls `report` at each tick with the number of consecutive ticks without received data. */
 function onSilence(socket: Socket, report: (ticks: number) => void): NodeJS.Timeout {
   let { bytesRead } = socket
   let ticks = 0
@@ -130,7 +139,8 @@ function onSilence(socket: Socket, report: (ticks: number) => void): NodeJS.Time
 
 function ping(session: ClientHttp2Session): void {
   if (session.destroyed) return
-  // Watches outlive a GOAWAY, after which Node sends no PING. An empty SETTINGS frame is acknowledged too.
+  // Watches stay open after a GOAWAY, but Node then sends no PING. An empty SETTINGS frame also gets an
+  // acknowledgement.
   if (session.closed) session.settings({})
   else session.ping(() => undefined)
 }

@@ -1,14 +1,17 @@
-// The connections to one server: one for HTTP/2, and another only when that is full or going away; one for each open
-// request with HTTP/1.1.
+// The connection pool for one server, used by transport.ts. With HTTP/2 it keeps one connection, and opens another only
+// if that is full or closing. With HTTP/1.1 it needs one connection for each open request.
 
 import { abortError, cancellable } from './cancellable.ts'
 import { type Connection, connectionError, errorCode, type WireRequest, type WireResponse } from './connection.ts'
 import type { Dial } from './dial.ts'
 
-/** A request that is given up after waiting this long for headers casts doubt on its connection. */
+/**
+ * If a request is aborted after waiting this long for response headers, the pool's connections are no longer reused.
+ */
 const suspectAfterMs = 1000
 const maxRepeats = 3
 
+/** A connection attempt, which is aborted when no request waits for it any more. */
 interface Dialing {
   readonly opened: Promise<void>
   readonly stop: AbortController
@@ -20,7 +23,10 @@ export class ConnectionPool {
   readonly #dial: Dial
   readonly #connections = new Set<Connection>()
   readonly #dialings = new Set<Dialing>()
-  /** What the latest connection was. Until that is known, requests wait for one connection together. */
+  /**
+   * Whether the latest connection used HTTP/2. It starts as true, so that the first requests share one connection
+   * attempt.
+   */
   #isMultiplexed = true
   #isRetired = false
   #isClosed = false
@@ -33,7 +39,10 @@ export class ConnectionPool {
     return this.#connections.size === 0 && this.#dialings.size === 0
   }
 
-  /** Resolves on the response headers. Repeats a request only if that cannot apply it twice. */
+  /**
+   * Resolves when the response headers arrive. Retries only when that is safe: after a refused stream, or after a reset
+   * of a GET on a reused connection.
+   */
   async send(request: WireRequest): Promise<WireResponse> {
     for (let repeats = 0; ; repeats++) {
       let connection = this.#available()
@@ -45,7 +54,7 @@ export class ConnectionPool {
       try {
         return await this.#sendOn(connection, request)
       } catch (error) {
-        // The server may have closed an idle connection just as we took it.
+        // The server may have closed an idle connection just as it was reused.
         const isStale = wasOpen && request.method === 'GET' && errorCode(error) === 'ECONNRESET'
         if (repeats === maxRepeats || !(isStale || errorCode(error) === 'REFUSED_STREAM')) throw error
       }
@@ -58,7 +67,7 @@ export class ConnectionPool {
     for (const connection of this.#connections) connection.retire()
   }
 
-  /** Ends every request, and resolves when the sockets are closed. */
+  /** Aborts all requests, and resolves when the sockets are closed. */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const { stop } of this.#dialings) stop.abort()
@@ -74,7 +83,8 @@ export class ConnectionPool {
     const sentAtMs = performance.now()
     const { signal } = request
     if (signal.aborted) throw abortError()
-    // Whatever made a request hang, such as a load balancer, may hold the next one too, which would cost another timeout.
+    // Retires the reusable connections. The cause of a hung request, such as a load balancer, may block the next
+    // request too, which would cost another timeout.
     const distrust = (): void => {
       for (const other of this.#connections) if (other.canSend()) other.retire()
     }
@@ -84,7 +94,7 @@ export class ConnectionPool {
     signal.addEventListener('abort', distrustIfLate)
     try {
       const response = await connection.send(request)
-      // HTTP/1.1 has no ping that could vouch for the others.
+      // HTTP/1.1 has no ping to check the idle connections, so they are also retired if reading the body is aborted.
       if (!connection.isMultiplexed) {
         signal.addEventListener('abort', distrust)
         response.body.once('close', () => signal.removeEventListener('abort', distrust))
@@ -119,7 +129,7 @@ export class ConnectionPool {
   }
 
   #add(connection: Connection): void {
-    // Dialing again at once would never end.
+    // Fail the request, because dialing again immediately could loop forever.
     if (this.#isClosed || !connection.canSend()) {
       connection.destroy()
       throw connectionError('ECONNRESET', 'the API server takes no request on a new connection')

@@ -1,12 +1,12 @@
-// Which proxy the environment names for a server. Source: Go's net/http.ProxyFromEnvironment, with the CIDRs in
-// NO_PROXY that client-go adds.
+// Selects the proxy for a server from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. Source: Go's
+// net/http.ProxyFromEnvironment, plus client-go's support for CIDRs in `NO_PROXY`.
 
 import { contains, parseCidr, parseIp } from '@kubewire/kube-model'
 
 /** Environment variables. */
 export type Environment = { readonly [name: string]: string | undefined }
 
-/** The proxy's URL, or `undefined` for a direct connection. Loopback is never proxied. */
+/** Returns the proxy's URL, or `undefined` for a direct connection. Loopback addresses are never proxied. */
 export function proxyOf(server: string, env: Environment): string | undefined {
   const read = (name: string): string => env[name] || env[name.toLowerCase()] || ''
   const isTls = server.startsWith('https:')
@@ -20,11 +20,12 @@ export function proxyOf(server: string, env: Environment): string | undefined {
   return proxy.includes('://') ? proxy : `http://${proxy}`
 }
 
-/** `undefined` unless the text is the URL of an HTTP, HTTPS or SOCKS proxy. */
+/** Parses the URL of an HTTP, HTTPS or SOCKS proxy. Returns `undefined` for anything else. */
 export function parseProxyUrl(text: string): URL | undefined {
   return /^(?:https?|socks(?:4a?|5h?)?):\/\//i.test(text) && URL.canParse(text) ? new URL(text) : undefined
 }
 
+/** Reports whether one `NO_PROXY` entry matches the host and port. */
 function isExempt(entry: string, host: string, port: string): boolean {
   if (entry === '' || entry === '*') return entry === '*'
   const ip = parseIp(host)

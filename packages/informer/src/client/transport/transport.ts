@@ -1,4 +1,5 @@
-// Chooses the connections for a request: by origin, through the proxy that applies, with the current certificates.
+// The transport beneath `createHttpClient`. It keeps a connection pool for each origin, selects the proxy, and replaces
+// a pool when its TLS credentials change.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { WireRequest, WireResponse } from './connection.ts'
@@ -7,20 +8,20 @@ import { ConnectionPool } from './pool.ts'
 import { type Environment, parseProxyUrl, proxyOf } from './proxy-of.ts'
 import type { TlsMaterial } from './trust.ts'
 
-/** What decides the route to a server. */
+/** The proxy settings of a transport. */
 export interface TransportOptions {
-  /** Default: the proxy of the environment. */
+  /** The proxy to use. Defaults to the one set in the environment. */
   readonly proxyUrl?: string | undefined
   readonly env?: Environment
 }
 
-/** Sends requests; `close` ends them all. */
+/** Sends requests over pooled connections. `close` aborts all of them. */
 export interface Transport {
   send(server: URL, tls: TlsMaterial, request: WireRequest): Promise<WireResponse>
   close(): Promise<void>
 }
 
-/** A transport without a connection yet. */
+/** Creates a transport. Connections are opened on demand. */
 export function createTransport({ proxyUrl, env = process.env }: TransportOptions): Transport {
   const current = new Map<string, { readonly tls: TlsMaterial; readonly pool: ConnectionPool }>()
   let retired: readonly ConnectionPool[] = []

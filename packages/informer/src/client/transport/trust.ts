@@ -1,4 +1,5 @@
-// Which authorities and which name apply to the API server and to a proxy before it.
+// Builds the TLS options that dial.ts uses to verify the API server and an HTTPS proxy: the trusted CAs and the
+// expected host name.
 
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -15,26 +16,34 @@ export interface TlsMaterial {
   readonly rejectUnauthorized?: boolean
 }
 
-/** The API server is verified with the cluster's CA alone, or else with the system's. */
+/**
+ * Returns the TLS options for the API server. Only the cluster's CA is trusted, or the system's CAs if the cluster has
+ * none.
+ */
 export function serverTrust(host: string, material: TlsMaterial, env: Environment): ConnectionOptions {
   const authorities = (): Authorities => (material.ca?.length ? listedIn(material) : systemAuthorities(env))
   return trust(material.servername || host, authorities, material)
 }
 
-/** An HTTPS proxy may have a certificate from either. The API server is still verified inside the tunnel. */
+/**
+ * Returns the TLS options for an HTTPS proxy, which trust both the cluster's CA and the system's. The API server is
+ * verified separately inside the tunnel.
+ */
 export function proxyTrust(host: string, material: TlsMaterial, env: Environment): ConnectionOptions {
   return trust(host, () => [...listedIn(material), ...systemAuthorities(env)], material)
 }
 
 const [anyUsage, serverAuth] = ['2.5.29.37.0', '1.3.6.1.5.5.7.3.1']
-/** OpenSSL's X509_CERT_AUX that trusts a certificate for serverAuth. */
+/** An OpenSSL X509_CERT_AUX structure that marks a certificate as trusted for serverAuth. */
 const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
 
 /**
- * Go takes anyExtendedKeyUsage for serverAuth, and OpenSSL does not. If that is why it refused a server whose certificate
- * the cluster's CA has signed, these are the options for another handshake, which trusts that certificate alone.
+ * Works around a difference in verification: Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does
+ * not. If that is why OpenSSL rejected `peer`, and the cluster's CA signed it, returns the options for a second
+ * handshake that trusts only this certificate. Otherwise returns `undefined`.
  *
- * OpenSSL reports its last error. It checks dates and name constraints after the usage, but the issuer before it.
+ * OpenSSL reports only its last error. It checks dates and name constraints after the usage, so those have passed. It
+ * checks the issuer before the usage, so the issuer is verified again here.
  */
 export function anyUsageTrust(
   host: string,
@@ -62,7 +71,9 @@ export function anyUsageTrust(
 
 type Authorities = (string | Buffer)[]
 
-/** The whole text stays in the list, for the other forms of PEM that OpenSSL reads. */
+/**
+ * Returns the certificates in `ca` one by one, and also the whole text, for the other PEM formats that OpenSSL reads.
+ */
 function listedIn({ ca }: TlsMaterial): Authorities {
   return ca ? [ca, ...certificatesIn(String(ca))] : []
 }
@@ -72,7 +83,7 @@ function trust(host: string, authorities: () => Authorities, material: TlsMateri
   const name = host.replace(/\.$/, '')
   const isVerified = material.rejectUnauthorized !== false
   return {
-    // In Go every listed certificate is a trust anchor, also an intermediate CA or the server's own.
+    // As in Go, every listed certificate is a trust anchor, even an intermediate CA or the server's own certificate.
     secureContext: createSecureContext({
       ca: isVerified ? authorities() : [],
       allowPartialTrustChain: true,
@@ -80,7 +91,7 @@ function trust(host: string, authorities: () => Authorities, material: TlsMateri
       key,
     }),
     rejectUnauthorized: isVerified,
-    // RFC 6066 §3: neither an address nor a final dot in SNI.
+    // RFC 6066 §3: SNI must not be an IP address or end in a dot.
     ...(isIP(name) ? {} : { servername: name }),
     checkServerIdentity: (_host, peer) => checkName(name, peer.raw),
   }

@@ -1,4 +1,4 @@
-// Asks an HTTP or SOCKS proxy for a tunnel. The proxy resolves the server's name, as with Go.
+// Opens a tunnel through an HTTP or SOCKS proxy, for dial.ts. As in Go, the proxy resolves the server's name.
 
 import { once } from 'node:events'
 import { type OutgoingHttpHeaders, request } from 'node:http'
@@ -8,24 +8,24 @@ import { unescape as percentDecode } from 'node:querystring'
 const defaultPorts: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 const socksPort = 1080
 
-/** Where to connect for a URL. */
+/** Returns the host and port of a URL, with the default port of its scheme if it has none. */
 export function socketAddress(url: URL): { readonly host: string; readonly port: number } {
   const port = url.port === '' ? (defaultPorts[url.protocol] ?? socksPort) : Number(url.port)
   return { host: url.hostname.replace(/[[\]]/g, ''), port }
 }
 
-/** Whether the proxy speaks SOCKS rather than HTTP. */
+/** Reports whether the proxy uses SOCKS rather than HTTP. */
 export function isSocks(proxy: URL): boolean {
   return proxy.protocol.startsWith('socks')
 }
 
-/** The credentials in an HTTP proxy's URL. */
+/** Returns the `Proxy-Authorization` header for the credentials in a proxy URL, if it has any. */
 export function proxyHeaders({ username, password }: URL): OutgoingHttpHeaders {
   if (username + password === '') return {}
   return { 'proxy-authorization': `Basic ${Buffer.from(percentDecode(`${username}:${password}`)).toString('base64')}` }
 }
 
-/** Resolves when the socket, which is connected to the proxy, leads to the server. */
+/** Requests a tunnel to `server` on a socket that is connected to the proxy. Resolves when the tunnel is open. */
 export async function openTunnel(socket: Socket, proxy: URL, server: URL): Promise<void> {
   if (isSocks(proxy)) return openSocksTunnel(socket, proxy, server)
   const target = `${server.hostname}:${socketAddress(server).port}`
@@ -44,7 +44,7 @@ async function openSocksTunnel(socket: Socket, proxy: URL, server: URL): Promise
     proxy: { ...socketAddress(proxy), type: proxy.protocol.startsWith('socks4') ? 4 : 5, ...credentials },
     destination: socketAddress(server),
   }).catch(({ message }: Error) => {
-    // The library's error holds the password.
+    // Pass on only the message, because the library's error object contains the password.
     throw new Error(`the proxy ${proxy.host}: ${message}`)
   })
 }
