@@ -1,14 +1,14 @@
-// State, signals and commands of a self-healing watch as plain data. `watch-machine.ts` steps it.
+// The state, input signals and output commands of the watch state machine in watch-machine.ts, as plain data.
 
 import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, WatchFrame, WatchOptions } from '../api/source.ts'
 import type { WatchError } from '../api/watch-error.ts'
 
-/** The settings of the watch state machine, constant during one watch. */
+/** The settings of the watch state machine: `WatchResourceOptions` with the defaults filled in. */
 export interface WatchSettings {
   readonly initialList: 'auto' | 'streaming' | 'paged'
   readonly pageSize: number
-  /** The user chose the page size, so it is used for every list. */
+  /** True if the caller set `pageSize`, which then applies to every list. */
   readonly isPageSizeExplicit: boolean
   readonly listSemantics: 'any' | 'mostRecent'
   readonly minWatchTimeoutSeconds: number
@@ -16,29 +16,37 @@ export interface WatchSettings {
   readonly connectTimeoutMs: number
 }
 
-/** Facts of the open connection. */
+/** The state of the current watch request. */
 export interface Connection {
+  /** When the response headers arrived, or `NaN` before that. */
   readonly openedAtMs: number
   readonly timeoutSeconds: number
-  /** To the second; `undefined` before the first frame. */
+  /** When the last frame arrived, to within a second. `undefined` before the first frame. */
   readonly lastFrameAtMs: number | undefined
   /** The server has sent a bookmark other than the one that ends the initial events. */
   readonly hasBookmark: boolean
 }
 
-/** A list under way. */
+/** The state of a paged list in progress. */
 export interface Listing {
-  /** The version asked for; `''` is the most recent. */
+  /** The requested resourceVersion. `''` means the most recent. */
   readonly version: string
   readonly page: number
+  /** True if the list was requested without pagination. */
   readonly isFull: boolean
-  /** The token of a later page, until its response has begun. */
+  /**
+   * The continue token of the requested page. It is cleared when the response starts, after which the page cannot be
+   * retried.
+   */
   readonly continue?: string | undefined
-  /** How often this page was asked for again. */
+  /** The number of retries of this page. */
   readonly repeats?: number
 }
 
-/** An object by which a server's history is recognised: the latest change we know of. */
+/**
+ * The most recently changed object. After an outage, a probe lists this object to check that the server has not lost
+ * history, as it would after an etcd restore.
+ */
 export interface Landmark {
   readonly name: string
   readonly namespace: string | undefined
@@ -46,32 +54,32 @@ export interface Landmark {
   readonly version: string
 }
 
-/** State of one watch; `initialWatchState` is the first. */
+/** The state of one watch. Start with `initialWatchState` and advance it with `watchStep`. */
 export interface WatchState {
   readonly phase: 'idle' | 'listing' | 'streaming' | 'probing' | 'connecting' | 'watching' | 'waiting'
-  /** What follows the wait. */
+  /** What to do after the backoff delay: relist (`state`), watch, or probe and then watch. */
   readonly resumeWith: 'state' | 'watch' | 'probe'
   readonly hasSynced: boolean
   readonly lastVersion: string | undefined
-  /** `undefined` when there is none, or when the latest change was a deletion. */
+  /** `undefined` if no object has been seen, or if the most recently changed one was deleted. */
   readonly landmark: Landmark | undefined
   /** The server rejected `lastVersion`, so the next request is for the most recent state. */
   readonly isVersionUnavailable: boolean
-  /** The probe did not find the landmark: the next list may belong to another history. */
+  /** True if the probe did not find the landmark, so the server may have lost history. */
   readonly isLandmarkGone?: boolean
-  /** The landmark that is gone. If it was simply deleted, the resumed watch says so by this version. */
+  /** The missing landmark. If it was simply deleted, the resumed watch delivers that event by `byVersion`. */
   readonly awaitedDeletion?: { readonly landmark: Landmark; readonly byVersion: string } | undefined
-  /** Attempts to resume that a reachable server has failed since a watch last worked. */
+  /** The number of consecutive attempts to resume that failed although the server was reachable. */
   readonly failedResumes?: number
-  /** A backoff delay has passed, and no list has begun and no frame has come since. */
+  /** True if a backoff delay has elapsed, and no list has started and no frame has arrived since. */
   readonly hasWaited?: boolean
-  /** This server cuts even its cached lists into pages. */
+  /** True if the server paginates even lists served from its cache. */
   readonly isPaginated: boolean
-  /** Until then a streamed initial list is not tried again. */
+  /** Streamed lists are not attempted until this time. */
   readonly pagedUntilMs: number
   readonly listing: Listing | undefined
   readonly connection: Connection | undefined
-  /** When to give the connection up if no signal comes first. */
+  /** The time at which the open request is abandoned unless a signal arrives first. */
   readonly deadlineMs: number | undefined
   readonly consecutiveFailures: number
 }
@@ -84,10 +92,10 @@ export type WatchSignal<T> =
       readonly kind: 'page'
       readonly resourceVersion: string
       readonly continue?: string
-      /** Of all objects of this list so far; of a probe, what it found. */
+      /** The most recently changed object of the list so far. For a probe, the object that it found. */
       readonly landmark: Landmark | undefined
     }
-  /** `landmark`: of all initial events so far. */
+  /** `landmark` is the most recently changed object among the initial events so far. */
   | { readonly kind: 'frame'; readonly frame: WatchFrame<T>; readonly landmark: Landmark | undefined }
   | { readonly kind: 'ended' }
   | { readonly kind: 'failed'; readonly error: WatchError }
@@ -100,22 +108,22 @@ export type WatchCommand<T> =
   | { readonly kind: 'watch'; readonly options: WatchOptions }
   | { readonly kind: 'emit'; readonly event: ResourceEvent<T> }
   | { readonly kind: 'report'; readonly error: WatchError }
-  /** Wait for the next back-off delay, but at least so long, then say `elapsed`. */
+  /** Wait for the next backoff delay, but at least `atLeastMs`, and then send `elapsed`. */
   | { readonly kind: 'wait'; readonly atLeastMs: number }
-  /** Drop the open connection; nothing more may be heard of it. */
+  /** Abort the open request, and send no more signals from it. */
   | { readonly kind: 'disconnect' }
 
-/** Result of a step. */
+/** The result of `watchStep`: the next state and the commands to execute in order. */
 export interface WatchTransition<T> {
   readonly state: WatchState
   readonly commands: readonly WatchCommand<T>[]
 }
 
-/** What a step may use besides its arguments. */
+/** The settings, current time and random source for `watchStep`. */
 export interface WatchContext {
   readonly settings: WatchSettings
   readonly nowMs: number
-  /** 0 ≤ x < 1; spreads watch timeouts. */
+  /** Returns x with 0 ≤ x < 1. It is used to spread out watch timeouts. */
   readonly random: () => number
 }
 

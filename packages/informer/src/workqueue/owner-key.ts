@@ -1,11 +1,11 @@
-// From an owned object to the key of its owner (controller-runtime `Owns`).
+// Maps an owned object to its owner's key, for operators that reconcile the owner (controller-runtime `Owns`).
 
 import { type KubeObject, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { Resource } from '../api/resource.ts'
 
 /**
- * The key of the object's controller, if that is of the given resource in any API version. Add it to a work queue to
- * reconcile the owner when an object that it owns changes.
+ * Returns the key of the object's controller if that has the group and kind of `owner`, and otherwise `undefined`. Add
+ * the key to a work queue to reconcile the owner when an object that it owns changes.
  *
  * @example
  * configMaps.events$.subscribe(({ object }) => {

@@ -1,38 +1,42 @@
-// How long a failed key waits (client-go `util/workqueue/default_rate_limiters.go`, figures included).
+// The rate limiters that decide how long a work queue delays a failed key. The algorithms and defaults are those of
+// client-go's `util/workqueue/default_rate_limiters.go`.
 
 import { type Clock, systemClock } from '../clock.ts'
 
-/** Delay before the next try of a key. */
+/** Computes the delay before a failed key is retried. */
 export interface RateLimiter<K> {
-  /** Milliseconds until the next try; counts a failure. */
+  /** Records a failure and returns the delay in milliseconds. */
   when(key: K): number
-  /** Clears the failures of a key; without it a limiter that counts keys grows for ever. */
+  /** Clears the failures of a key. Without this call, a limiter that counts per key leaks memory. */
   forget(key: K): void
-  /** Failures counted so far. */
+  /** Returns the number of failures recorded for the key. */
   requeues(key: K): number
 }
 
-/** Options of the exponential limiter. */
+/** Options of `rateLimiters.exponential`. */
 export interface ExponentialLimiterOptions {
-  /** Delay after the first failure; default 5. */
+  /** The delay after the first failure. Defaults to 5 ms. */
   readonly baseMs?: number
-  /** Largest delay; default 1 000 000 (1000 s). */
+  /** The maximum delay. Defaults to 1000 seconds. */
   readonly maxMs?: number
 }
 
-/** The limiters of client-go. */
+/** Creates client-go's rate limiters, for the `rateLimiter` option of `createWorkQueue`. */
 export const rateLimiters: {
-  /** base·2^failures per key, capped. */
+  /** Delays each key by `baseMs`, doubling with each failure up to `maxMs`. */
   exponential<K>(options?: ExponentialLimiterOptions): RateLimiter<K>
-  /** A token bucket over all keys. */
+  /** Limits the retries of all keys together with a token bucket. */
   bucket<K>(options: { readonly perSecond: number; readonly burst: number; readonly clock?: Clock }): RateLimiter<K>
-  /** The first `fastTries` failures of a key wait `fastMs`, the others `slowMs`. */
+  /** Delays the first `fastTries` failures of a key by `fastMs`, and later ones by `slowMs`. */
   fastSlow<K>(options: { readonly fastMs: number; readonly slowMs: number; readonly fastTries: number }): RateLimiter<K>
-  /** The longest delay of several. */
+  /** Uses the longest delay of the given limiters. */
   maxOf<K>(...limiters: readonly RateLimiter<K>[]): RateLimiter<K>
-  /** Never more than `maxMs`. */
+  /** Limits the delay of another limiter to `maxMs`. */
   capped<K>(limiter: RateLimiter<K>, maxMs: number): RateLimiter<K>
-  /** What controllers use: exponential 5 ms to 1000 s, and 10 per second with a burst of 100 over all keys. */
+  /**
+   * The default of `createWorkQueue`: exponential from 5 ms to 1000 s per key, and 10 retries per second overall with a
+   * burst of 100.
+   */
   controllerDefault<K>(options?: { readonly clock?: Clock }): RateLimiter<K>
 } = { exponential, bucket, fastSlow, maxOf, capped, controllerDefault }
 
@@ -54,7 +58,7 @@ function bucket<K>(options: {
       const nowMs = clock.nowMs()
       tokens = Math.min(burst, tokens + ((nowMs - lastMs) * perSecond) / 1000)
       lastMs = nowMs
-      // A token may be taken in advance; who does waits until it would have been there.
+      // The balance may become negative. The caller then waits until its token would have been added.
       tokens -= 1
       return tokens >= 0 ? 0 : (-tokens * 1000) / perSecond
     },

@@ -1,26 +1,31 @@
-// Workers over a work queue: the loop around a reconcile function (controller-runtime `Controller`).
+// `runWorkers`, the loop that takes keys from a work queue and calls a reconcile function, like controller-runtime's
+// `Controller`.
 
 import type { WorkQueue } from './work-queue.ts'
 
-/** What a reconcile asks for: nothing, or to be called again. */
+/** The result of a reconcile function. Return `requeueAfterMs` to reconcile the key again after that delay. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a reconcile function that returns nothing must fit.
 export type ReconcileResult = void | { readonly requeueAfterMs: number }
 
 /** Options of `runWorkers`. */
 export interface RunWorkersOptions {
-  /** How many keys are worked on at the same time; one key never twice. */
+  /** The number of keys reconciled in parallel. The same key is never reconciled twice at once. */
   readonly concurrency: number
-  /** A key that failed so often is dropped; default never. */
+  /** A key is dropped if it still fails after this many retries. Unlimited by default. */
   readonly maxRetries?: number
-  /** Stops taking keys; `reconcile` gets the same signal. */
+  /** Stops the workers from taking more keys. It is also passed to `reconcile`. */
   readonly signal: AbortSignal
-  /** Called for every failure, before the retry. The default writes the error to the console. */
+  /**
+   * Called for every failure. `isGivenUp` is true if the key will not be retried. By default the error is written to
+   * the console.
+   */
   readonly onError?: (error: unknown, key: unknown, isGivenUp: boolean) => void
 }
 
 /**
- * Takes keys and reconciles them until the signal aborts or the queue shuts down; resolves when the last reconcile
- * returned. A rejected reconcile is retried by the queue's rate limiter.
+ * Calls `reconcile` for each key in the queue until the signal aborts, or the queue is shut down and empty. Resolves
+ * when the last call has returned. If `reconcile` rejects, the key is retried after the delay of the queue's rate
+ * limiter.
  */
 export async function runWorkers<K>(
   queue: WorkQueue<K>,

@@ -1,25 +1,26 @@
-// A queue that never hands out a key twice at the same time, loses nothing and collapses bursts
-// (client-go `util/workqueue`: queue, dirty set, processing set, delayed adds).
+// The work queue for operators, modelled on client-go's `util/workqueue` with its dirty set, processing set and delayed
+// adds. `runWorkers` consumes it.
 
 import { type Clock, systemClock } from '../clock.ts'
 import { type RateLimiter, rateLimiters } from './rate-limiters.ts'
 
 /** A queue of keys to reconcile, as in client-go. It drops duplicates and never hands one key to two workers. */
 export interface WorkQueue<K> {
-  /** Keys waiting to be taken; delayed ones and those being processed do not count. */
+  /** The number of keys waiting to be taken, not counting delayed keys or those being processed. */
   readonly length: number
-  /** Marks a key; one that waits already is not added again, one being processed comes back after `done`. */
+  /** Queues a key unless it is already queued. A key that is being processed is queued again after `done`. */
   add(key: K): void
-  /** Adds later; the earlier of two delays of a key counts. */
+  /** Adds a key after a delay. If the key is already delayed, the earlier time applies. */
   addAfter(key: K, delayMs: number): void
-  /** Adds after the rate limiter's delay and counts a failure. */
+  /** Records a failure and adds the key after the rate limiter's delay. */
   addRateLimited(key: K): void
-  /** Clears the failures of a key: after success, and when giving up. */
+  /** Clears the failures of a key. Call it after a success, and when giving up. */
   forget(key: K): void
+  /** Returns the number of failures recorded for the key. */
   requeues(key: K): number
-  /** The next key, waiting for one; `undefined` when the queue is shut down and empty or the signal aborts. */
+  /** Waits for the next key. Resolves with `undefined` if the queue is shut down and empty, or if `signal` aborts. */
   take(signal?: AbortSignal): Promise<K | undefined>
-  /** Says that a taken key is finished. Every `take` needs it. */
+  /** Marks a key as processed. Call it once for each key from `take`. */
   done(key: K): void
   /** Stops accepting keys; queued keys can still be taken. With `isDraining`, it also waits for every `done`. */
   shutDown(options?: { readonly isDraining?: boolean }): Promise<void>
@@ -27,14 +28,18 @@ export interface WorkQueue<K> {
 
 /** Options of `createWorkQueue`. */
 export interface WorkQueueOptions<K> {
-  /** Default `rateLimiters.controllerDefault()`. */
+  /** Computes the delays of `addRateLimited`. Defaults to `rateLimiters.controllerDefault()`. */
   readonly rateLimiter?: RateLimiter<unknown>
-  /** What makes two items the same; default the item itself. */
+  /** Returns the value by which duplicate items are recognized. Defaults to the item itself. */
   readonly keyOf?: (item: K) => unknown
+  /** The clock for delays. Defaults to `systemClock`. */
   readonly clock?: Clock
 }
 
-/** Creates an empty work queue. Pass it to `runWorkers`. */
+/**
+ * Creates an empty work queue. Add keys to it from informer events, as in `queue.add(event.key)`, and pass it to
+ * `runWorkers`.
+ */
 export function createWorkQueue<K>(options: WorkQueueOptions<K> = {}): WorkQueue<K> {
   return new KeyedQueue(options)
 }
@@ -46,7 +51,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
   readonly #queue: K[] = []
   readonly #dirty = new Set<unknown>()
   readonly #processing = new Set<unknown>()
-  // What was marked again while it was processed, with the item to hand out next.
+  // Items that were added while their key was being processed. `done` queues them.
   readonly #again = new Map<unknown, K>()
   readonly #delayed = new Map<unknown, { readonly dueMs: number; readonly cancel: AbortController }>()
   readonly #takers: ((item: K | undefined) => void)[] = []

@@ -1,4 +1,5 @@
-// The credentials of a `KubeConfig` of client-node that the caller has loaded, through its public members.
+// Obtains the server URL and credentials from a `KubeConfig` of `@kubernetes/client-node` that the caller passed to
+// `connectCluster`. Only its public methods are used.
 
 import { WatchError } from '../../api/watch-error.ts'
 import type { Credentials, Login } from '../http/login.ts'
@@ -7,7 +8,10 @@ import { execCredentials } from './exec-credentials.ts'
 import { serverUrl } from './kubeconfig.ts'
 import type { ExecPlugin } from './kubeconfig-schema.ts'
 
-/** The part of client-node's `KubeConfig` that is used. Any version fits, and its type declarations are not needed. */
+/**
+ * The methods of client-node's `KubeConfig` that this package uses. Any version of client-node matches, and its type
+ * declarations are not needed.
+ */
 export interface LoadedKubeConfig {
   setCurrentContext(context: string): void
   getCurrentCluster(): { readonly server: string; readonly proxyUrl?: string | undefined } | null
@@ -22,7 +26,10 @@ interface LoadedUser {
   readonly impersonateUser?: string | undefined
 }
 
-/** The login of the current context. It keeps that context when the caller selects another. */
+/**
+ * Returns the server and credentials of the current context. Selecting another context in `config` later has no effect
+ * on them.
+ */
 export function clientNodeLogin(config: LoadedKubeConfig): Login {
   const cluster = config.getCurrentCluster()
   if (!cluster?.server) {
@@ -31,7 +38,8 @@ export function clientNodeLogin(config: LoadedKubeConfig): Login {
   }
   const server = serverUrl(cluster.server)
   const { exec, impersonateUser } = config.getCurrentUser?.() ?? {}
-  // client-node refuses plain HTTP although `kubectl proxy` needs it. Such servers get no credentials.
+  // client-node rejects plain HTTP, which `kubectl proxy` needs. Bypass client-node for such servers, and send no
+  // credentials.
   if (!server.startsWith('https:')) {
     const headers = impersonateUser ? { 'impersonate-user': impersonateUser } : {}
     return { server, credentials: async () => ({ headers, tls: {} }), refresh: () => {} }
@@ -54,8 +62,8 @@ export function clientNodeLogin(config: LoadedKubeConfig): Login {
 }
 
 /**
- * A view of `config` that selects `context`, by default the current one. Selecting a context in the view or in `config`
- * does not affect the other, but renewed credentials are shared.
+ * Returns a view of `config`: an object that inherits from it and has `context` selected, by default the current one.
+ * Selecting a context in one does not affect the other, but renewed credentials are shared.
  */
 export function contextView(config: LoadedKubeConfig, context?: string): LoadedKubeConfig {
   const selected = context ?? config.getCurrentContext?.()
@@ -66,21 +74,25 @@ export function contextView(config: LoadedKubeConfig, context?: string): LoadedK
     view.getCurrentCluster()
     return view
   } catch (error) {
-    // A view cannot reach the private fields of the caller's own class, so that object has to select the context itself.
+    // A view cannot access the private fields of a custom class, so select the context on the object itself.
     if (!(error instanceof TypeError) || config.getCurrentContext !== undefined) throw error
     config.setCurrentContext(selected)
     return config
   }
 }
 
-/** An inherited property that is read-only, as those of a frozen object are, could not be assigned. */
+/**
+ * Returns an object that inherits from `config`. Read-only properties, as in a frozen object, are copied as writable
+ * ones, because inherited read-only properties cannot be assigned.
+ */
 function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
   const readOnly = Object.entries(Object.getOwnPropertyDescriptors(config)).filter(([, one]) => one.writable === false)
   return Object.create(config, Object.fromEntries(readOnly.map(([name, one]) => [name, { ...one, writable: true }])))
 }
 
-// client-node cannot cancel a credential plugin and gives it no KUBERNETES_EXEC_INFO, so the view hides it. Without any
-// user, client-node would not apply the cluster's CA.
+// Returns a view of `config` whose user has no exec plugin. This package runs the plugin itself, because client-node
+// cannot cancel it and does not set KUBERNETES_EXEC_INFO. The view always has a user, because client-node would
+// otherwise not apply the cluster's CA.
 function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
   if (config.getCurrentContext === undefined) return config
   const view = contextView(config)
@@ -91,6 +103,7 @@ function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
   return view
 }
 
+/** Returns the headers and TLS options that client-node would set on a request. */
 async function applied(config: LoadedKubeConfig): Promise<Credentials> {
   const options: TlsMaterial & { headers?: Credentials['headers']; auth?: string; agent?: unknown } = {}
   await config.applyToHTTPSOptions(options)
@@ -99,7 +112,7 @@ async function applied(config: LoadedKubeConfig): Promise<Credentials> {
   return { headers: { ...basic, ...headers }, tls }
 }
 
-/** `spec.cluster` of an ExecCredential. */
+/** Returns the `spec.cluster` field of an ExecCredential. */
 function clusterInfo(server: string, { ca, servername, rejectUnauthorized }: TlsMaterial): object {
   return {
     server,
