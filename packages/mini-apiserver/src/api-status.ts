@@ -1,11 +1,11 @@
-// Failures as the API words them: a `Status` document with its HTTP code, thrown by handlers and sent by the server.
-// Wording and key order: reference of kube-apiserver 1.37, apimachinery `pkg/api/errors` and `field.Error`.
+// The API errors that request handlers throw. Each has a `Status` document, which the server sends as the response.
+// Messages and key order match kube-apiserver 1.37 (apimachinery `pkg/api/errors` and `field.Error`).
 
 import type { Cause, JsonObject } from '@kubewire/kube-model/internal/api'
 
 export type { Cause }
 
-/** The error class of this package: carries the `Status` document that answers the request. */
+/** An API failure, with the `Status` document and headers of its response. */
 export class ApiStatusError extends Error {
   override readonly name = 'ApiStatusError'
   readonly code: number
@@ -20,24 +20,24 @@ export class ApiStatusError extends Error {
   }
 }
 
-/** What a failure says. */
+/** The fields of a failure's `Status` document. */
 export interface StatusParts {
   readonly code: number
   readonly reason?: string
   readonly message: string
   readonly details?: JsonObject
-  /** Fresh token of an expired page (410 only). */
+  /** A new continue token, for a 410 response to an expired one. */
   readonly continueToken?: string
 }
 
-/** The resource that a message names. */
+/** The names of a resource that error messages need. */
 export interface ResourceName {
   readonly group: string
   readonly plural: string
   readonly kind: string
 }
 
-/** The `Status` document of a failure; keys in the order of the original. */
+/** Builds the `Status` document of a failure, with keys in the same order as kube-apiserver. */
 function statusDocument({ code, reason, message, details, continueToken }: StatusParts): JsonObject {
   return {
     kind: 'Status',
@@ -51,17 +51,17 @@ function statusDocument({ code, reason, message, details, continueToken }: Statu
   }
 }
 
-/** `services` or `ingresses.networking.k8s.io`, as messages name a resource. */
+/** Returns a name such as `services` or `ingresses.networking.k8s.io`. */
 function qualifiedResource({ group, plural }: ResourceName): string {
   return group === '' ? plural : `${plural}.${group}`
 }
 
-/** `Service` or `Ingress.networking.k8s.io`. */
+/** Returns a name such as `Service` or `Ingress.networking.k8s.io`. */
 function qualifiedKind({ group, kind }: ResourceName): string {
   return group === '' ? kind : `${kind}.${group}`
 }
 
-/** `details` that name the resource (plural) and an object of it. */
+/** Returns the `details` for an object. As in kube-apiserver, `kind` contains the plural resource name. */
 export function resourceDetails(resource: ResourceName, name: string): JsonObject {
   return {
     ...(name === '' ? {} : { name }),
@@ -70,30 +70,30 @@ export function resourceDetails(resource: ResourceName, name: string): JsonObjec
   }
 }
 
-/** 400. */
+/** Creates a 400 error. */
 export function badRequest(message: string): ApiStatusError {
   return new ApiStatusError({ code: 400, reason: 'BadRequest', message })
 }
 
-/** 404 of one object. */
+/** Creates the 404 error for a missing object. */
 export function notFound(resource: ResourceName, name: string): ApiStatusError {
   const message = `${qualifiedResource(resource)} "${name}" not found`
   return new ApiStatusError({ code: 404, reason: 'NotFound', message, details: resourceDetails(resource, name) })
 }
 
-/** 404 of a resource that nobody serves. */
+/** Creates the 404 error for a resource that is not served. */
 export function resourceNotFound(): ApiStatusError {
   const message = 'the server could not find the requested resource'
   return new ApiStatusError({ code: 404, reason: 'NotFound', message, details: {} })
 }
 
-/** 405. */
+/** Creates a 405 error. */
 export function methodNotAllowed(): ApiStatusError {
   const message = 'the server does not allow this method on the requested resource'
   return new ApiStatusError({ code: 405, reason: 'MethodNotAllowed', message, details: {} })
 }
 
-/** 409 of a create. */
+/** Creates the 409 error for a name that is already taken. */
 export function alreadyExists(resource: ResourceName, name: string): ApiStatusError {
   const message = `${qualifiedResource(resource)} "${name}" already exists`
   return new ApiStatusError({ code: 409, reason: 'AlreadyExists', message, details: resourceDetails(resource, name) })
@@ -101,13 +101,13 @@ export function alreadyExists(resource: ResourceName, name: string): ApiStatusEr
 
 const modified = 'the object has been modified; please apply your changes to the latest version and try again'
 
-/** 409 of a write against another version. */
+/** Creates the 409 error for a stale resourceVersion or a failed precondition. */
 export function conflict(resource: ResourceName, name: string, why: string = modified): ApiStatusError {
   const message = `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${why}`
   return new ApiStatusError({ code: 409, reason: 'Conflict', message, details: resourceDetails(resource, name) })
 }
 
-/** 403 that names an object and why. */
+/** Creates a 403 error that names the object and the reason. */
 export function forbidden(
   resource: ResourceName,
   name: string,
@@ -125,7 +125,9 @@ export function forbidden(
   })
 }
 
-/** 422: every wrong field is a cause; the message lists them, in brackets when they are several. */
+/**
+ * Creates a 422 error with one cause per invalid field. The message lists the causes, in brackets if there are several.
+ */
 export function invalid(
   resource: Pick<ResourceName, 'group' | 'kind'>,
   name: string,
@@ -143,7 +145,10 @@ export function invalid(
   return new ApiStatusError({ code: 422, reason: 'Invalid', message, details })
 }
 
-/** 422 of a replace without version; COMPAT: this one names the resource where all others name the Kind. */
+/**
+ * Creates the 422 error for an update without a resourceVersion. COMPAT: it names the resource, whereas other 422
+ * errors name the kind.
+ */
 export function missingVersion(resource: ResourceName, name: string): ApiStatusError {
   const message = 'Invalid value: 0: must be specified for an update'
   const field = 'metadata.resourceVersion'
@@ -156,7 +161,7 @@ export function missingVersion(resource: ResourceName, name: string): ApiStatusE
   })
 }
 
-/** 410 of a list or page token. */
+/** Creates the 410 error for an expired resourceVersion or continue token. */
 export function expired(message: string, continueToken?: string): ApiStatusError {
   return new ApiStatusError({
     code: 410,
@@ -166,7 +171,7 @@ export function expired(message: string, continueToken?: string): ApiStatusError
   })
 }
 
-/** 415. */
+/** Creates a 415 error. */
 export function unsupportedMediaType(message: string, details?: JsonObject): ApiStatusError {
   return new ApiStatusError({
     code: 415,
@@ -176,12 +181,12 @@ export function unsupportedMediaType(message: string, details?: JsonObject): Api
   })
 }
 
-/** 406. */
+/** Creates a 406 error. */
 export function notAcceptable(message: string): ApiStatusError {
   return new ApiStatusError({ code: 406, reason: 'NotAcceptable', message, details: {} })
 }
 
-/** 500 without a reason, as the original answers some mistakes of clients. */
+/** Creates a 500 error without a reason, which kube-apiserver returns for some client mistakes. */
 export function internalError(message: string): ApiStatusError {
   return new ApiStatusError({ code: 500, message })
 }

@@ -1,6 +1,6 @@
-// The flags of the `mini-apiserver` command.
+// Parses the flags of the `mini-apiserver` command, for cli.ts.
 
-/** What the command line asks for. */
+/** The parsed command line. `usage` describes each flag. */
 export interface CliOptions {
   readonly manifests: readonly string[]
   readonly listen: string
@@ -11,14 +11,14 @@ export interface CliOptions {
   readonly allowsFaults: boolean
   readonly serviceCidrs: readonly string[]
   readonly token: string | undefined
-  /** Token → name of users without rights. */
+  /** Maps tokens to the names of unprivileged users. */
   readonly users: { readonly [token: string]: string }
   readonly runsEndpointSlices: boolean
   readonly hosts: readonly string[]
   readonly help: boolean
 }
 
-/** Shown by `--help` and after a wrong flag. */
+/** The text printed for `--help` and after an invalid flag. */
 export const usage: string = `Usage: mini-apiserver [flags]
 
 A small in-memory Kubernetes API server for development and tests.
@@ -36,7 +36,7 @@ A small in-memory Kubernetes API server for development and tests.
   --faults                   serve POST /__faults
 `
 
-/** Reads the flags: `--name=value`, `--name value`, switches. The error text names the first wrong word. */
+/** Parses `--name=value`, `--name value` and boolean flags. The error names the first invalid argument. */
 export function parseCliFlags(argv: readonly string[]): { readonly options: CliOptions } | { readonly error: string } {
   const values = new Map<string, string[]>()
   for (let i = 0; i < argv.length; i++) {

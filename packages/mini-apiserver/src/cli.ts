@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The `mini-apiserver` command: flags in, a server until a signal comes.
+// The `mini-apiserver` command. It starts a server as its flags specify, and runs until SIGINT or SIGTERM.
 
 import { writeFileSync } from 'node:fs'
 import { printProblem } from '@kubewire/kube-model'

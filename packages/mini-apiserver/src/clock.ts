@@ -1,14 +1,14 @@
-// Time as the server uses it: a port, so that tests run bookmarks, timeouts and waits on invented time.
+// The server's injectable clock, which lets tests control bookmarks, timeouts and controller delays.
 
 /** The current time and one-shot timers. */
 export interface Clock {
-  /** Milliseconds since the epoch. */
+  /** Returns the milliseconds since the epoch. */
   nowMs(): number
-  /** Calls `run` once after `delayMs`; the result cancels it. */
+  /** Calls `run` once after `delayMs`. Returns a function that cancels the timer. */
   after(delayMs: number, run: () => void): () => void
 }
 
-/** The machine's clock; its timers do not keep the process alive. */
+/** The system clock. Its timers do not keep the process alive. */
 export const machineClock: Clock = {
   nowMs: () => Date.now(),
   after: (delayMs, run) => {
@@ -23,7 +23,9 @@ export interface ManualClock extends Clock {
   advance(ms: number): void
 }
 
-/** A clock for tests; starts at `startMs`. */
+/**
+ * Creates a manual clock that starts at `startMs`. `advance` runs the timers that become due synchronously, in order.
+ */
 export function createManualClock(startMs: number = Date.UTC(2026, 0, 1)): ManualClock {
   let now = startMs
   const timers = new Set<{ readonly atMs: number; readonly run: () => void }>()

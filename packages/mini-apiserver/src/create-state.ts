@@ -1,4 +1,5 @@
-// The state of a new server: empty storage, the built-in kinds, the first objects.
+// Builds the state of a new server for `createMiniApiServer`: the storage, the built-in kinds, and the default
+// Namespaces and Service.
 
 import { ipOf, parseCidr } from '@kubewire/kube-model'
 import { type Clock, machineClock } from './clock.ts'
@@ -10,7 +11,7 @@ import type { ServerState } from './server-state.ts'
 import { createStorage } from './storage/storage.ts'
 import type { Tokens } from './users.ts'
 
-/** What of the server's options concerns its state; see `MiniApiServerOptions`. */
+/** The subset of `MiniApiServerOptions` that the state needs. The options are documented there. */
 export interface StateOptions {
   readonly serviceCidrs?: readonly string[]
   readonly historySize?: number
@@ -22,7 +23,7 @@ export interface StateOptions {
   readonly random?: () => number
 }
 
-/** Makes the state. Throws on a range of addresses that is none. */
+/** Creates the state. Throws if a Service CIDR is invalid. */
 export function createState(options: StateOptions, tokens: Tokens): ServerState {
   const random = options.random ?? Math.random
   const serviceCidrs = options.serviceCidrs ?? ['10.96.0.0/12', 'fd00:10:96::/112']

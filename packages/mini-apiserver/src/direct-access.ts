@@ -1,4 +1,5 @@
-// Writing objects without a request, as an administrator would: for programs, tests and manifests.
+// Writes objects as the administrator without an HTTP request. It implements `server.apply` and the loading of
+// manifests.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { type ApiObject, isObject, type JsonObject, keyOfObject, storageKey } from '@kubewire/kube-model/internal/api'
@@ -8,12 +9,12 @@ import type { ServerState } from './server-state.ts'
 import { createObject, type WriteRequest } from './verbs/create.ts'
 import { updateObject } from './verbs/update.ts'
 
-/** No kind of that name is served. */
+/** Thrown when the server does not serve the requested kind. */
 export class UnknownKindError extends Error {
   override readonly name = 'UnknownKindError'
 }
 
-/** The kind of an object; throws `UnknownKindError`. */
+/** Returns the served kind for an object's `apiVersion` and `kind`, or throws `UnknownKindError`. */
 export function kindOfObject(state: ServerState, { apiVersion = 'v1', kind = '' }: KubeObject): ApiKind {
   const found = state.kinds.ofObject(apiVersion, kind)
   if (found) return found
@@ -22,14 +23,17 @@ export function kindOfObject(state: ServerState, { apiVersion = 'v1', kind = '' 
   throw new UnknownKindError(`no kind ${JSON.stringify(kind)} in ${JSON.stringify(apiVersion)} is served here${hint}`)
 }
 
-/** The kind called `Service` or `services`; throws `UnknownKindError`. */
+/** Finds a kind by its name or plural, such as `Service` or `services`, or throws `UnknownKindError`. */
 export function kindNamed(state: ServerState, name: string): ApiKind {
   const found = state.kinds.all().find(({ kind, plural }) => kind === name || plural === name)
   if (!found) throw new UnknownKindError(`no kind ${JSON.stringify(name)} is served here`)
   return found
 }
 
-/** Namespace and name under which an object will be stored. */
+/**
+ * Returns the namespace and name under which an object is stored. The namespace defaults to `default`, and is empty for
+ * cluster-scoped kinds.
+ */
 export function placeOf(
   kind: ApiKind,
   { metadata }: KubeObject,
@@ -38,10 +42,10 @@ export function placeOf(
 }
 
 /**
- * Creates or replaces an object. Its namespace is made when it is missing; a status that the object brings is written,
- * too; addresses outside the server's ranges are taken as they are.
+ * Creates or replaces an object. Unlike an API request, it also creates a missing namespace, writes the object's
+ * status, and accepts Service addresses outside the server's ranges.
  *
- * @throws ApiStatusError when the API would refuse it, UnknownKindError
+ * @throws ApiStatusError if the API would reject the object, UnknownKindError if its kind is not served
  */
 export function applyDirectly(state: ServerState, given: KubeObject): void {
   const kind = kindOfObject(state, given)
@@ -88,7 +92,7 @@ function writeStatus(
   updateObject(state, kind, current, object, request, { subresource: 'status', isPatch: true })
 }
 
-/** Stores an object as it is, unchecked; only the resource version is given here. Throws `UnknownKindError`. */
+/** Stores an object without validation or defaults, and only assigns its resourceVersion. Throws `UnknownKindError`. */
 export function putUnchecked(state: ServerState, given: KubeObject): void {
   const kind = kindOfObject(state, given)
   state.storage.put(kind.storage, kind.toStorage(JSON.parse(JSON.stringify(given)) as ApiObject))

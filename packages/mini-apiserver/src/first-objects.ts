@@ -1,4 +1,4 @@
-// What every cluster has from the start: four namespaces and the API server's own Service.
+// Creates the objects that every new cluster has: four Namespaces and the `kubernetes` Service. `createState` calls it.
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from './server-state.ts'
@@ -6,7 +6,7 @@ import { createObject } from './verbs/create.ts'
 
 const namespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-/** Creates the first objects. */
+/** Creates the default Namespaces and, if `clusterIp` is given, the `kubernetes` Service. */
 export function createFirstObjects(state: ServerState, clusterIp: string | undefined): void {
   const write = (plural: string, namespace: string, body: JsonObject) => {
     const kind = state.kinds.find('', 'v1', plural)

@@ -1,12 +1,16 @@
-// Endpoints over slices so that a change touches as few of them as it can: who is in a slice stays there, who is new goes
-// where something changes anyway. Source: k8s.io/endpointslice 0.37 (reconciler.go, reconcileByPortMapping).
+// Assigns a Service's endpoints to EndpointSlices for `planSlices`, changing as few slices as possible. Existing
+// endpoints stay in their slice, and new ones go first into slices that change anyway. Source: k8s.io/endpointslice
+// 0.37 (reconciler.go, reconcileByPortMapping).
 
 import { type JsonObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 
-/** Most endpoints of one slice, the original's default. */
+/** The maximum number of endpoints per slice, which is kube-controller-manager's default. */
 const maxEndpoints: number = 100
 
-/** What belongs in each slice that exists, in their order (nothing: it can go), and in further ones. */
+/**
+ * `kept` has the endpoints for each existing slice, in input order; an empty list means that the slice can be deleted.
+ * `added` has the endpoints for each new slice.
+ */
 export interface Distribution {
   readonly kept: readonly (readonly JsonObject[])[]
   readonly added: readonly (readonly JsonObject[])[]
@@ -28,7 +32,8 @@ export function distributeEndpoints(slices: readonly JsonObject[], endpoints: re
   for (const { endpoints, isChanged } of shares) {
     if (isChanged && endpoints.length > 0) endpoints.push(...left.splice(0, maxEndpoints - endpoints.length))
   }
-  // The fullest slice that takes all of the rest; a new one where none does.
+  // Endpoints that do not fill a whole slice go into the fullest slice with room for all of them, or else into a new
+  // one.
   const rest = left.splice(left.length - (left.length % maxEndpoints))
   const roomy = shares
     .filter((share) => share.endpoints.length + rest.length <= maxEndpoints)

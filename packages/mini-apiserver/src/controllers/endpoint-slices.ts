@@ -1,5 +1,6 @@
-// Keeps EndpointSlices in step with Services and Pods, as kube-controller-manager would. Slices of others are left alone,
-// and a Service that never had a pod gets none: manifests with hand-written slices stay as they are.
+// The EndpointSlice controller, which the server runs in place of kube-controller-manager's. It keeps the slices of
+// each Service in sync with the Pods that the Service selects. It ignores slices that it does not manage, and creates
+// none for a Service that never had a Pod, so manifests with hand-written slices work unchanged.
 
 import { deepEqual, zoneLabel } from '@kubewire/kube-model'
 import { type ApiObject, type JsonObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
@@ -19,10 +20,10 @@ import {
 } from './plan-slices.ts'
 import { createSelectorIndex, type SelectorIndex, serviceSelector } from './selector-index.ts'
 
-/** After so many endpoints the rest waits for another turn: requests are served in between. */
+/** After processing this many Pods, the controller yields so that requests can be served. */
 const endpointsPerTurn: number = 200
 
-/** Runs until the returned function is called. */
+/** Starts the controller and returns a function that stops it. */
 export function runEndpointSliceController(state: ServerState): () => void {
   const { storage, clock } = state
   const [services, pods, slices] = [storage.collection('services'), storage.collection('pods'), slicesOf(state)]
@@ -72,7 +73,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
   }
 }
 
-/** What the controller remembers of the objects it needs. */
+/** The controller's indexes of Services, Pods and EndpointSlices. */
 interface Indexes {
   readonly selectors: SelectorIndex
   readonly pods: LabelIndex
@@ -83,7 +84,7 @@ function slicesOf({ storage }: ServerState): Collection {
   return storage.collection('endpointslices.discovery.k8s.io')
 }
 
-/** Brings one Service's slices up to date; how many pods that took. */
+/** Updates the slices of one Service. Returns the number of Pods that it processed. */
 function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): number {
   const { storage } = state
   const [namespace = '', name = ''] = key.split('/')
@@ -105,7 +106,7 @@ function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): 
   return selected.length
 }
 
-// Comparing is cheaper by far than an update that turns out to change nothing.
+// Reports whether the stored slice is already up to date. This is much cheaper than an update that changes nothing.
 function isWritten(service: ApiObject, { ports, endpoints, old }: WantedSlice): boolean {
   return (
     old !== undefined &&

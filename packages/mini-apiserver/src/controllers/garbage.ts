@@ -1,6 +1,7 @@
-// Deletes what belonged to a deleted object (`metadata.ownerReferences`), as kube-controller-manager's garbage collector
-// does in the background; with `Orphan` dependents are let go first, with `Foreground` the owner waits for their end.
-// Not here: references to owners that never were, and `blockOwnerDeletion` (every dependent counts).
+// The garbage collector, which the server runs in place of kube-controller-manager's. When an object is deleted, it
+// deletes the dependents that name it in `metadata.ownerReferences`. With `Orphan` propagation it removes those
+// references instead, and with `Foreground` the owner remains until its dependents are gone. References to owners that
+// never existed are ignored. So is `blockOwnerDeletion`: every dependent blocks its owner.
 
 import { type ApiObject, type JsonObject, keyOfObject, storageKey, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
@@ -8,16 +9,16 @@ import type { ServerState } from '../server-state.ts'
 import type { Change } from '../storage/collection.ts'
 import { deleteObject, foregroundFinalizer, orphanFinalizer, removeObject } from '../verbs/delete.ts'
 
-/** Where an object is stored. */
+/** The collection and key of a stored object. */
 interface Place {
   readonly resource: string
   readonly key: string
 }
 
-/** Runs until the returned function is called. */
+/** Starts the garbage collector and returns a function that stops it. */
 export function runGarbageCollector(state: ServerState): () => void {
   const dependents = new Map<string, Map<string, Place>>()
-  // Owners that wait for their dependents, by uid.
+  // The terminating owners that have an orphan or foreground finalizer, by uid.
   const waiting = new Map<string, Place>()
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
@@ -74,7 +75,8 @@ function ownersOf(object: ApiObject | undefined): string[] {
   return (object?.metadata.ownerReferences ?? []).map((owner) => textAt(owner, 'uid'))
 }
 
-// An owner that waits: lets its dependents go or ends them; without any left it ends itself.
+// Orphans or deletes the dependents of a terminating owner. Once none remain, it removes the owner's orphan or
+// foreground finalizer.
 function release(state: ServerState, owner: Place, uid: string, places: readonly Place[]): void {
   const found = findObject(state, owner)
   if (!found) return
@@ -92,7 +94,7 @@ function release(state: ServerState, owner: Place, uid: string, places: readonly
   write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { finalizers: kept } : {}) } })
 }
 
-// A dependent whose owner is gone ends with it, unless another owner is still there.
+// Deletes a dependent of a deleted owner. If it has another existing owner, only the dangling references are removed.
 function collect(state: ServerState, place: Place, uid: string): void {
   const references = findObject(state, place)?.object.metadata.ownerReferences ?? []
   const namespace = place.key.includes('/') ? (place.key.split('/')[0] ?? '') : ''
@@ -106,6 +108,7 @@ function collect(state: ServerState, place: Place, uid: string): void {
   else end(state, place)
 }
 
+/** Removes the owner references for which `keeps` returns false. */
 function letGo(state: ServerState, place: Place, keeps: (reference: JsonObject) => boolean): void {
   const found = findObject(state, place)
   if (!found) return
@@ -131,7 +134,8 @@ function findObject(
   return stored && kind && { kind, object: kind.fromStorage(stored) }
 }
 
-// Straight to the storage: what another server let in unchecked must not stop the rest.
+// Writes directly to storage without validation, so that an invalid object cannot block garbage collection. A
+// terminating object without finalizers or grace period is removed.
 function write(state: ServerState, kind: ApiKind, next: ApiObject): void {
   const { finalizers = [], deletionTimestamp, deletionGracePeriodSeconds = 0 } = next.metadata
   const isGone = deletionTimestamp !== undefined && finalizers.length === 0 && deletionGracePeriodSeconds === 0

@@ -1,17 +1,19 @@
-// Objects of a namespace by the labels they carry, so that a change costs what it concerns and not what is there.
+// An index of objects by namespace and label. It lets the EndpointSlice controller find a Service's Pods and slices
+// without scanning all objects.
 
 import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
 
-/** Objects by label. */
+/** Finds objects by their labels. */
 export interface LabelIndex {
-  /** Records an object in place of its former state; either may be absent. */
+  /**
+   * Updates the index for a changed object. `before` is `undefined` for a new object, and `after` for a deleted one.
+   */
   replace(before: ApiObject | undefined, after: ApiObject | undefined): void
-  /** The objects that carry all of these labels, at least one, in key order. */
+  /** Returns the objects that have all of these labels, sorted by key. Empty `labels` match nothing. */
   matching(namespace: string, labels: { readonly [key: string]: string }): ApiObject[]
   clear(): void
 }
 
-/** An empty index. */
 export function createLabelIndex(): LabelIndex {
   const byLabel = new Map<string, Map<string, ApiObject>>()
   return {
@@ -50,7 +52,7 @@ function placesOf({ metadata: { namespace = '', labels = {} } }: ApiObject): str
   return Object.entries(labels).map(([label, value]) => placeOf(namespace, label, value))
 }
 
-/** One text for namespace, label and value; none of them may have a line break. */
+/** Returns the index key of a label. The separator is safe because none of the parts can contain a newline. */
 function placeOf(namespace: string, label: string, value: string): string {
   return `${namespace}\n${label}\n${value}`
 }

@@ -1,14 +1,14 @@
-// Ends namespaces: their contents are deleted, then they are. Waits a moment first, as the original's controller does,
-// so that a client can see the phase Terminating.
+// The namespace controller, which deletes the contents of a terminating Namespace and then the Namespace itself. Like
+// kube-controller-manager, it waits briefly first, so clients can observe the Terminating phase.
 
 import { keyOfObject } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from '../server-state.ts'
 import { deleteObject } from '../verbs/delete.ts'
 
-/** Milliseconds between a DELETE and its effect. */
+/** The delay before the first attempt to delete a Namespace's contents, and between further attempts. */
 const namespaceDelayMs: number = 1000
 
-/** Runs until the returned function is called. */
+/** Starts the controller and returns a function that stops it. */
 export function runNamespaceController(state: ServerState): () => void {
   const timers = new Set<() => void>()
   const later = (name: string): void => {
@@ -28,7 +28,10 @@ export function runNamespaceController(state: ServerState): () => void {
   }
 }
 
-/** Deletes what is in the namespace; whether the namespace is gone, too (finalizers may hold something). */
+/**
+ * Deletes the Namespace's contents, and then the Namespace if it is empty. Returns false if objects remain, for example
+ * because of finalizers.
+ */
 function endNamespace(state: ServerState, name: string): boolean {
   const namespace = state.storage.collection('namespaces').get(name)
   if (!namespace || namespace.metadata.deletionTimestamp === undefined) return true

@@ -1,5 +1,5 @@
-// A Service with a selector and its Pods → the EndpointSlices that should be there. Pure.
-// Source: k8s.io/endpointslice 0.37 (reconciler.go, utils.go) and KEP-752.
+// Computes the EndpointSlices that a Service should have from its Pods. It is pure; the controller in
+// endpoint-slices.ts applies the result. Source: k8s.io/endpointslice 0.37 (reconciler.go, utils.go) and KEP-752.
 
 import { deepEqual, familyOf } from '@kubewire/kube-model'
 import {
@@ -13,14 +13,14 @@ import {
 } from '@kubewire/kube-model/internal/api'
 import { distributeEndpoints } from './distribute-endpoints.ts'
 
-/** Label that marks slices as the controller's. */
+/** The label that names the controller that manages a slice. */
 export const managedBy = 'endpointslice.kubernetes.io/managed-by'
-/** Its value for our controller, the same as the original's. */
+/** This controller's value for the `managedBy` label, the same as kube-controller-manager's. */
 export const controllerName = 'endpointslice-controller.k8s.io'
 /** Label with the name of the Service that a slice belongs to. */
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
-/** What the controller wants to exist: a slice that is there (`old`) with other contents, or a new one. */
+/** The desired content of a slice. `old` is the existing slice to update; without it, a new one is created. */
 export interface WantedSlice {
   readonly addressType: string
   readonly ports: readonly JsonObject[]
@@ -28,25 +28,28 @@ export interface WantedSlice {
   readonly old?: ApiObject
 }
 
-/** What is to be done about a Service's slices. */
+/** The slices to write and to delete for one Service. */
 export interface SlicePlan {
-  /** Slices as they should be; some may be so already. */
+  /** The desired slices, including those that are already up to date. */
   readonly wanted: readonly WantedSlice[]
   readonly removed: readonly ApiObject[]
 }
 
-/** Whether the controller looks after this Service. */
+/**
+ * Reports whether the controller manages a Service's slices: the Service has a selector and is not of type
+ * ExternalName.
+ */
 export function isSelecting(service: ApiObject): boolean {
   const spec = objectAt(service, 'spec')
   return textAt(spec, 'type') !== 'ExternalName' && Object.keys(objectAt(spec, 'selector')).length > 0
 }
 
 /**
- * The slices that a Service should have, per address family and set of ports.
+ * Plans the slices of a Service, grouped by address family and set of ports.
  *
- * @param pods - those that it selects
- * @param slices - those that the controller made for it
- * @param zoneOf - zone of a node by its name
+ * @param pods - the Pods that the Service selects
+ * @param slices - the Service's existing slices that this controller manages
+ * @param zoneOf - returns the zone of a node, given its name
  */
 export function planSlices(
   service: ApiObject,
@@ -88,7 +91,8 @@ interface EndpointGroup {
   readonly endpoints: JsonObject[]
 }
 
-// Pods may give a named port different numbers; slices have one set of ports each.
+// Groups the endpoints by their ports. Pods can resolve a named port to different numbers, but a slice has only one set
+// of ports.
 function groupsOf(
   service: ApiObject,
   pods: readonly ApiObject[],
@@ -107,7 +111,9 @@ function groupsOf(
   return groups
 }
 
-/** Labels of a Service's slices: its own, and those that say whose they are. */
+/**
+ * Returns the labels for a Service's slices: the Service's own, plus the managed-by, service-name and headless labels.
+ */
 export function sliceLabels(service: ApiObject): { [key: string]: string } {
   const isHeadless = textAt(objectAt(service, 'spec'), 'clusterIP') === 'None'
   return {
@@ -153,7 +159,8 @@ function endpointOf(
   }
 }
 
-// KEP-3015: each endpoint is kept for its own zone, or first for its own node.
+// Returns the topology hints for `spec.trafficDistribution` (KEP-3015): the endpoint's zone and, for `PreferSameNode`,
+// also its node.
 function hintsFor(distribution: string, nodeName: string, zone: string | undefined): JsonObject {
   const zones = zone === undefined ? {} : { forZones: [{ name: zone }] }
   if (distribution === 'PreferClose' || distribution === 'PreferSameZone')
@@ -168,7 +175,7 @@ function addressesOf(status: JsonObject): string[] {
   return list.length > 0 || single === '' ? list : [single]
 }
 
-// A named target port that the pod does not have is left out, and with it the endpoint's reachability by that port.
+// Resolves the Service's ports for one Pod. A named target port that the Pod does not have is omitted.
 function portsFor(pod: ApiObject, serviceSpec: JsonObject): JsonObject[] {
   return objectsAt(serviceSpec, 'ports').flatMap((port) => {
     const protocol = textAt(port, 'protocol') || 'TCP'

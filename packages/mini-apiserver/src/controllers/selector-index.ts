@@ -1,20 +1,20 @@
-// Which Services select a pod, without asking every Service of the namespace: each waits under one of its labels, and a
-// pod asks under those that it has.
+// Finds the Services that select a Pod, for the EndpointSlice controller, without testing every Service in the
+// namespace. Each Service is indexed under the first label of its selector. A lookup tries each of the Pod's labels,
+// and checks the full selector of each candidate.
 
 import { type ApiObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import { createLabelIndex } from './label-index.ts'
 import { isSelecting } from './plan-slices.ts'
 
-/** Services by their selectors. */
+/** An index of Services by their selectors. */
 export interface SelectorIndex {
-  /** Records a Service in place of its former state. */
+  /** Updates the index for an added, changed or deleted Service. */
   replace(before: ApiObject | undefined, after: ApiObject | undefined): void
-  /** Keys of the Services that select the pod. */
+  /** Returns the keys of the Services that select the Pod. */
   selecting(pod: ApiObject): string[]
   clear(): void
 }
 
-/** An empty index. */
 export function createSelectorIndex(): SelectorIndex {
   const index = createLabelIndex()
   const entryOf = (service: ApiObject | undefined): ApiObject | undefined => {
@@ -32,7 +32,7 @@ export function createSelectorIndex(): SelectorIndex {
   }
 }
 
-/** The labels that a pod of the Service must have. */
+/** Returns the Service's `spec.selector`, or an empty object. */
 export function serviceSelector(service: ApiObject): { readonly [key: string]: string } {
   return objectAt(objectAt(service, 'spec'), 'selector') as { readonly [key: string]: string }
 }

@@ -1,4 +1,5 @@
-// A CustomResourceDefinition → the kinds it defines, one per served version, all over one collection.
+// Turns a CustomResourceDefinition into served kinds, one for each served version. All versions share one storage
+// collection. The create, update and delete handlers call this file for each object that they write.
 
 import {
   type ApiObject,
@@ -26,7 +27,7 @@ import { readJsonPath } from './json-path.ts'
 import { fillDefaults, prune, type Schema } from './structural-schema.ts'
 import { validateSchema } from './validate-schema.ts'
 
-/** Serves what a stored CRD says. Any other object is left alone. */
+/** Starts serving the kinds of a CRD, or updates them. Does nothing if `object` is not a CRD. */
 export function createCustomKinds(state: ServerState, object: ApiObject): void {
   if (object.kind !== 'CustomResourceDefinition') return
   const kinds = customKinds(object)
@@ -34,7 +35,7 @@ export function createCustomKinds(state: ServerState, object: ApiObject): void {
   state.kinds.setCustom(object.metadata.name ?? '', kinds)
 }
 
-/** Stops serving a CRD's kinds and forgets their objects. */
+/** Stops serving the kinds of a CRD and deletes their objects. Does nothing if `object` is not a CRD. */
 export function removeCustomKinds(state: ServerState, object: ApiObject): void {
   if (object.kind !== 'CustomResourceDefinition') return
   for (const { storage } of customKinds(object)) state.storage.drop(storage)
@@ -96,6 +97,9 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
 
 const views = new WeakMap<ApiObject, Map<string, ApiObject>>()
 
+/**
+ * Returns the object with another `apiVersion`, which is the only conversion between versions. The result is cached.
+ */
 function viewOf(object: ApiObject, apiVersion: string): ApiObject {
   const known = views.get(object) ?? new Map<string, ApiObject>()
   views.set(object, known)

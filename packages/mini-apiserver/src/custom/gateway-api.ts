@@ -3,7 +3,10 @@
 import { clusterScopedKinds, type KubeObject } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 
-/** CustomResourceDefinitions without a schema for GatewayClass, Gateway, ListenerSet, routes, grants and policies. */
+/**
+ * Returns schemaless CustomResourceDefinitions for GatewayClass, Gateway, ListenerSet, routes, grants and policies.
+ * Install them with `server.apply(...gatewayApiDefinitions())`.
+ */
 export function gatewayApiDefinitions(): readonly KubeObject[] {
   return Object.entries(gatewayKinds).map(([kind, collection]) => ({
     apiVersion: 'apiextensions.k8s.io/v1',

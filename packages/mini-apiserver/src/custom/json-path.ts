@@ -1,10 +1,12 @@
-// The JSON paths of printer columns and selectable fields: `.spec.ports[0].port`, `.status.conditions[?(@.type=="Ready")].status`.
+// Evaluates the JSONPath subset that CRDs use in printer columns and selectable fields, such as `.spec.ports[0].port`
+// or `.status.conditions[?(@.type=="Ready")].status`.
 
 import { isObject, type Json } from '@kubewire/kube-model/internal/api'
 
+/** One step of a path: `.name`, `[0]`, `[*]`, `['name']` or `[?(@.key=="value")]`. */
 const step = /\.([\w-]+|\['[^']+'\])|\[(\d+|\*)\]|\['([^']+)'\]|\[\?\(@\.([\w.-]+)\s*==\s*["']([^"']*)["']\)\]/gy
 
-/** The first value at a path; `undefined` when there is none or the path is not understood. */
+/** Returns the first value at `path`, or `undefined` if there is none or the syntax is not supported. */
 export function readJsonPath(value: Json, path: string): Json | undefined {
   let found: Json | undefined = value
   const text = path.replaceAll('\\.', '\u0001')

@@ -1,5 +1,6 @@
-// The schema of a custom kind at work on an object: pruning of unknown fields and defaults.
-// Source: apiextensions-apiserver 1.37 `pkg/apiserver/schema` (pruning, defaulting). CEL rules are not evaluated.
+// Applies a CRD's schema to a custom object: prunes unknown fields and fills in defaults. define-custom-kinds.ts calls
+// it on each write. Source: apiextensions-apiserver 1.37 `pkg/apiserver/schema` (pruning, defaulting). CEL rules are
+// not evaluated.
 
 import { copyJson, isObject, type Json, type JsonObject, objectAt, setKey } from '@kubewire/kube-model/internal/api'
 
@@ -8,7 +9,10 @@ export type Schema = JsonObject
 
 const keeps = 'x-kubernetes-preserve-unknown-fields'
 
-/** The value with known fields only, keys sorted; paths of the others are collected. */
+/**
+ * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. Their paths are
+ * appended to `unknown`.
+ */
 export function prune(value: Json, schema: Schema, path: string, unknown: string[], keepsAll = false): Json {
   const keepsHere = schema[keeps] === true || (keepsAll && schema['properties'] === undefined)
   if (Array.isArray(value)) {
@@ -37,7 +41,7 @@ function isEmbedded(schema: Schema, key: string): boolean {
   return schema['x-kubernetes-embedded-resource'] === true && ['apiVersion', 'kind', 'metadata'].includes(key)
 }
 
-/** Fills in defaults, deepest last; changes the value. */
+/** Fills in defaults in place, parents before children. */
 export function fillDefaults(value: Json, schema: Schema): void {
   if (Array.isArray(value)) {
     for (const item of value) fillDefaults(item, objectAt(schema, 'items'))

@@ -1,11 +1,15 @@
-// Checks a custom object against its schema and words the causes as the original (kube-openapi `validate`).
+// Validates a custom object against the OpenAPI schema of its CRD, on each write. The messages match kube-apiserver's
+// (kube-openapi `validate`).
 
 import { deepEqual } from '@kubewire/kube-model'
 import { invalidValue, isObject, type Json, notSupported, objectAt, required } from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
 import type { Schema } from './structural-schema.ts'
 
-/** Causes for a value at a path. */
+/**
+ * Returns the validation errors of `value`, as `Status` causes. `path` is its field path, which is empty for the whole
+ * object.
+ */
 export function validateSchema(value: Json, schema: Schema, path: string): Cause[] {
   if (value === null) return schema['nullable'] === true ? [] : [typeCause(value, schema, path)]
   if (!hasType(value, schema)) return [typeCause(value, schema, path)]
@@ -87,7 +91,7 @@ function textCauses(value: Json, schema: Schema, path: string): Cause[] {
   return causes
 }
 
-// A pattern that only Go understands refuses nothing here.
+// A pattern that is valid in Go but not in JavaScript accepts every value.
 function matchesPattern(pattern: string, value: string): boolean {
   try {
     return new RegExp(pattern, 'u').test(value)

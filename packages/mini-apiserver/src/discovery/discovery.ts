@@ -1,4 +1,5 @@
-// Discovery: what is served, group by group or, when `Accept` asks for it, in one document per root.
+// Serves API discovery for `handlePlain`. It supports the legacy documents for each group and version, and aggregated
+// discovery if the `Accept` header requests it.
 
 import { createHash } from 'node:crypto'
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
@@ -10,7 +11,10 @@ import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
 import type { Answer, AnswerHeaders } from '../verbs/answer.ts'
 
-/** Answers `/api`, `/apis` and what is below them down to a group's version; `undefined` for unknown ones. */
+/**
+ * Returns the response for `/api`, `/apis`, a group or a group version. Returns `undefined` for an unknown path or
+ * group, and throws 404 for an unknown version.
+ */
 export function discoveryAnswer(state: ServerState, request: ApiRequest, path: string): Answer | undefined {
   const segments = path.split('/').slice(1)
   const [root, ...rest] = segments
@@ -38,7 +42,9 @@ function rootAnswer(state: ServerState, request: ApiRequest, isCore: boolean): A
   return document({ kind: 'APIGroupList', apiVersion: 'v1', groups })
 }
 
-/** The version of aggregated discovery that the client prefers; `undefined` when it wants the old form. */
+/**
+ * Returns the version of aggregated discovery that the client prefers, or `undefined` if it prefers the legacy format.
+ */
 function aggregatedVersion(accept: string | undefined): string | undefined {
   for (const { parameters } of (accept ?? '').split(',').map(parseClause)) {
     const isAggregated =
@@ -94,7 +100,7 @@ function aggregatedResource(kind: ApiKind): JsonObject {
   }
 }
 
-// COMPAT: group and version of the kind itself are left empty in aggregated documents.
+// COMPAT: aggregated discovery leaves the group and version of a resource's own kind empty.
 function ownKind({ kind }: ApiKind): JsonObject {
   return { group: '', version: '', kind }
 }
@@ -139,18 +145,17 @@ function groupEntry(state: ServerState, group: string): JsonObject {
   return { name: group, versions, preferredVersion: versions[0] ?? {} }
 }
 
-/** Named groups, built-in ones in the order of the registry, then custom ones. */
+/** Returns the API groups other than core: built-in ones in registry order, then custom ones. */
 export function groupNames(state: ServerState): string[] {
   return [...new Set(state.kinds.all().map(({ group }) => group))].filter((group) => group !== '')
 }
 
-/** Versions of a group, the preferred one first (`v2`, `v1`, `v1beta1`, `v1alpha1`). */
+/** Returns the versions of a group in order of preference, such as `v2`, `v1`, `v1beta1`, `v1alpha1`. */
 export function versionsOf(state: ServerState, group: string): string[] {
   const versions = new Set(kindsOfGroup(state, group).map(({ version }) => version))
   return [...versions].sort(compareVersions)
 }
 
-/** Kinds of one group and version. */
 export function kindsOf(state: ServerState, group: string, version: string): ApiKind[] {
   return kindsOfGroup(state, group).filter((kind) => kind.version === version)
 }

@@ -1,4 +1,4 @@
-// Paths outside the resources: health, version, index, discovery, OpenAPI.
+// Serves the non-resource paths for `handleRequest`: health checks, `/version`, the index, discovery and OpenAPI.
 
 import { methodNotAllowed } from '../api-status.ts'
 import type { ApiRequest } from '../request/request.ts'
@@ -7,7 +7,7 @@ import type { Answer } from '../verbs/answer.ts'
 import { discoveryAnswer } from './discovery.ts'
 import { openApiAnswer } from './openapi.ts'
 
-/** Answers a plain path; unknown ones get the text of the original. */
+/** Returns the response for a non-resource path. An unknown path gets kube-apiserver's plain-text 404. */
 export function handlePlain(state: ServerState, request: ApiRequest, path: string): Answer {
   const answer = findAnswer(state, request, path)
   if (!answer) {

@@ -1,4 +1,5 @@
-// Field tables and CRD schemas → OpenAPI schemas. No descriptions: those are the originals' texts.
+// Builds the schemas of the OpenAPI documents, from CRD schemas and from kube-model's field tables, which describe the
+// built-in types. Descriptions are omitted, because their text belongs to Kubernetes.
 
 import {
   copyJson,
@@ -18,20 +19,20 @@ const packages: { readonly [group: string]: string } = {
   meta: 'io.k8s.apimachinery.pkg.apis.meta.v1',
 }
 
-/** The name of a schema: `io.k8s.api.core.v1.Service`. */
+/** Converts a type name such as `core.Service` to its schema name, `io.k8s.api.core.v1.Service`. */
 function schemaName(typeName: string): string {
   const [group = '', name = ''] = typeName.split('.')
   return `${packages[group] ?? `io.k8s.api.${group}.v1`}.${name}`
 }
 
-/** The name of a kind's schema; custom ones turn their group around (`org.example.v1.Widget`). */
+/** Returns the schema name of a kind. For a custom kind the group is reversed, as in `org.example.v1.Widget`. */
 export function kindSchemaName(kind: ApiKind): string {
   if (kind.typeName !== undefined) return schemaName(kind.typeName)
   return [...kind.group.split('.').reverse(), kind.version, kind.kind].join('.')
 }
 
 /**
- * The schemas of some kinds with everything they refer to.
+ * Returns the schemas of the given kinds and of all types that they reference, by name.
  *
  * @param refPrefix - `#/components/schemas/` (v3) or `#/definitions/` (v2)
  */
@@ -74,7 +75,8 @@ function messageSchema({ fields }: Message, refPrefix: string): JsonObject {
   }
 }
 
-// Always-written texts, numbers and lists must be sent; always-written structures are filled in by the server.
+// Reports whether a type is a scalar or a list. A field of such a type without `omitempty` is required, whereas the
+// server fills in a missing struct.
 function isPlain(type: FieldType): boolean {
   return ['string', 'int', 'long', 'bool', 'list'].includes(type.kind)
 }
@@ -98,7 +100,7 @@ function typeSchema(type: FieldType, refPrefix: string): JsonObject {
       return { type: 'object', additionalProperties: typeSchema(type.of, refPrefix) }
     case 'message': {
       const reference = { $ref: `${refPrefix}${schemaName(type.name)}` }
-      // Version 3 allows other words beside a reference only inside `allOf`.
+      // OpenAPI 3 ignores keywords next to a `$ref`, so wrap it in `allOf`.
       return refPrefix.startsWith('#/components') ? { allOf: [reference] } : reference
     }
     case 'int':

@@ -1,5 +1,6 @@
-// OpenAPI as far as kubectl needs it: an index, and per group version one document with schemas and, per kind, the
-// operations that it looks for (`fieldValidation` on PATCH says that the server checks fields).
+// Serves the parts of OpenAPI that kubectl needs: the v2 definitions, the v3 index, and a v3 document for each group
+// version. Each v3 document has the schemas and write operations of its kinds. The `fieldValidation` parameter of PATCH
+// tells kubectl that the server validates fields.
 
 import { createHash } from 'node:crypto'
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
@@ -10,7 +11,7 @@ import type { Answer } from '../verbs/answer.ts'
 import { groupNames, kindsOf, versionsOf } from './discovery.ts'
 import { gvkKey, kindSchemaName, schemasOf } from './openapi-schemas.ts'
 
-/** Answers paths below `/openapi`; `undefined` for others. */
+/** Returns the response for a known path below `/openapi`, and otherwise `undefined`. */
 export function openApiAnswer(state: ServerState, request: ApiRequest, path: string): Answer | undefined {
   if (path === '/openapi/v2') return { kind: 'document', status: 200, document: swaggerDocument(state) }
   if (path === '/openapi/v3') return indexAnswer(state, request)
@@ -20,7 +21,8 @@ export function openApiAnswer(state: ServerState, request: ApiRequest, path: str
   return kinds.length === 0 ? undefined : documentAnswer(kinds, request)
 }
 
-// Documents change with the kinds only, and kubectl asks for the index before every write.
+// Caches the hash of each document until the served kinds change, because kubectl requests the index before every
+// write.
 const hashes = new WeakMap<ServerState, { readonly revision: number; readonly byPlace: Map<string, string> }>()
 
 function hashOfGroup(state: ServerState, group: string, version: string): string {
@@ -42,7 +44,8 @@ function indexAnswer(state: ServerState, request: ApiRequest): Answer {
       paths[place] = { serverRelativeURL: `/openapi/v3/${place}?hash=${hashOfGroup(state, group, version)}` }
     }
   }
-  // COMPAT: the index is JSON called plain text, revalidated by its date instead of a tag. Our date is the revision.
+  // COMPAT: the index is JSON sent as text/plain, and is revalidated by date instead of ETag. The date is derived from
+  // the revision of the kind registry.
   const modified = new Date(Date.UTC(2026, 0, 1) + state.kinds.revision * 1000).toUTCString()
   const headers = { 'content-type': 'text/plain; charset=utf-8', 'last-modified': modified }
   if (request.headers['if-modified-since'] === modified) return { kind: 'empty', status: 304, headers }

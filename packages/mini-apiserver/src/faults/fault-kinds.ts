@@ -1,10 +1,13 @@
-// The faults that can be asked for: a table of what each does. The code behind them is in request-faults.ts,
-// watch-faults.ts and server-faults.ts.
+// The table of faults that can be injected. They are implemented in http/request-faults.ts, http/serve-request.ts,
+// watch-faults.ts and mini-apiserver.ts.
 
-/** Where a fault takes hold. */
+/** What a fault affects: one request, one watch stream or the whole server. */
 export type FaultPlace = 'request' | 'watch' | 'server'
 
-/** Every fault with its place and what a client sees. */
+/**
+ * Maps each fault to what it affects and a description of what the client sees. `key=value` gives an option and its
+ * default.
+ */
 export const faultKinds = {
   throttle: ['request', '429 in plain text, with `Retry-After` (retryAfter=1; 0 for none)'],
   serverError: ['request', 'status=500 (or 502, 503, 504), body=json, html or empty'],
@@ -52,12 +55,11 @@ export const faultKinds = {
 /** The name of a fault. */
 export type FaultKind = keyof typeof faultKinds
 
-/** Whether a word names a fault. */
 export function isFaultKind(word: string): word is FaultKind {
   return Object.hasOwn(faultKinds, word)
 }
 
-/** Where a fault takes hold. */
+/** Returns whether a fault affects a request, a watch stream or the server. */
 export function placeOfFault(kind: FaultKind): FaultPlace {
   return faultKinds[kind][0]
 }

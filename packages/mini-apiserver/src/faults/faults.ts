@@ -1,38 +1,44 @@
-// Faults on demand: rules that wait for a request to match them.
+// The rules for fault injection. `server.faults.inject`, `--fault` and `POST /__faults` add rules, and `serveRequest`
+// applies those that match a request.
 
 import { type FaultKind, placeOfFault } from './fault-kinds.ts'
 
-/** One fault and when it happens. */
+/** A fault to inject, and the requests that it applies to. */
 export interface FaultRule {
   readonly kind: FaultKind
-  /** `list`, `watch`, `get`, `create` …; all when absent. */
+  /** Matches only this verb, such as `list`, `watch`, `get` or `create`. */
   readonly verb?: string
-  /** Plural of the resource; all when absent. */
+  /** Matches only this resource, given as a plural such as `services`. */
   readonly resource?: string
-  /** Name in the path. */
+  /** Matches only requests with this object name in the path. */
   readonly name?: string
-  /** Part of the user agent. */
+  /** Matches only requests whose user agent contains this text. */
   readonly userAgent?: string
-  /** Matching requests to let pass first; default 0. */
+  /** The number of matching requests to serve normally first. Defaults to 0. */
   readonly skip?: number
-  /** Requests to hit; default 1, 0 for all. */
+  /** The number of requests to affect. Defaults to 1; 0 means all. */
   readonly times?: number
-  /** Frames of a watch to let pass first; default 0. */
+  /** The number of watch events to send normally first. Defaults to 0. */
   readonly frames?: number
-  /** Milliseconds from the start of the request; default 0. */
+  /** The delay before the fault takes effect, in milliseconds from the start of the request. Defaults to 0. */
   readonly afterMs?: number
+  /** The HTTP status for `serverError`. Defaults to 500. */
   readonly status?: number
-  /** `Retry-After` in seconds; 0 for none. */
+  /** The `Retry-After` header in seconds. 0 omits it. */
   readonly retryAfter?: number
+  /** The body for `serverError`: `json` (the default), `html` or `empty`. */
   readonly body?: string
+  /** The bytes per write for `slowBody` and `splitFrames`. Defaults to 1. */
   readonly chunk?: number
+  /** The interval between writes for `slowBody`. Defaults to 5 ms. */
   readonly everyMs?: number
-  /** Versions to go back, or milliseconds of skew. */
+  /** The number of versions for `rollback`, or the milliseconds for `clockSkew`. */
   readonly by?: number
+  /** How long the server is unreachable during `restart`. Defaults to 0. */
   readonly downMs?: number
 }
 
-/** What of a request decides whether a rule matches. */
+/** The attributes of a request that rules are matched against. */
 export interface FaultContext {
   readonly verb: string
   readonly resource: string
@@ -40,14 +46,14 @@ export interface FaultContext {
   readonly userAgent: string
 }
 
-/** Faults that are waiting. */
+/** The active fault rules of a server. */
 export interface FaultRules {
-  /** Adds a rule. Server faults happen at once (or after `afterMs`) and are not kept. */
+  /** Adds a rule. A server fault is not stored: it happens immediately, or after `afterMs`. */
   add(rule: FaultRule): void
   clear(): void
-  /** The rules that hit this request; each hit counts. */
+  /** Returns the rules that apply to this request, and counts it against their `skip` and `times`. */
   take(context: FaultContext): readonly FaultRule[]
-  /** Rules that may still hit something. */
+  /** Returns the rules that are not used up. */
   list(): readonly FaultRule[]
 }
 
@@ -57,7 +63,7 @@ interface Waiting {
   left: number
 }
 
-/** No rules yet. `runServerFault` does what concerns the whole server. */
+/** Creates an empty rule set. `runServerFault` executes the faults that affect the whole server. */
 export function createFaultRules(runServerFault: (rule: FaultRule) => void): FaultRules {
   let waiting: Waiting[] = []
   return {

@@ -1,4 +1,5 @@
-// `/__faults`: GET lists the waiting rules, POST adds one or a list (JSON or the text form), DELETE clears them.
+// The `/__faults` endpoint for fault injection. GET lists the active rules, POST adds one or more as JSON or text, and
+// DELETE clears them.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, forbidden, methodNotAllowed } from '../api-status.ts'
@@ -8,12 +9,11 @@ import type { Answer } from '../verbs/answer.ts'
 import type { FaultRules } from './faults.ts'
 import { faultOf, parseFault } from './parse-fault.ts'
 
-/** Whether a path is that of the faults. */
 export function isFaultPath(path: string): boolean {
   return path === '/__faults'
 }
 
-/** Answers a request to the faults; for the administrator only. */
+/** Handles a request to `/__faults`. Only the administrator may use it. */
 export async function handleFaultRequest(request: ApiRequest, faults: FaultRules): Promise<Answer> {
   if (!request.user.isAdmin)
     throw forbidden({ group: '', plural: 'faults', kind: '' }, '', 'only the administrator may inject faults')

@@ -1,4 +1,5 @@
-// Fault rules as text, `stall,verb=watch,resource=services,after=5s`, and as JSON.
+// Parses fault injection rules for `--fault` and `POST /__faults`, from text such as
+// `stall,verb=watch,resource=services,after=5s` or from JSON.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
@@ -7,10 +8,10 @@ import type { FaultRule } from './faults.ts'
 
 const texts = ['verb', 'resource', 'name', 'userAgent', 'body']
 const numbers = ['skip', 'times', 'frames', 'status', 'retryAfter', 'chunk']
-/** Key in the text → field of the rule, in milliseconds. */
+/** Maps each duration option of the text form to its `FaultRule` field, which is in milliseconds. */
 const durations: { readonly [key: string]: string } = { after: 'afterMs', every: 'everyMs', down: 'downMs' }
 
-/** Reads a rule from text; the error names the first word that is not understood. */
+/** Parses a rule such as `stall,verb=watch,after=5s`. The error names the first invalid part. */
 export function parseFault(text: string): { readonly rule: FaultRule } | { readonly error: string } {
   const [kind = '', ...pairs] = text.split(',').map((part) => part.trim())
   const fields: JsonObject = {}
@@ -22,7 +23,7 @@ export function parseFault(text: string): { readonly rule: FaultRule } | { reado
   return faultOf({ kind, ...fields })
 }
 
-/** Reads a rule from an object whose values are texts or numbers. */
+/** Parses a rule from an object whose values are strings or numbers. */
 export function faultOf(given: JsonObject): { readonly rule: FaultRule } | { readonly error: string } {
   const { kind, ...rest } = given
   if (typeof kind !== 'string' || !isFaultKind(kind)) return { error: `unknown fault ${JSON.stringify(kind)}` }

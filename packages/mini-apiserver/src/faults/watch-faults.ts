@@ -1,5 +1,5 @@
-// Faults of watch streams: each stands between the server's frames and the connection and passes, changes, repeats or
-// withholds them.
+// Implements the injected faults of watch streams. Each fault is a filter that watch-stream.ts puts between the watch
+// and the connection. It passes on, changes, repeats or drops frames (watch events).
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
@@ -7,24 +7,24 @@ import { tooLargeVersion } from '../verbs/list.ts'
 import type { WatchFrame } from '../verbs/watch.ts'
 import type { FaultRule } from './faults.ts'
 
-/** The connection as a fault sees it. */
+/** The operations that a fault can perform on the connection. */
 export interface FaultOutput {
   frame(frame: WatchFrame): void
-  /** Text as it stands. */
+  /** Writes text without encoding it as a frame. */
   raw(text: string): void
-  /** One frame as the bytes that would be sent. */
+  /** Returns the line that would be sent for a frame. */
   encode(frame: WatchFrame): string
   end(): void
-  /** TCP reset. */
+  /** Resets the TCP connection. */
   reset(): void
-  /** Writes this many bytes at a time from now on. */
+  /** Splits all later output into writes of this many bytes. */
   chunk(bytes: number): void
 }
 
-/** Takes a frame and does with it what the fault says. */
+/** Receives a frame and applies a fault to it. */
 export type FrameFilter = (frame: WatchFrame) => void
 
-/** A filter in front of the output; passes everything until its frames (`frames`) are through. */
+/** Creates the filter for a rule. The first `rule.frames` frames pass unchanged. */
 export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
   const { kind, frames = 0 } = rule
   let passed = 0
@@ -35,7 +35,7 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
     if (passed < frames) {
       passed++
       next.frame(frame)
-      // What ends a stream does not wait for another frame.
+      // A fault that ends the stream acts now, without waiting for another frame.
       if (passed < frames || !endings.includes(kind)) return
     }
     act(frame)
@@ -45,12 +45,12 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
 
 const endings: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
 
-/** Whether the fault acts at the start of a watch, without waiting for a frame. */
+/** Reports whether the fault acts at the start of a watch, without waiting for a frame. */
 export function actsAtOnce({ kind, frames = 0 }: FaultRule): boolean {
   return frames === 0 && (endings.includes(kind) || kind === 'splitFrames')
 }
 
-/** What such a fault does then. */
+/** Applies a fault for which `actsAtOnce` is true. */
 export function actAtOnce(rule: FaultRule, next: FaultOutput): void {
   if (rule.kind === 'splitFrames') next.chunk(rule.chunk ?? 1)
   else actionOf(rule, next)({ type: 'BOOKMARK', object: {} })
@@ -97,7 +97,7 @@ function endWith(next: FaultOutput, status: JsonObject): void {
   next.end()
 }
 
-// Faults that happen to one event (the first that fits) and then let everything pass.
+// Returns a filter that applies a fault once, to the first suitable event, and then passes everything on.
 function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
   let isDone = false
   let held: WatchFrame | undefined
@@ -119,6 +119,10 @@ interface Memory {
   readonly last: WatchFrame | undefined
 }
 
+/**
+ * Applies a one-time fault. Returns `done` if it was applied, `hold` if the frame is kept back until the next one, or
+ * `wait` if the frame was sent and the fault is still pending.
+ */
 function disturb(
   rule: FaultRule,
   frame: WatchFrame,
@@ -156,6 +160,7 @@ function disturb(
   }
 }
 
+/** Returns the malformed line that a fault inserts before a frame. */
 function oddText({ kind }: FaultRule, { object }: WatchFrame, next: FaultOutput): string {
   const line = (frame: JsonObject) => `${JSON.stringify(frame)}\n`
   switch (kind) {

@@ -1,4 +1,4 @@
-// The self-signed certificate that https is served with. `selfsigned` is loaded only when one is made.
+// Generates the server's self-signed HTTPS certificate. The `selfsigned` package is loaded only when it is needed.
 
 type Selfsigned = Pick<typeof import('selfsigned'), 'generate'>
 
@@ -9,16 +9,16 @@ export interface ServerCertificate {
 }
 
 /**
- * Makes a certificate for names and addresses, valid for a year. Takes about a second.
+ * Creates a self-signed certificate that is valid for a year. This takes about a second.
  *
  * @param hosts - DNS names and IP addresses
- * @param commonName - of the subject
+ * @param commonName - the subject's Common Name
  */
 export async function makeCertificate(
   hosts: readonly string[],
   commonName: string = 'mini-apiserver',
 ): Promise<ServerCertificate> {
-  // A bundle gives a CommonJS module as `default` alone, Node gives its names too.
+  // A bundler exposes a CommonJS module only as `default`, whereas Node also provides named exports.
   const loaded: Selfsigned & { readonly default?: Selfsigned } = await import('selfsigned')
   const { generate } = loaded.default ?? loaded
   const altNames = hosts.map((host) =>

@@ -1,4 +1,5 @@
-// One request from head to answer: user, faults, rights, route, handler, and failures as `Status` documents.
+// Authorizes an authenticated request and routes it to a resource handler or a non-resource path. `serveRequest` calls
+// it and writes the response.
 
 import { ApiStatusError, forbidden, resourceDetails } from '../api-status.ts'
 import { handlePlain } from '../discovery/handle-plain.ts'
@@ -9,7 +10,10 @@ import { mayReadPath, mayUseResource } from '../users.ts'
 import type { Answer } from '../verbs/answer.ts'
 import { handleResource, verbOf } from './handle-resource.ts'
 
-/** Answers a request of a known user; failures are answers, too. Throws only when this server is wrong. */
+/**
+ * Returns the response to a request. An `ApiStatusError` becomes a `Status` response; any other exception is a bug and
+ * is rethrown.
+ */
 export async function handleRequest(state: ServerState, request: ApiRequest): Promise<Answer> {
   try {
     return await route(state, request)
@@ -19,12 +23,12 @@ export async function handleRequest(state: ServerState, request: ApiRequest): Pr
   }
 }
 
-/** A failure as an answer. */
+/** Converts an error to a response with its `Status` document. */
 export function statusAnswer(error: ApiStatusError): Extract<Answer, { kind: 'document' }> {
   return { kind: 'document', status: error.code, document: error.status, headers: error.headers }
 }
 
-/** 401. */
+/** Creates the 401 error. */
 export function unauthorized(): ApiStatusError {
   return new ApiStatusError({ code: 401, reason: 'Unauthorized', message: 'Unauthorized' })
 }
@@ -41,7 +45,7 @@ async function route(state: ServerState, request: ApiRequest): Promise<Answer> {
   return handleResource(state, request, found)
 }
 
-/** The plain text that unknown paths get. */
+/** Returns the plain-text 404 response for an unknown path. */
 function pathNotFound(): Answer {
   return { kind: 'text', status: 404, text: '404 page not found\n', headers: { 'x-content-type-options': 'nosniff' } }
 }

@@ -1,4 +1,5 @@
-// Requests for objects: finds the kind, checks the method, runs the verb.
+// Handles resource requests for `handleRequest`. It finds the kind, checks that the verb is allowed, and calls the
+// implementation in verbs/ or subresources/.
 
 import { type ApiObject, forbiddenField, storageKey } from '@kubewire/kube-model/internal/api'
 import { internalError, invalid, methodNotAllowed, notFound, resourceNotFound } from '../api-status.ts'
@@ -22,7 +23,7 @@ import { updateObject } from '../verbs/update.ts'
 import { watchObjects } from '../verbs/watch.ts'
 import { parseOptionsBody } from './options-body.ts'
 
-/** The verb of a request, as access rules and messages name it. */
+/** Returns the Kubernetes verb of a request, such as `list` or `deletecollection`. */
 export function verbOf(method: string, route: ResourceRoute, query: URLSearchParams): string {
   const isCollection = route.name === ''
   switch (method) {
@@ -44,7 +45,7 @@ export function verbOf(method: string, route: ResourceRoute, query: URLSearchPar
   }
 }
 
-/** Answers a request for objects of a kind. */
+/** Handles a request for an object, a collection or a subresource. Failures are thrown as `ApiStatusError`. */
 export async function handleResource(state: ServerState, request: ApiRequest, route: ResourceRoute): Promise<Answer> {
   const kind = state.kinds.find(route.group, route.version, route.plural)
   if (!kind) throw resourceNotFound()
@@ -72,7 +73,8 @@ export async function handleResource(state: ServerState, request: ApiRequest, ro
   }
 }
 
-// A GET of one object may ask for a version at least; newer than all is waited for.
+// Validates the resourceVersion of a GET, which means "not older than". If the server has not reached that version,
+// waits for it.
 async function checkGetVersion(state: ServerState, version: string): Promise<void> {
   if (!/^[0-9]*$/.test(version)) {
     const found = JSON.stringify(version)
@@ -124,7 +126,7 @@ async function listOrWatch(
   return { kind: 'watch', of: kind, start: (sink) => watchObjects(state, kind, selection, options, sink) }
 }
 
-// What servers say whose feature gate WatchList is off (1.33).
+// Returns kube-apiserver's error for `sendInitialEvents` when the WatchList feature gate is off, as in 1.33.
 function watchListDisabled(): Error {
   const detail = 'sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled'
   return invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', [forbiddenField('sendInitialEvents', detail)])
@@ -142,7 +144,7 @@ async function create(state: ServerState, request: ApiRequest, route: ResourceRo
   return { kind: 'object', status: 201, of: kind, object: created, headers: warningHeaders(words) }
 }
 
-/** PUT of an object or a subresource that is a part of it. */
+/** Handles a PUT of an object, or of a subresource that is part of it, such as `status`. */
 async function update(
   state: ServerState,
   request: ApiRequest,

@@ -1,4 +1,4 @@
-// The sockets: http or https, opened, dropped, closed for a while and opened again.
+// The server's HTTP or HTTPS listener. For fault injection, it can also reset all connections and go down for a while.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
@@ -10,11 +10,11 @@ export interface ListenOptions {
   readonly address: string
   /** 0 picks a free port. */
   readonly port: number
-  /** Serve https with this certificate; plain http without. */
+  /** Serves HTTPS with this certificate. Without one, the listener serves plain HTTP. */
   readonly certificate?: ServerCertificate
 }
 
-/** Answers one request. */
+/** Handles one HTTP request. */
 export type RequestHandler = (message: IncomingMessage, response: ServerResponse) => Promise<void>
 
 /** An open listener. */
@@ -22,12 +22,12 @@ export interface Listener {
   readonly port: number
   /** Resets every connection, watches included, without closing the listener. */
   dropConnections(): void
-  /** Closes the listener and resets every connection, then listens again after a while. */
+  /** Closes the listener and resets every connection, then listens on the same port again after `downMs`. */
   restart(downMs: number): void
   close(): Promise<void>
 }
 
-/** Opens the listener; rejects when the address is taken. */
+/** Starts listening. Rejects if the address cannot be bound. */
 export async function listen(options: ListenOptions, handle: RequestHandler): Promise<Listener> {
   const sockets = new Set<Socket>()
   const open = (port: number) => openServer({ ...options, port }, handle, sockets)
@@ -73,7 +73,7 @@ async function openServer(options: ListenOptions, handle: RequestHandler, socket
   const { certificate, address, port } = options
   const handler = (message: IncomingMessage, response: ServerResponse): void => {
     handle(message, response).catch((error: unknown) => {
-      // Only a defect of ours comes here; the client sees the connection end.
+      // Only a bug in this server gets here. Close the connection, so that the client does not hang.
       response.destroy()
       process.emitWarning(error instanceof Error ? error : String(error))
     })

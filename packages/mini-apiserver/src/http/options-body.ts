@@ -1,11 +1,13 @@
-// The optional body of a DELETE.
+// Parses the optional `DeleteOptions` body of a DELETE request, in JSON or protobuf.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
 import { decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import { decodeProtobufType } from '../request/protobuf.ts'
 
-/** The options in the body; none when it is empty. Throws 400 when it does not parse. */
+/**
+ * Returns the options in the body, or an empty object if there is no body. Throws a 400 error if the body is invalid.
+ */
 export function parseOptionsBody(body: Uint8Array, contentType: string): JsonObject {
   if (body.length === 0) return {}
   if (mediaTypeOf(contentType) === 'application/vnd.kubernetes.protobuf') {

@@ -1,4 +1,4 @@
-// Faults of whole requests: an answer instead of the real one, or the real one changed.
+// Implements the injected faults that replace a response or alter a request's query. `serveRequest` applies them.
 
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { FaultRule } from '../faults/faults.ts'
@@ -6,7 +6,7 @@ import type { Answer } from '../verbs/answer.ts'
 import { tooLargeVersion } from '../verbs/list.ts'
 import { statusAnswer, unauthorized } from './handle-request.ts'
 
-/** The answer that a fault gives in place of the real one; `undefined` when it gives none. */
+/** Returns the response to send instead of the real one, or `undefined` if this fault does not replace it. */
 export function faultyAnswer(rule: FaultRule, query: URLSearchParams): Answer | undefined {
   switch (rule.kind) {
     case 'throttle':
@@ -37,7 +37,7 @@ export function faultyAnswer(rule: FaultRule, query: URLSearchParams): Answer | 
   }
 }
 
-/** The query that the server works with under these faults. */
+/** Returns the query without the parameters that `ignoreLimit` and `ignoreSelector` faults make the server ignore. */
 export function faultyQuery(rules: readonly FaultRule[], query: URLSearchParams): URLSearchParams {
   const changed = new URLSearchParams(query)
   for (const { kind } of rules) {
@@ -50,7 +50,7 @@ export function faultyQuery(rules: readonly FaultRule[], query: URLSearchParams)
   return changed
 }
 
-// COMPAT: the original's throttle answers in plain text, not with a `Status`.
+// COMPAT: kube-apiserver's 429 response is plain text, not a `Status`.
 function throttled(retryAfter: number): Answer {
   const headers = { 'content-type': 'text/plain; charset=utf-8', ...retryHeader(retryAfter) }
   return { kind: 'text', status: 429, text: 'Too many requests, please try again later.\n', headers }

@@ -1,10 +1,11 @@
-// Stored objects as JSON text, made once per object: a changed object is sent to every watcher, and lists send all of them.
+// Serializes stored objects for list and watch responses. The JSON is cached, because the same object is sent to every
+// watcher and in every list.
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 
 const texts = new WeakMap<JsonObject, string>()
 
-/** The JSON of an object; remembered for frozen ones, which never change. */
+/** Returns the JSON of an object. Only frozen objects are cached, since they cannot change. */
 export function serialise(object: JsonObject): string {
   const known = texts.get(object)
   if (known !== undefined) return known
@@ -13,7 +14,7 @@ export function serialise(object: JsonObject): string {
   return text
 }
 
-/** The same without `kind` and `apiVersion`, as items of built-in lists are. */
+/** Like `serialise`, but omits `kind` and `apiVersion`, as in the items of a built-in list. */
 export function serialiseItem(object: JsonObject): string {
   const { kind, apiVersion } = object
   const prefix = `{"kind":${JSON.stringify(kind)},"apiVersion":${JSON.stringify(apiVersion)},`

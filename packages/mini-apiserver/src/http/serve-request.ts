@@ -1,4 +1,5 @@
-// One request on its connection: user, faults, handler, response.
+// The entry point for each HTTP request. It applies injected faults, authenticates the user, calls `handleRequest` and
+// writes the response.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ApiStatusError, badRequest } from '../api-status.ts'
@@ -17,18 +18,18 @@ import type { IncludeObject } from './table.ts'
 import { startWatchStream } from './watch-stream.ts'
 import { type RenderedAnswer, type RenderOptions, renderAnswer, wantsPretty } from './write-answer.ts'
 
-/** What a listener's requests are served with. */
+/** Options of `serveRequest`. */
 export interface ServeOptions {
-  /** Whether a request without a token is the administrator's. */
+  /** Treats a request without a token as the administrator's. */
   readonly trustsAnonymous: boolean
   readonly faults: FaultRules
   /** Whether `/__faults` is served. */
   readonly allowsFaults: boolean
-  /** A look at every request when its answer has begun. */
+  /** Called for each request once its response has started. */
   readonly onRequest?: (seen: RecordedRequest) => void
 }
 
-/** One request, as tests and logs see it. */
+/** A summary of a request and its response status, for tests and logs. */
 export interface RecordedRequest {
   readonly method: string
   readonly path: string
@@ -46,7 +47,7 @@ interface Exchange {
   readonly rules: readonly FaultRule[]
 }
 
-/** Serves one request. */
+/** Serves one request. For a watch, it resolves once the stream has started. */
 export async function serveRequest(
   state: ServerState,
   options: ServeOptions,
@@ -76,7 +77,7 @@ function contextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['t
   return { verb: verbOf(method, route, url.searchParams), resource: route.plural, name: route.name, userAgent }
 }
 
-/** Delays, and faults that leave no answer at all; whether that is the end of the request. */
+/** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
 async function disturbConnection({ rules, message, response, state }: Exchange): Promise<boolean> {
   const delayMs = Math.max(0, ...rules.filter(isRequestDelay).map(({ afterMs = 0 }) => afterMs))
   if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
@@ -127,7 +128,7 @@ function respond(exchange: Exchange, answer: Answer): number {
   return 200
 }
 
-// Only objects, lists and watches are negotiated; a `Status` or a discovery document is JSON whatever was asked.
+// Negotiates the response format for objects, lists and watches. A `Status` or a discovery document is always JSON.
 function formFor(answer: Answer, accept: string | undefined): AnswerForm {
   const isNegotiated = answer.kind === 'object' || answer.kind === 'list' || answer.kind === 'watch'
   return isNegotiated ? negotiate(accept, answer.kind === 'watch') : plainForm
@@ -151,7 +152,7 @@ function write({ message, response, rules, state }: Exchange, { status, headers,
   const slow = rules.find(({ kind }) => kind === 'slowBody')
   if (slow && !isEmpty) writeSlowly(response, body, slow, state)
   else response.end(isEmpty ? undefined : body)
-  // A body that was never read (a refusal before it) must not block the connection.
+  // Drain a request body that was never read, as after an early rejection, so that it does not block the connection.
   if (!message.readableEnded) message.resume()
   return status
 }

@@ -1,12 +1,15 @@
-// Objects as a `Table`, as `kubectl get` asks for them.
+// Converts objects to the `Table` format that `kubectl get` requests, and to `PartialObjectMetadata`.
 
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 
-/** What stands in each row beside the cells. */
+/** The `includeObject` query parameter, which selects how much of the object each row contains. */
 export type IncludeObject = 'Metadata' | 'Object' | 'None'
 
-/** Makes a table of objects. `columns` are left out (`null`) in all but the first frame of a watch. */
+/**
+ * Builds a `Table` of objects. `hasColumns` is false for all but the first event of a watch, which makes
+ * `columnDefinitions` null.
+ */
 export function tableOf(
   kind: ApiKind,
   objects: readonly ApiObject[],
@@ -39,7 +42,7 @@ export function tableOf(
   }
 }
 
-/** The metadata-only form of an object. */
+/** Returns the object as `PartialObjectMetadata`. */
 export function metadataOf(object: ApiObject, version: string): JsonObject {
   return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata }
 }

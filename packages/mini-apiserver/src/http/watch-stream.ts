@@ -1,5 +1,5 @@
-// Writes the frames of a watch to a connection, each changed object serialised once for all watchers; faults stand
-// between the two.
+// Writes the events of a watch to the HTTP response, for `serveRequest`. Each object is serialized once for all
+// watchers. Injected faults filter the events before they are written.
 
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../clock.ts'
@@ -13,10 +13,13 @@ import { frameObject, type WatchFrame } from '../verbs/watch.ts'
 import { serialise } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
 
-/** A client that reads slower than this many waiting bytes is cut off, as the original does with full buffers. */
+/**
+ * A client is disconnected when this many bytes are waiting to be sent, as kube-apiserver does when a watcher's buffer
+ * is full.
+ */
 const maxWaitingBytes: number = 32 * 1024 * 1024
 
-/** How the frames are written. */
+/** The response format and the injected faults of a watch. */
 export interface WatchStreamOptions {
   readonly form: AnswerForm
   readonly include: IncludeObject
@@ -24,7 +27,7 @@ export interface WatchStreamOptions {
   readonly clock: Clock
 }
 
-/** Sends the headers at once and the frames as they come, until either side ends it. */
+/** Sends the headers immediately, and then each event as it occurs, until either side ends the watch. */
 export function startWatchStream(
   response: ServerResponse,
   answer: Extract<Answer, { kind: 'watch' }>,
@@ -36,7 +39,8 @@ export function startWatchStream(
   const output = responseOutput(response, frameEncoder(answer.of, form, include, clock.nowMs), () => limitBytes)
   const filtered = withFaults(output, rules, clock)
   const stop = answer.start({ send: filtered.frame, end: filtered.end })
-  // The initial events are written in one go, before the client can read any.
+  // The initial events were just written synchronously, before the client could read any, so they do not count towards
+  // the limit.
   limitBytes = response.writableLength + maxWaitingBytes
   response.on('close', stop)
 }
@@ -53,7 +57,10 @@ function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clo
   return front
 }
 
-/** Turns frames into lines. Stateful: only the first table of a watch has columns. */
+/**
+ * Returns a function that encodes a frame as a line. It has state, because only the first Table of a watch has column
+ * definitions.
+ */
 function frameEncoder(
   kind: ApiKind,
   form: AnswerForm,

@@ -1,4 +1,5 @@
-// Writes an answer: transforms (table, metadata), JSON or YAML, pretty printing, compression, headers.
+// Renders a handler's result as HTTP headers and body, for `serveRequest`. It converts to Table or metadata format,
+// prints JSON or YAML, and compresses.
 
 import type { OutgoingHttpHeaders } from 'node:http'
 import { gzipSync } from 'node:zlib'
@@ -12,14 +13,14 @@ import { listDocument, type ObjectList } from '../verbs/list.ts'
 import { serialise, serialiseItem } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
 
-/** A finished response. */
+/** A response that is ready to send. */
 export interface RenderedAnswer {
   readonly status: number
   readonly headers: OutgoingHttpHeaders
   readonly body: Uint8Array
 }
 
-/** What of the request shapes the response. */
+/** The client's preferences for the response format. */
 export interface RenderOptions {
   readonly form: AnswerForm
   readonly include: IncludeObject
@@ -28,10 +29,10 @@ export interface RenderOptions {
   readonly nowMs: number
 }
 
-/** Bodies over this many bytes are compressed when the client offers it (apiserver `responsewriters`). */
+/** Larger bodies are compressed if the client accepts gzip (apiserver `responsewriters`). */
 const gzipThresholdBytes: number = 128 * 1024
 
-/** Renders anything but a watch. */
+/** Renders any response other than a watch. */
 export function renderAnswer(answer: Exclude<Answer, { kind: 'watch' }>, options: RenderOptions): RenderedAnswer {
   switch (answer.kind) {
     case 'text':
@@ -52,12 +53,15 @@ export function renderAnswer(answer: Exclude<Answer, { kind: 'watch' }>, options
   }
 }
 
-/** The JSON of a document the way the client wants it; with a line end unless pretty. */
+/** Prints a document as indented JSON, or as compact JSON followed by a newline. */
 function printJson(document: JsonObject, isPretty: boolean): string {
   return isPretty ? JSON.stringify(document, null, 2) : `${JSON.stringify(document)}\n`
 }
 
-/** Whether the body is to be indented: asked for, or the client is a person's (apiserver `isPrettyPrint`). */
+/**
+ * Reports whether to indent JSON: if `pretty` requests it, or by default for curl, Wget and browsers (apiserver
+ * `isPrettyPrint`).
+ */
 export function wantsPretty(pretty: string | null, userAgent: string): boolean {
   if (pretty !== null) return pretty === '1' || pretty === 'true'
   return /^(curl|Wget|Mozilla)/.test(userAgent)
@@ -73,7 +77,7 @@ function objectDocument(object: ApiObject, kind: Parameters<typeof tableOf>[0], 
   return as === 'PartialObjectMetadata' ? metadataOf(object, version) : object
 }
 
-// The usual list is put together from the texts of its items.
+// Renders a list. A compact JSON list is assembled from the cached JSON of its items.
 function renderList(list: ObjectList, options: RenderOptions): RenderedAnswer {
   const { form, isPretty, acceptsGzip } = options
   const isUsual = form.as === 'object' && form.mediaType === 'application/json' && !isPretty

@@ -1,3 +1,3 @@
-// The entry `check-object`: whether the server would take a new object.
+// The entry `@kubewire/mini-apiserver/check-object`, which checks whether an API server would accept a new object.
 
 export { checkMetadata, checkObject, type ObjectFault } from '@kubewire/kube-model/internal/api'

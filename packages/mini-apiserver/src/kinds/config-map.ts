@@ -1,4 +1,4 @@
-// ConfigMap and its columns.
+// Defines the ConfigMap kind, with its `kubectl get` columns and validation.
 
 import { type ApiObject, objectAt, validateConfigMap } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
@@ -6,7 +6,6 @@ import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.t
 const countData = (object: ApiObject) =>
   Object.keys(objectAt(object, 'data')).length + Object.keys(objectAt(object, 'binaryData')).length
 
-/** ConfigMap (v1). */
 export const configMap: ApiKind = defineKind({
   kind: 'ConfigMap',
   plural: 'configmaps',

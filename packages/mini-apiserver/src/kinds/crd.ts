@@ -1,4 +1,5 @@
-// CustomResourceDefinition: completed and established at once; what it defines is served by `custom/`.
+// Defines the CustomResourceDefinition kind. A new CRD gets its defaults and is marked Established immediately. The
+// kinds that it defines are built in `custom/`.
 
 import {
   type ApiObject,

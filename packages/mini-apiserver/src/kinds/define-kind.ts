@@ -1,5 +1,6 @@
-// What a kind is to the server: its names, what may be done with it, how it is decoded, completed, checked and shown.
-// A built-in kind is one definition and one line in `registry.ts`; a CRD makes one at run time (`custom/`).
+// `ApiKind` describes a kind to the request handlers: its names and verbs, and how its objects are decoded, defaulted,
+// validated and printed. Built-in kinds are created with `defineKind` and listed in `registry.ts`. Custom kinds are
+// created from CRDs at run time in `custom/`.
 
 import type { ApiObject, Json, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
@@ -7,7 +8,7 @@ import { type Decoded, decodeJson } from '../schema/decode-json.ts'
 import type { Tokens, User } from '../users.ts'
 import type { WriteContext } from './write-context.ts'
 
-/** A served kind. */
+/** A kind that the server serves, in one API version. */
 export interface ApiKind {
   readonly group: string
   readonly version: string
@@ -20,73 +21,78 @@ export interface ApiKind {
   readonly isNamespaced: boolean
   readonly verbs: readonly string[]
   readonly subresources: readonly Subresource[]
-  /** Name of the collection; two kinds may show the same objects (Event of both groups). */
+  /** The name of the storage collection. Kinds can share one, as the two Event kinds do. */
   readonly storage: string
-  /** Type in the field tables; custom kinds have none. */
+  /** The type's name in kube-model's field tables, such as `core.Service`. `undefined` for custom kinds. */
   readonly typeName: string | undefined
-  /** Raw JSON → the kind's shape, with the fields it does not know. */
+  /** Decodes raw JSON as this kind, and reports the unknown fields. */
   readonly decode: (raw: JsonObject) => Decoded
-  /** Stored object ↔ this kind's view of it; identity for nearly all. */
+  /**
+   * Converts from the stored form to this kind; `toStorage` is the reverse. For most kinds both return their argument.
+   */
   readonly fromStorage: (object: ApiObject) => ApiObject
   readonly toStorage: (object: ApiObject) => ApiObject
-  /** Fields that a selector may name besides `metadata.name` and `metadata.namespace`. */
+  /** The fields that a field selector can use, besides `metadata.name` and `metadata.namespace`. */
   readonly selectable: { readonly [field: string]: (object: ApiObject) => string }
-  /** Kinds without selectable fields of their own word the refusal differently; custom ones like the first. */
+  /**
+   * Selects the error message for an unsupported selector field. It is `names` for built-in kinds without selectable
+   * fields of their own, and otherwise `own`.
+   */
   readonly selectorStyle: 'own' | 'names'
-  /** Whether a selector may name `metadata.namespace`. */
+  /** Whether a field selector can use `metadata.namespace`. */
   readonly isNamespaceSelectable: boolean
   readonly columns: readonly Column[]
-  /** A PUT of an absent object creates it. */
+  /** Whether a PUT creates a missing object. */
   readonly isCreatedByPut: boolean
-  /** A PUT must carry `metadata.resourceVersion`. */
+  /** Whether a PUT must include `metadata.resourceVersion`. */
   readonly needsVersion: boolean
-  /** DELETE answers with the object instead of a `Status`. */
+  /** Whether a DELETE responds with the object instead of a `Status`. */
   readonly answersDeleteWithObject: boolean
   readonly hasGeneration: boolean
-  /** Metadata whose change raises the generation, too. */
+  /** The metadata field whose changes also increment the generation. */
   readonly generationCounts?: 'annotations' | 'labels'
-  /** What a bookmark of this kind holds besides metadata. */
+  /** The fields of an empty object, which bookmarks contain besides `metadata`. */
   readonly emptyBody: JsonObject
   readonly isCustom: boolean
   /** Schema of a custom kind. */
   readonly schema?: JsonObject
   readonly rules: KindRules
-  /** Kind that a 422 names, when it is not this one. */
+  /** The kind that 422 errors name, if it differs from this one. */
   readonly checkedAs?: { readonly group: string; readonly kind: string }
-  /** Questions that are answered instead of being stored (access reviews). */
+  /** Set for review kinds, such as TokenReview. It computes the response to a create, and nothing is stored. */
   readonly review?: (object: ApiObject, user: User, state: ReviewContext) => ApiObject
 }
 
-/** What a review may look at. */
+/** The server state that a review can read. */
 export interface ReviewContext {
   readonly tokens: Tokens
 }
 
-/** A subresource that is answered with the kind itself (`status`) or with another document. */
+/** A subresource, such as `status` or `scale`. */
 export interface Subresource {
   readonly name: string
   readonly verbs: readonly string[]
-  /** Kind in discovery, when it is not the parent's. */
+  /** The kind that discovery lists, if it differs from the parent's. */
   readonly responseKind?: { readonly group: string; readonly version: string; readonly kind: string }
 }
 
-/** The steps of a write that differ by kind. Objects are private copies and may be changed. */
+/** The kind-specific steps of a write. They receive a private copy of the object, which they may modify. */
 export interface KindRules {
-  /** Drops what a client may not set and fills in what a new object starts with; before defaults. */
+  /** Clears the fields that clients cannot set and initializes a new object. Runs before `setDefaults`. */
   readonly prepareCreate?: (object: ApiObject, context: WriteContext) => void
-  /** Carries over from the old object what a client may not change; before defaults. */
+  /** Copies the fields that clients cannot change from the old object. Runs before `setDefaults`. */
   readonly prepareUpdate?: (object: ApiObject, old: ApiObject, context: WriteContext) => void
-  /** The same for a write of the status subresource. */
+  /** Like `prepareUpdate`, for a write to the status subresource. */
   readonly prepareStatus?: (object: ApiObject, old: ApiObject, context: WriteContext, sent: ApiObject) => void
   readonly setDefaults?: (object: ApiObject, context: WriteContext) => void
-  /** Checks a complete object; `old` is there for updates. */
+  /** Validates the defaulted object. `old` is set for an update. */
   readonly validate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly Cause[]
   readonly validateStatus?: (object: ApiObject, context: WriteContext, old: ApiObject) => readonly Cause[]
-  /** Takes addresses and ports; runs last and may refuse. */
+  /** Allocates cluster IPs and node ports. It runs last, and returns errors if the allocation fails. */
   readonly allocate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly Cause[]
-  /** Words for `Warning` headers about a new or changed object. */
+  /** Returns the `Warning` messages for a created or updated object. */
   readonly warn?: (object: ApiObject) => readonly string[]
-  /** Whether the object's name is legal; the default is a DNS subdomain. */
+  /** Returns an error message for an invalid name. By default a name must be a DNS subdomain. */
   readonly validateName?: (name: string) => string | undefined
 }
 
@@ -95,16 +101,16 @@ export interface Column {
   readonly name: string
   readonly type: string
   readonly format?: string
-  /** 0 is always shown, 1 with `-o wide`. */
+  /** 0 is always shown, and 1 only with `-o wide`. */
   readonly priority?: number
   readonly cell: (object: ApiObject, nowMs: number) => Json
 }
 
-/** What a definition must say; the rest has defaults. */
+/** The argument of `defineKind`. Omitted fields get defaults. */
 export interface KindDefinition extends Partial<Omit<ApiKind, 'typeName' | 'decode' | 'rules'>> {
   readonly kind: string
   readonly plural: string
-  /** Type in the field tables. */
+  /** The type's name in kube-model's field tables, such as `core.Service`. */
   readonly type: string
   readonly hasStatus?: boolean
   readonly rules?: KindRules
@@ -125,7 +131,7 @@ export const allVerbs: readonly string[] = [
 /** The `status` subresource. */
 export const statusSubresource: Subresource = { name: 'status', verbs: ['get', 'patch', 'update'] }
 
-/** Completes a definition of a built-in kind. */
+/** Creates a built-in kind, filling in defaults. */
 export function defineKind(definition: KindDefinition): ApiKind {
   const { type, hasStatus = false, rules = {}, ...given } = definition
   const group = given.group ?? ''
@@ -161,7 +167,7 @@ export function defineKind(definition: KindDefinition): ApiKind {
   }
 }
 
-/** `NAME`. */
+/** The `NAME` column of `kubectl get`. */
 export const nameColumn: Column = {
   name: 'Name',
   type: 'string',
@@ -169,14 +175,14 @@ export const nameColumn: Column = {
   cell: (object) => object.metadata.name ?? '',
 }
 
-/** `AGE`, in kubectl's short words. */
+/** The `AGE` column of `kubectl get`. */
 export const ageColumn: Column = {
   name: 'Age',
   type: 'string',
   cell: (object, nowMs) => printAge(object.metadata.creationTimestamp, nowMs),
 }
 
-/** The time since a timestamp, as kubectl writes it (apimachinery `duration.HumanDuration`). */
+/** Formats the time since a timestamp as kubectl does, such as `5m30s` (apimachinery `duration.HumanDuration`). */
 export function printAge(since: Json | undefined, nowMs: number): string {
   const startMs = typeof since === 'string' ? Date.parse(since) : Number.NaN
   if (Number.isNaN(startMs)) return '<unknown>'

@@ -1,4 +1,5 @@
-// EndpointSlice and Endpoints (kube-apiserver 1.37 `pkg/apis/discovery`).
+// Defines the EndpointSlice and Endpoints kinds, with their defaults, validation and `kubectl get` columns. Source:
+// kube-apiserver 1.37 `pkg/apis/discovery`.
 
 import { parseIp } from '@kubewire/kube-model'
 import {
@@ -53,7 +54,7 @@ export const endpointSlice: ApiKind = defineKind({
   },
 })
 
-/** Endpoints (v1), the older form. */
+/** Endpoints (v1), the deprecated predecessor of EndpointSlice. */
 export const endpoints: ApiKind = defineKind({
   kind: 'Endpoints',
   plural: 'endpoints',

@@ -1,4 +1,5 @@
-// Events of both groups: one collection, two views. Stored in the older form.
+// Defines the two Event kinds: the older core/v1 and the newer events.k8s.io/v1. They share one storage collection,
+// which contains the core/v1 form.
 
 import {
   type ApiObject,
@@ -13,7 +14,7 @@ import {
 import type { Cause } from '../api-status.ts'
 import { type ApiKind, type Column, defineKind, printAge } from './define-kind.ts'
 
-// Older name, newer name; the others are called alike.
+// The fields whose names differ, as pairs of the core/v1 name and the events.k8s.io/v1 name.
 const renamed: readonly (readonly [string, string])[] = [
   ['involvedObject', 'regarding'],
   ['message', 'note'],

@@ -1,4 +1,5 @@
-// Ingress and IngressClass (kube-apiserver 1.37 `pkg/apis/networking/validation`, DefaultIngressClass admission).
+// Defines the Ingress and IngressClass kinds, with their defaults, validation and `kubectl get` columns. Source:
+// kube-apiserver 1.37 `pkg/apis/networking/validation` and the DefaultIngressClass admission plugin.
 
 import { parseIp } from '@kubewire/kube-model'
 import {
@@ -19,7 +20,8 @@ import type { WriteContext } from './write-context.ts'
 
 const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class'
 
-// Among several default classes the youngest counts, then the name.
+// Resets the status of a new Ingress, and gives it the default IngressClass if it has no class. Of several defaults,
+// the newest wins, and then the first by name.
 function fillDefaultClass(ingress: ApiObject, context: WriteContext): void {
   const spec = objectAt(ingress, 'spec')
   ingress['spec'] = spec

@@ -1,23 +1,22 @@
-// The kinds being served: the built-in list and those that CRDs add while the server runs.
+// The registry in which handlers look up the served kinds: the built-in ones, and those that CRDs add at run time.
 
 import type { ApiKind } from './define-kind.ts'
 
-/** Kinds by group, version and plural. */
+/** Looks up the served kinds. */
 export interface KindRegistry {
-  /** Every kind; built-in ones in registry order, then custom ones. */
+  /** Returns the built-in kinds in registry order, and then the custom ones. */
   all(): readonly ApiKind[]
-  /** The kind behind a path. */
+  /** Finds the kind for a request path. */
   find(group: string, version: string, plural: string): ApiKind | undefined
-  /** The kind of an object. */
+  /** Finds the kind for an object's `apiVersion` and `kind`. */
   ofObject(apiVersion: string, kind: string): ApiKind | undefined
   hasGroup(group: string): boolean
   /** Replaces the kinds that one CRD defines. */
   setCustom(definition: string, kinds: readonly ApiKind[]): void
-  /** Grows with every change of the custom kinds; discovery and OpenAPI are cached by it. */
+  /** Increases whenever the custom kinds change, which invalidates the cached OpenAPI hashes. */
   readonly revision: number
 }
 
-/** A registry with the built-in kinds. */
 export function createKindRegistry(builtIn: readonly ApiKind[]): KindRegistry {
   const custom = new Map<string, readonly ApiKind[]>()
   let every: readonly ApiKind[] = builtIn
@@ -47,7 +46,7 @@ export function createKindRegistry(builtIn: readonly ApiKind[]): KindRegistry {
   }
 }
 
-/** `v1` or `networking.k8s.io/v1`. */
+/** Returns a kind's `apiVersion`, such as `v1` or `networking.k8s.io/v1`. */
 export function apiVersionOf({ group, version }: Pick<ApiKind, 'group' | 'version'>): string {
   return group === '' ? version : `${group}/${version}`
 }

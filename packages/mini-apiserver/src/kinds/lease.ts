@@ -1,4 +1,4 @@
-// Lease (coordination.k8s.io/v1), as leader elections use it.
+// Defines the Lease kind (coordination.k8s.io/v1), which leader elections use.
 
 import { type ApiObject, invalidValue, numberAt, objectAt, textAt } from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
@@ -18,7 +18,6 @@ function validateLease(lease: ApiObject): Cause[] {
   ]
 }
 
-/** Lease. */
 export const lease: ApiKind = defineKind({
   group: 'coordination.k8s.io',
   kind: 'Lease',

@@ -1,4 +1,5 @@
-// Namespace: lives in two steps, ends by its `finalize` subresource.
+// Defines the Namespace kind. A deleted Namespace stays Terminating until controllers/namespaces.ts has emptied it, or
+// a client clears its finalizers through the `finalize` subresource.
 
 import { type ApiObject, copyJson, dnsLabelProblem, objectAt, textAt } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, allVerbs, defineKind, nameColumn, statusSubresource } from './define-kind.ts'

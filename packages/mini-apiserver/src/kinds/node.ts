@@ -1,4 +1,5 @@
-// Node: no namespace, keeps the status it is created with, begins with the not-ready taint.
+// Defines the Node kind and its `kubectl get` columns. A new Node keeps the status that it was created with, and gets
+// the not-ready taint.
 
 import { type ApiObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, type Column, defineKind, nameColumn, statusSubresource } from './define-kind.ts'
@@ -13,7 +14,7 @@ function prepareCreate(node: ApiObject): void {
   spec['taints'] = [...taints, { key: notReady, effect: 'NoSchedule' }]
 }
 
-// The list and its first element say the same.
+// Defaults `spec.podCIDRs` from `spec.podCIDR`.
 function setNodeDefaults(node: ApiObject): void {
   const spec = objectAt(node, 'spec')
   const first = textAt(spec, 'podCIDR')

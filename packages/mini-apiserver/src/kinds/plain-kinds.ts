@@ -1,11 +1,12 @@
-// Kinds without rules of their own: kept and shown so that manifests made for a whole cluster load unchanged.
+// Defines the kinds that are stored and served with little or no validation or behaviour. They exist so that the
+// manifests of a whole cluster load unchanged.
 
 import { pathSegmentProblem, validatePolicyPorts } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, defineKind } from './define-kind.ts'
 
 const rbac = { group: 'rbac.authorization.k8s.io', rules: { validateName: pathSegmentProblem } } as const
 
-/** In the order of discovery. */
+/** The kinds, in the order in which discovery lists them. */
 export const plainKinds: readonly ApiKind[] = [
   defineKind({
     kind: 'ServiceAccount',

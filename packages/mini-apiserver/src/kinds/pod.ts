@@ -1,5 +1,5 @@
-// Pod: defaults, the fields that may change, and the first conditions (kube-apiserver 1.37 `pkg/registry/core/pod`,
-// `pkg/apis/core/v1/defaults.go`). Deletion with grace is in `verbs/delete.ts`.
+// Defines the Pod kind: its defaults, initial status, validation and `kubectl get` columns. Source: kube-apiserver 1.37
+// `pkg/registry/core/pod` and `pkg/apis/core/v1/defaults.go`. Graceful deletion is in `verbs/delete.ts`.
 
 import { deepEqual } from '@kubewire/kube-model'
 import {
@@ -30,7 +30,7 @@ import {
   statusSubresource,
 } from './define-kind.ts'
 
-/** Fills in a pod spec, in a Pod or in a template. */
+/** Fills in the defaults of a Pod spec, in a Pod or in a Pod template. */
 export function setPodSpecDefaults(spec: JsonObject): void {
   spec['restartPolicy'] ??= 'Always'
   spec['terminationGracePeriodSeconds'] ??= 30
@@ -157,7 +157,7 @@ function policyCauses(spec: JsonObject): Cause[] {
   return [...wordCauses(spec, 'restartPolicy', restartPolicies), ...wordCauses(spec, 'dnsPolicy', dnsPolicies)]
 }
 
-// COMPAT: these lists of words are not sorted.
+// Checks that a field has one of the allowed values. COMPAT: the message lists them unsorted.
 function wordCauses(spec: JsonObject, key: string, words: readonly string[]): Cause[] {
   const found = textAt(spec, key)
   if (words.includes(found)) return []
@@ -169,6 +169,7 @@ function wordCauses(spec: JsonObject, key: string, words: readonly string[]): Ca
 const mutableRule =
   'pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)'
 
+/** Rejects an update that changes an immutable field of the spec. */
 function changedSpecCauses(spec: JsonObject, old: JsonObject): Cause[] {
   const fixed = (value: JsonObject): JsonObject => {
     const { activeDeadlineSeconds: _a, tolerations: _t, terminationGracePeriodSeconds: _g, ...rest } = copyJson(value)
@@ -271,7 +272,7 @@ export const pod: ApiKind = defineKind({
   rules: {
     prepareCreate,
     prepareUpdate: (object, old) => {
-      // A template without these keeps what admission added.
+      // Keep the old `serviceAccountName` if the update omits it, because admission may have set it.
       const next = objectAt(object, 'spec')
       if (next['serviceAccountName'] === undefined && objectAt(old, 'spec')['serviceAccountName'] !== undefined) {
         next['serviceAccountName'] = objectAt(old, 'spec')['serviceAccountName']

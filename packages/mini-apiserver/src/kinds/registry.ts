@@ -1,4 +1,5 @@
-// The built-in kinds, in the order of discovery. A new kind is one definition and one line here.
+// The list of built-in kinds, in the order in which discovery lists them. To add a kind, define it with `defineKind`
+// and add it here.
 
 import { configMap } from './config-map.ts'
 import { customResourceDefinition } from './crd.ts'

@@ -1,4 +1,5 @@
-// Questions about tokens and rights (authentication.k8s.io, authorization.k8s.io): answered, never stored.
+// Defines the review kinds of authentication.k8s.io and authorization.k8s.io, such as TokenReview. Creating one returns
+// it with a computed status, and stores nothing.
 
 import { type ApiObject, isObject, type JsonObject, objectAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import { mayReadPath, mayUseResource, type Tokens, type User } from '../users.ts'
@@ -44,7 +45,7 @@ function tokenStatus(object: ApiObject, tokens: Tokens): JsonObject {
   return { authenticated: true, user: { username: user.name, groups: [...user.groups] } }
 }
 
-/** The reviews, in the order of discovery. */
+/** The review kinds, in the order in which discovery lists them. */
 export const reviewKinds: readonly ApiKind[] = [
   review('authentication', 'TokenReview', (object, _user, tokens) => tokenStatus(object, tokens)),
   review('authentication', 'SelfSubjectReview', (_object, user) => ({

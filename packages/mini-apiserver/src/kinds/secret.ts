@@ -1,4 +1,5 @@
-// Secret: plain text becomes data (kube-apiserver 1.37 `pkg/apis/core/v1`).
+// Defines the Secret kind. On each write, `stringData` is base64-encoded and merged into `data` (kube-apiserver 1.37
+// `pkg/apis/core/v1`).
 
 import { type ApiObject, objectAt, textAt, validateSecret } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'

@@ -1,5 +1,6 @@
-// Cluster addresses, families, node ports and health check ports of a Service; what an update keeps and gives back.
-// Source: kube-apiserver 1.37 `pkg/registry/core/service/storage/alloc.go` and `strategy.go`.
+// Allocates the cluster IPs, IP families, node ports and health check port of a Service, and decides which of them an
+// update keeps. The Service kind calls it on each write. Source: kube-apiserver 1.37
+// `pkg/registry/core/service/storage/alloc.go` and `strategy.go`.
 
 import { familyOf } from '@kubewire/kube-model'
 import {
@@ -18,7 +19,10 @@ import type { ServicePools, WriteContext } from './write-context.ts'
 
 type Family = 'IPv4' | 'IPv6'
 
-/** Carries over from the old Service what a replace may leave out, and drops what the new type has no use for. */
+/**
+ * Prepares an update: copies the allocated values that it omits from the old Service, and drops the fields that do not
+ * apply to the new type.
+ */
 export function dropUnneeded(service: ApiObject, old: ApiObject): void {
   const spec = objectAt(service, 'spec')
   const before = objectAt(old, 'spec')
@@ -50,7 +54,7 @@ export function dropUnneeded(service: ApiObject, old: ApiObject): void {
   for (const key of Object.keys(spec)) if (spec[key] === undefined) delete spec[key]
 }
 
-// Who changes `clusterIP` alone means `clusterIPs`, too (`NormalizeClusterIPs`).
+// If an update changes `clusterIP` but not `clusterIPs`, makes `clusterIPs` follow (`NormalizeClusterIPs`).
 function followChangedAddress(spec: JsonObject, before: JsonObject): void {
   const isSame = JSON.stringify(spec['clusterIPs']) === JSON.stringify(before['clusterIPs'])
   if ((!isSame && spec['clusterIPs'] !== undefined) || spec['clusterIP'] === before['clusterIP']) return
@@ -58,7 +62,8 @@ function followChangedAddress(spec: JsonObject, before: JsonObject): void {
   else spec['clusterIPs'] = [spec['clusterIP']]
 }
 
-// A field that the client changed itself is left for validation to refuse.
+// Deletes those of the fields that are unchanged. A field that the client changed is kept, so that validation rejects
+// it.
 function dropFor(spec: JsonObject, before: JsonObject, keys: readonly string[]): void {
   for (const key of keys) {
     if (JSON.stringify(spec[key]) === JSON.stringify(before[key])) delete spec[key]
@@ -69,7 +74,7 @@ function nodePortsOf(spec: JsonObject): Set<number> {
   return new Set(objectsAt(spec, 'ports').flatMap((port) => numberAt(port, 'nodePort') ?? []))
 }
 
-// A replace without node ports keeps those of the ports it still has.
+// Gives each port without a node port the one that it had before the update.
 function keepNodePorts(spec: JsonObject, before: JsonObject): void {
   const used = nodePortsOf(spec)
   for (const port of objectsAt(spec, 'ports')) {
@@ -84,7 +89,10 @@ function keepNodePorts(spec: JsonObject, before: JsonObject): void {
   }
 }
 
-/** Gives the Service what it lacks; causes when something asked for cannot be given. */
+/**
+ * Allocates the missing IP families, cluster IPs and node ports. Returns errors if a requested value is invalid or
+ * unavailable.
+ */
 export function allocateService(service: ApiObject, context: WriteContext, old?: ApiObject): Cause[] {
   const spec = objectAt(service, 'spec')
   const before = old && objectAt(old, 'spec')
@@ -102,7 +110,7 @@ function setFamilies(spec: JsonObject, pools: ServicePools): Cause[] {
   const usual = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
   const policy = given === '' ? usual : given
   const several = families.length > 1 ? 'IP families' : asked.length > 1 ? 'cluster IPs' : undefined
-  // An update that asks for one family only drops the second of both lists.
+  // A downgrade to SingleStack is allowed, and drops the second family and the second cluster IP.
   const isDowngrade = given === 'SingleStack' && families.length > 1 && asked.length === families.length
   if (policy === 'SingleStack' && several !== undefined && !isDowngrade) {
     const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${several} are specified`
@@ -158,7 +166,7 @@ function allocateAddresses(
     }
   }
   const addresses = textsAt(spec, 'ipFamilies').map((family, i) => {
-    // COMPAT: a rehearsal shows the range's own address.
+    // COMPAT: a dry run returns the network address of the Service CIDR.
     return asked[i] ?? (isDryRun ? pools.rangeAddress(family as Family) : pools.freeAddress(family as Family))
   })
   const got = addresses.filter((address) => address !== undefined)
@@ -214,7 +222,8 @@ function portProblem(port: number, protocol: string, pools: ServicePools, isTrus
   return pools.isPortTaken(port, protocol) ? 'provided port is already allocated' : undefined
 }
 
-// One number serves the same service port over TCP and UDP (a DNS Service gets a single node port).
+// Assigns a node port. Ports that differ only in protocol share one, so a DNS Service gets the same node port for TCP
+// and UDP.
 function givePort(port: JsonObject, ports: readonly JsonObject[], chosen: Set<number>, pools: ServicePools): void {
   const sibling = ports.find(
     (other) =>
