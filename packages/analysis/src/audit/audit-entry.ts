@@ -1,33 +1,38 @@
-// One thing that a cluster uses of ingress-nginx, and what becomes of it here and elsewhere.
+// The entries that `audit` returns. Each names one ingress-nginx feature that an object uses, how ingress-ts treats the
+// feature, and its equivalent in Gateway API.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
-/** What becomes of it with our controller. */
+/** How ingress-ts treats an ingress-nginx feature. */
 export type HereStatus =
-  /** The same as in ingress-nginx 1.15. */
+  /** The feature behaves as in ingress-nginx 1.15. */
   | 'supported'
-  /** Something about it differs, on purpose. */
+  /** The feature is supported, with an intended difference in behaviour. */
   | 'changed'
-  /** The value is not accepted. */
+  /** ingress-ts rejects the value. */
   | 'refused'
-  /** It needs a module that this nginx lacks, or nothing reads it any more. */
+  /** The feature needs a module that the nginx of ingress-ts lacks, or is obsolete and has no effect. */
   | 'unavailable'
-  /** No release knows the name. */
+  /** The name is not a known annotation or ConfigMap key of ingress-nginx. */
   | 'unknown'
 
-/** An annotation, a ConfigMap key or a hidden behaviour in use by one object. */
+/** One object's use of an ingress-nginx annotation, ConfigMap key or implicit behaviour. */
 export interface AuditEntry {
   readonly kind: 'annotation' | 'setting' | 'behaviour'
-  /** Without prefix. */
+  /** The name of the annotation (without its prefix), ConfigMap key or behaviour. */
   readonly name: string
   readonly object: ObjectRef
-  /** As written; the host for `server-block` and `host-ownership`; absent for other behaviours. */
+  /**
+   * The value of the annotation or key. The behaviours `server-block` and `host-ownership` put the host here, and
+   * `version-change` the program and its version. Other behaviours have no value.
+   */
   readonly value?: string
+  /** How ingress-ts treats the feature. */
   readonly here: HereStatus
   /** ingress-nginx's risk level for the feature: Low, Medium, High or Critical. */
   readonly risk?: string
-  /** What it does, or what differs. */
+  /** What the feature does, or how ingress-ts differs from ingress-nginx. */
   readonly detail: string
-  /** What takes its place in Gateway API; empty where nothing does. */
+  /** The equivalent in Gateway API, or an empty string if there is none. */
   readonly elsewhere: string
 }

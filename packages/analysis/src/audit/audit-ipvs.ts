@@ -1,19 +1,20 @@
-// The audit of kube-proxy configurations in IPVS mode: what changes when the nodes run another mode.
+// Finds the kube-proxy configurations that use IPVS mode, and lists what changes when the nodes switch to iptables or
+// nftables mode. Used by `kubewire audit`.
 
 import { parseConfiguration, withDefaults } from '@kubewire/iptables-gen/config'
 import { ipvsChanges, loopbackWarnings } from '@kubewire/iptables-gen/internal'
 import { type ConfigMap, groupBy, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { markdownRow } from '../report/escape.ts'
 
-/** One change, with the fields of an `AuditEntry`. */
+/** One consequence of leaving IPVS mode. The fields match those of `AuditEntry`, so that both fit in one report. */
 export interface IpvsEntry {
   readonly kind: 'ipvs'
-  /** The field of the KubeProxyConfiguration. */
+  /** The affected field of the KubeProxyConfiguration. */
   readonly name: string
   readonly object: ObjectRef
   readonly here: 'changed'
   readonly detail: string
-  /** What to do about it. */
+  /** The action that the operator should take. */
   readonly elsewhere: string
 }
 
@@ -23,13 +24,13 @@ export interface ProxyConfigurationText {
   readonly text: string
 }
 
-/** The KubeProxyConfiguration documents of a YAML or JSON text, such as kubeadm's configuration. */
+/** Extracts the KubeProxyConfiguration documents from a YAML or JSON text, such as kubeadm's configuration. */
 export function proxyConfigurationsIn(text: string, object: ObjectRef): readonly ProxyConfigurationText[] {
   const kind = /^kind: *["']?KubeProxyConfiguration\b|(?<!\\)"kind": *"KubeProxyConfiguration"/m
   return text.split(/^---.*$/m).flatMap((document) => (kind.test(document) ? [{ object, text: document }] : []))
 }
 
-/** The KubeProxyConfiguration documents in ConfigMaps. */
+/** Extracts the KubeProxyConfiguration documents from the ConfigMaps among `objects`. */
 export function proxyConfigurationsOf(objects: readonly KubeObject[]): readonly ProxyConfigurationText[] {
   return objects
     .filter((object): object is ConfigMap => object.kind === 'ConfigMap')
@@ -37,13 +38,17 @@ export function proxyConfigurationsOf(objects: readonly KubeObject[]): readonly 
       Object.entries(data ?? {}).flatMap(([key, value]) => {
         const [text, object] = [String(value), { kind: 'ConfigMap', name, ...(namespace && { namespace }) }]
         const found = proxyConfigurationsIn(text, object)
-        // kubeadm's key is the configuration even if it lacks its `kind`, which is then reported.
+        // kubeadm stores the configuration under this name and key. Accept it even without a `kind`, so that the parser
+        // reports the missing field.
         return found.length === 0 && name === 'kube-proxy' && key === 'config.conf' ? [{ object, text }] : found
       }),
     )
 }
 
-/** What changes for each configuration that is in IPVS mode, and the problems of those in any mode. */
+/**
+ * Lists what changes when each IPVS configuration switches to `mode`. `problems` has the errors and warnings of all
+ * configurations, whatever their mode.
+ */
 export function auditIpvs(
   configurations: readonly ProxyConfigurationText[],
   mode: 'iptables' | 'nftables',
@@ -77,7 +82,7 @@ export function auditIpvs(
   return { entries, problems }
 }
 
-/** A Markdown table for each configuration. */
+/** Prints one Markdown table of changes for each configuration. */
 export function printIpvsAudit(entries: readonly IpvsEntry[]): string {
   return [...groupBy(entries, ({ object }) => printRef(object))]
     .map(([where, own]) =>

@@ -1,4 +1,5 @@
-// The audit of the running versions: what has changed since, as far as it matters for the input.
+// The version sections of `kubewire audit`. They list the behaviour changes since the versions of ingress-nginx,
+// CoreDNS and kube-proxy that the cluster runs, limited to those that affect the input.
 
 import { corefileOf, mountedFiles } from '../input/cluster-dns.ts'
 import { findController } from '../input/find-controller.ts'
@@ -10,13 +11,18 @@ import { adviceOf, changesSince, printAdvice, printVersion, runningVersions } fr
 import type { AuditEntry } from './audit-entry.ts'
 import { proxyConfigurationsOf } from './audit-ipvs.ts'
 
-/** A section of the report, and the same as entries. */
+/** The changes of one program, both as a Markdown section and as audit entries. */
 export interface VersionAudit {
   readonly markdown: string
   readonly entries: readonly AuditEntry[]
 }
 
-/** One for each program in the input. `given` is that of ingress-nginx. */
+/**
+ * Returns a section for each program whose running version is known. If the input has Ingresses but the version of
+ * ingress-nginx is unknown, a note takes the place of its section.
+ *
+ * @param given - The ingress-nginx version that the user specified, or an empty string.
+ */
 export function auditVersions(input: Input, options: IngressOptions, given: string): readonly VersionAudit[] {
   const configurations = {
     CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],

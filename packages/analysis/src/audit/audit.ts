@@ -1,4 +1,4 @@
-// The audit of a whole input.
+// The public `audit` function, which lists the ingress-nginx features that a cluster would need after a migration.
 
 import { keyOf, type Problem } from '@kubewire/kube-model'
 import { describeSkipped, listNames } from '../input/describe-skipped.ts'
@@ -14,11 +14,17 @@ export interface AuditResult {
   readonly entries: readonly AuditEntry[]
   /** Descriptions of input that could not be audited and may use further features. */
   readonly notAudited: readonly string[]
-  /** What could not be read. */
+  /** Errors for the files and objects that could not be read. */
   readonly problems: readonly Problem[]
 }
 
-/** Lists the ingress-nginx annotations and settings in use, and how ingress-ts treats each. */
+/**
+ * Lists the ingress-nginx annotations, ConfigMap keys and implicit behaviours in use, with how ingress-ts treats each
+ * and its equivalent in Gateway API. Pass the entries to `printAudit` for a report.
+ *
+ * @param source - Manifest text, an array of objects, or the result of `readManifests` or `clusterInput`.
+ * @param options - The controller's flags, such as its Ingress class and ConfigMap.
+ */
 export function audit(source: Source, options: IngressOptions = {}): AuditResult {
   const input = toInput(source)
   const { snapshot, translation, others } = findController(input, options)

@@ -1,21 +1,22 @@
-// What ingress-nginx does without being asked, found where it acts: whoever moves away must ask for it or lose it.
+// The default behaviours of ingress-nginx that no annotation or setting mentions. `buildAudit` lists the objects that
+// each affects, because a user who migrates away must configure the behaviour explicitly or lose it.
 // Source: ingress-nginx 1.15 defaults, controller and template.
 
 import { groupBy, type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
 import { claimsOf } from '@kubewire/nginx-gen/internal'
 
-/** A behaviour that nobody wrote down. */
+/** A behaviour that ingress-nginx applies by default, and that is therefore not visible in the manifests. */
 export interface HiddenBehaviour {
   readonly name: string
   readonly summary: string
-  /** How to have it with Gateway API; empty where only policies of implementations can. */
+  /** How to get the behaviour with Gateway API. Empty if that takes an implementation-specific policy. */
   readonly elsewhere: string
-  /** The objects that it acts on. */
+  /** Returns the affected objects. `served` has the Ingresses that the controller accepted. */
   readonly find: (model: Model, served: readonly Ingress[]) => readonly ObjectRef[]
 }
 
-/** In the order of the report. */
+/** The implicit behaviours that `audit` looks for. */
 export const hiddenBehaviours: readonly HiddenBehaviour[] = [
   {
     name: 'expressions-over-host',
@@ -82,7 +83,10 @@ function onServers({ servers }: Model, holds: (server: Server) => boolean): Obje
   return servers.filter(holds).flatMap(ingressesOf)
 }
 
-/** The model lacks the paths and aliases that lose a conflict, so this reads the Ingresses. */
+/**
+ * Returns the Ingresses that share a host name with an Ingress of another namespace. Reads the Ingresses, because the
+ * model omits the paths and aliases that lose a conflict.
+ */
 function sharingHosts(served: readonly Ingress[]): ObjectRef[] {
   const claims = served.flatMap((ingress) =>
     claimsOf(ingress).flatMap(({ name, source }) =>

@@ -1,4 +1,5 @@
-// The inventory of a snapshot: every annotation and key of ingress-nginx in use, and what it does unasked.
+// Builds the entries of `audit`: every ingress-nginx annotation, ConfigMap key and implicit behaviour that a cluster's
+// objects use.
 
 import {
   type ClusterSnapshot,
@@ -29,7 +30,11 @@ import { annotationPath, annotationPrefix } from '../lint/ingress-annotations.ts
 import type { AuditEntry, HereStatus } from './audit-entry.ts'
 import { hiddenBehaviours } from './behaviours.ts'
 
-/** Everything in use, by kind, name and object. `configMap` is `NAMESPACE/NAME` of the settings, if there are any. */
+/**
+ * Returns the features in use, sorted by kind, name and object.
+ *
+ * @param configMap - `NAMESPACE/NAME` of the controller's ConfigMap, if it has one.
+ */
 export function buildAudit(
   snapshot: ClusterSnapshot,
   translation: Translation,
@@ -37,7 +42,7 @@ export function buildAudit(
 ): readonly AuditEntry[] {
   const { value: model } = translation
   const problems = [...translation.problems, ...predictSnippetFaults(snapshot, translation)]
-  // Of several problems of one field, an error decides what happens.
+  // The map keeps the last problem of each field. Errors go last, because an error decides what happens to the field.
   const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
   const problemAt = new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
   const served = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
@@ -76,12 +81,12 @@ export function buildAudit(
   )
 }
 
-/** The claims that `--host-ownership` rejects, or would reject. */
+/** Returns an entry for each host name claim that `--host-ownership` rejects, or would reject if it were enabled. */
 function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
   const claimants = claimantsOf(snapshot, options)
   const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
   const verb = options.hostOwnership ? 'rejects' : 'would reject'
-  // A host and its certificate are two claims to one name.
+  // An object claims a name once for its rules and once for TLS. Report the name only once.
   const byName = (object: string) => new Map(rejected.get(object)?.map(({ name, message }) => [name, message]))
   return claimants.flatMap(({ ref: object }) =>
     [...byName(printRef(object))].map(
@@ -98,7 +103,10 @@ function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditE
   )
 }
 
-/** Hosts outside the route table, with the reason. */
+/**
+ * Returns an entry, with the reason, for each Ingress whose host needs its own nginx `server` block. Other hosts are
+ * served from a routing table in shared memory, which changes without a reload.
+ */
 function serverBlockEntries(model: Model): AuditEntry[] {
   return renderRouted(model).hosts.flatMap((plan, at) => {
     if (plan.kind === 'routed') return []
@@ -118,9 +126,10 @@ function serverBlockEntries(model: Model): AuditEntry[] {
   })
 }
 
-// Annotations of modules that this nginx does not have; they act only by their problem.
+// The annotations that need a module which the nginx of ingress-ts lacks. Their only effect is to report a problem.
 const unavailable = new Set<unknown>(families.find(({ name }) => name === 'unavailable')?.annotations)
 
+/** Problems, keyed by the object and field path that they concern. */
 type Problems = ReadonlyMap<string, Problem>
 
 function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): AuditEntry[] {
@@ -162,7 +171,7 @@ function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMa
       | undefined
     const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
     const change = setting?.difference ?? differenceOfValue(key, value)
-    // No nginx of ours has this module, whatever the value.
+    // The nginx of ingress-ts never has the OpenTelemetry module, so the value does not matter.
     const status = setting?.module === 'opentelemetry' ? 'unavailable' : change ? 'changed' : 'supported'
     return {
       kind: 'setting',
@@ -179,12 +188,15 @@ function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMa
   })
 }
 
+/**
+ * Describes a difference from ingress-nginx that depends on the value. Only ModSecurity rules have such differences.
+ */
 function differenceOfValue(name: string, value: string): string | undefined {
   return name === 'modsecurity-snippet' ? differenceOfRules(String(value)) : undefined
 }
 
 function statusOf({ code, severity, path }: Problem): HereStatus {
-  // The value is applied; the warning is about what ingress-nginx does with it.
+  // ingress-ts applies this value. The warning only says that ingress-nginx treats it differently.
   if (severity === 'warning' && path === annotationPath('auth-request-redirect')) return 'changed'
   return code.endsWith('_UNAVAILABLE') ? 'unavailable' : 'refused'
 }

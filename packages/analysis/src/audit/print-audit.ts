@@ -1,10 +1,15 @@
-// The inventory as Markdown for people who plan a move, or as JSON.
+// Formats the entries of `audit` as a Markdown report for planning a migration, or as JSON. `kubewire audit` prints the
+// result.
 
 import { groupBy, printRef, quoteFound } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
 import type { AuditEntry, HereStatus } from './audit-entry.ts'
 
-/** Prints the result of `audit` in one of the command line's formats. */
+/**
+ * Formats the entries of `audit` as Markdown tables or as JSON.
+ *
+ * @param notAudited - The skipped input, from `AuditResult`. Only the Markdown report lists it.
+ */
 export function printAudit(
   entries: readonly AuditEntry[],
   format: 'markdown' | 'json',
@@ -45,7 +50,7 @@ function isRisky({ risk }: AuditEntry): boolean {
   return risk === 'High' || risk === 'Critical'
 }
 
-/** One table; a name with several values or objects is one row for each status and value. */
+/** Prints one titled table. Entries with the same name, status and description share a row. */
 function section(title: string, entries: readonly AuditEntry[]): string {
   if (entries.length === 0) return `## ${title}\n\nNone.\n`
   const groups = groupBy(entries, ({ name, here, detail }) => JSON.stringify([name, here, detail]))

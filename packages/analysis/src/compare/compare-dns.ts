@@ -1,4 +1,6 @@
-// `dns compare`: the answers of a running server against those that the same Corefile and objects give here.
+// Implements `kubewire dns compare`. It sends sample queries to a running DNS server, and compares the replies with
+// those that dns-core computes from the same Corefile and objects. In this file, `theirs` is the running server's reply
+// and `ours` is Kubewire's.
 
 import {
   type DnsRecord,
@@ -35,20 +37,21 @@ import {
 } from './comparison.ts'
 import { type DnsQuestion, dnsQuestions, printDnsQuestion } from './dns-questions.ts'
 
-/** The world around a comparison of DNS. */
+/** The I/O that `compareDns` needs from its caller. */
 export interface DnsComparePorts {
-  /** The objects and the Corefile as they are now. */
+  /** Reads the current objects and Corefile. */
   read(): Promise<{ readonly input: Input; readonly corefile: Corefile }>
-  /** The running server's reply, or why there is none. It is called for a few queries at a time. */
+  /** Sends a query to the running server, and returns its reply or an error message. Several calls run concurrently. */
   ask(query: Query): Promise<Reply | string>
   sleep(ms: number): Promise<void>
   progress(text: string, isSlow?: boolean): void
 }
 
+/** The result of one query in one round. */
 interface Asked {
   readonly question: DnsQuestion
   readonly compared: Compared
-  /** How long the running server may go on repeating this reply from its cache. */
+  /** How long the running server may keep serving this reply from its cache. */
   readonly ttlSeconds: number
 }
 
@@ -56,6 +59,7 @@ const mostRounds = 4
 const longestWaitSeconds = 30
 const queriesAtOnce = 8
 
+/** What the comparison cannot detect. Every report lists these limitations. */
 const limits = [
   'names that the server forwards, and so its upstreams and stub domains',
   'the records in zone files, and other names than one example of each pattern of rewrite and template',
@@ -67,9 +71,11 @@ const limits = [
 ]
 
 /**
- * A difference counts once both sides repeat it, after the server's cache has expired and the objects were read again.
+ * Compares the running server's replies with Kubewire's. A difference is reported only if two consecutive rounds give
+ * the same result. Between rounds, the function waits for the server's cache to expire (at most 30 seconds) and reads
+ * the objects again.
  *
- * @throws InputError when the Corefile has no cluster zone, or the server does not serve one of them
+ * @throws InputError if the Corefile has no cluster zone, or the server does not serve one of its cluster zones
  */
 export async function compareDns(ports: DnsComparePorts, runningVersion?: string): Promise<Comparison> {
   const first = await ports.read()
@@ -115,7 +121,10 @@ function noteOn(title: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${title}: ${[...new Set(names)].join(', ')}`]
 }
 
-/** Without `given`, asks everything. */
+/**
+ * Sends one round of queries to both servers. `given` has the queries to repeat; the first round omits it and sends all
+ * sample queries.
+ */
 async function askRound(
   ports: DnsComparePorts,
   { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
@@ -167,14 +176,20 @@ async function askRound(
   }
 }
 
-/** Nothing is forwarded here, so what would be forwarded fails, or ends at an alias. */
+/**
+ * Reports whether the complete answer would need an upstream server. The simulated server does not forward, so such a
+ * query gets SERVFAIL or ends at a CNAME.
+ */
 function needsUpstream({ type, isListed }: DnsQuestion, reply: Reply): boolean {
   return (
     reply.rcode === rcode.SERVFAIL || (!isListed && type !== rrType.CNAME && reply.answer.at(-1)?.type === rrType.CNAME)
   )
 }
 
-/** The name that the table of version changes has for a difference. Both are about names made from an address. */
+/**
+ * Classifies a difference for the `shows` patterns of the known version changes, or returns an empty string. Both
+ * symptoms concern endpoint names that are derived from an IP address.
+ */
 function symptomOf(theirs: Reply, ours: Reply): string {
   const theirRecords = new Set(printData(theirs.answer))
   const lacking = printData(ours.answer).filter((line) => !theirRecords.has(line))
@@ -186,7 +201,10 @@ function symptomOf(theirs: Reply, ours: Reply): string {
     : ''
 }
 
-/** A server that is not the cluster's gets no name of a Service. */
+/**
+ * Checks that the server has the zone's SOA record, so that Service names are never sent to a server outside the
+ * cluster.
+ */
 async function checkServed(ports: DnsComparePorts, zone: string): Promise<void> {
   const reply = await ports.ask(queryOf(zone, rrType.SOA))
   if (typeof reply !== 'string' && reply.answer.some(({ type }) => type === rrType.SOA)) return
@@ -194,6 +212,10 @@ async function checkServed(ports: DnsComparePorts, zone: string): Promise<void> 
   throw new InputError(`the server does not serve the zone ${zone}: expected its SOA record, found ${found}`)
 }
 
+/**
+ * Compares two replies. `isAssumed` means that the Service's address or endpoints were inferred, so that a different
+ * answer proves nothing.
+ */
 function judgeReplies(
   question: DnsQuestion,
   theirs: Reply | string,
@@ -246,7 +268,10 @@ function printRest({ authority, additional }: Reply): string {
   return printData([...authority, ...additional]).join(', ') || 'none'
 }
 
-/** A cache keeps the letter case of an earlier query. */
+/**
+ * Prints records without their TTL and class. Owner names and SOA data are lowercased, because a cached reply keeps the
+ * letter case of an earlier query.
+ */
 function printData(records: readonly DnsRecord[]): readonly string[] {
   const folded = records.map((record) => ({ ...record, name: record.name.toLowerCase() }))
   return comparableRecords(folded, false).map((line) =>
@@ -254,7 +279,10 @@ function printData(records: readonly DnsRecord[]): readonly string[] {
   )
 }
 
-/** Records as two correct servers must agree on them: sorted, each once, and without the serial of a zone. */
+/**
+ * Prints records in a form on which two correct servers agree: sorted, without duplicates, and with the SOA serial set
+ * to 0.
+ */
 export function comparableRecords(records: readonly DnsRecord[], keepsTtl: boolean): readonly string[] {
   const lines = records.map((record) => {
     const data = record.data.kind === 'soa' ? { ...record.data, serial: 0 } : record.data

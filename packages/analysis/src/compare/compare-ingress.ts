@@ -1,4 +1,6 @@
-// `ingress compare`: the questions and the classifier of `diff`, with ingress-nginx's nginx.conf as the old side.
+// Implements `kubewire ingress compare`. It simulates sample requests against the nginx.conf of a running ingress-nginx
+// (`theirs`) and the one that Kubewire generates from the same objects (`ours`). The sample requests and the
+// classification of differences come from `diff`, with ingress-nginx as the "before" side.
 
 import { groupBy, keyOf } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -29,16 +31,17 @@ import { luaDifferences, mapDifferences, streamDifferences } from './global-sett
 import { type Circumstances, canaryVerdicts, directiveVerdict, requestVerdict } from './ingress-causes.ts'
 import { configSamples, readNginxConf, serversOf, upstreamLua, versionsOf } from './read-nginx-conf.ts'
 
-/** The running controller's nginx.conf, and its flags. */
+/** The running controller's nginx.conf, flags and version. */
 export interface IngressCompareOptions {
   readonly config: Dump
   readonly flags?: IngressOptions
   readonly runningVersion?: string
-  /** Whether the input has only some of the Ingresses, so that other hosts are to be expected. */
+  /** True if the input has only some of the Ingresses. Hosts that appear only in nginx.conf are then not compared. */
   readonly isPartial?: boolean
   readonly progress?: (text: string) => void
 }
 
+/** What the comparison cannot detect. Every report lists these limitations. */
 const limits = [
   'endpoints, load balancing, canaries, session affinity, certificates and SSL passthrough, which ingress-nginx keeps outside nginx.conf',
   'which passwords and certificate authorities are accepted',
@@ -53,7 +56,11 @@ type Askers = readonly [
   ours: (request: SimulatedRequest) => ConfigWay,
 ]
 
-/** @throws InputError when the file cannot be used, or the ConfigMap that is named is missing */
+/**
+ * Compares the running nginx.conf with Kubewire's, request by request and then in its global settings.
+ *
+ * @throws InputError if nginx.conf cannot be used, or the controller's ConfigMap is missing from the input
+ */
 export function compareIngress(
   input: Input,
   { config, flags = {}, runningVersion, isPartial, progress }: IngressCompareOptions,
@@ -112,7 +119,10 @@ function describeConfigMap(
   )
 }
 
-/** nginx.conf does not show that a backend has no endpoints, so our side must not either. */
+/**
+ * Returns Kubewire's simulated Lua without its response for a backend that has no endpoints. The running nginx.conf
+ * does not list endpoints, so both sides must assume that they exist.
+ */
 function withEndpoints(model: Model): LuaPort {
   return (code, state) => {
     const effect = modelLua(model)(code, state)
@@ -120,7 +130,10 @@ function withEndpoints(model: Model): LuaPort {
   }
 }
 
-/** The verdicts on each request from each address. */
+/**
+ * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
+ * that apply to the request.
+ */
 function compareHost(questions: HostQuestions, askers: Askers, known: Circumstances): Compared[] {
   const subject = questions.hostname
   const questionOf = (request: SimulatedRequest, address = request.clientAddress): string =>
@@ -152,7 +165,7 @@ function compareHost(questions: HostQuestions, askers: Askers, known: Circumstan
       differingDirectives(theirs.directives(), ours.directives()).filter((one) => counts(one, known))
     differencesAt.set(places, differences)
     if (differences.length > 0) return differences.map((one) => directiveVerdict(one, witness, known, theirs))
-    // No question may meet the condition, such as a method or a user agent.
+    // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
     if (rule === undefined) return same
     const told = { ...witness, running: `also has a condition on ${rule.variable}` }
@@ -160,7 +173,10 @@ function compareHost(questions: HostQuestions, askers: Askers, known: Circumstan
   })
 }
 
-/** The report states both exceptions: one among the changes of 1.13, the other among its limits. */
+/**
+ * Reports whether a directive difference should be listed. The report already covers the two exceptions: the
+ * X-Original-Forwarded-Host header under the changes of 1.13, and `real_ip` with SSL passthrough under its limitations.
+ */
 function counts({ name, running }: DirectiveDifference, { options }: Controller): boolean {
   if (name.endsWith(' x-original-forwarded-host')) return running !== notSet
   return !(options.sslPassthrough && name.includes('real_ip'))

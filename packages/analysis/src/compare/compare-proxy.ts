@@ -1,4 +1,5 @@
-// `proxy compare`: packets through a node's saved rules, and through the rules that the same objects give here.
+// Implements `kubewire proxy compare`. It simulates sample packets against the iptables or nftables rules saved from a
+// node (`theirs`) and the rules that Kubewire generates from the same objects (`ours`).
 
 import {
   buildNftTable,
@@ -42,23 +43,26 @@ import { isSameFate, printFate } from './packet-fate.ts'
 import { type AddressRange, iptablesSide, nftablesSide, type PacketAnswer, type ProxySide } from './proxy-sides.ts'
 import { readRules } from './read-rules.ts'
 
-/** The saved rules, the node that they are from, and how its proxy is configured. */
+/** The saved rules, the node that they come from, and the configuration of that node's kube-proxy. */
 export interface ProxyCompareOptions extends ProxySettings {
   readonly rules: Dump
-  /** The file that `configuration` is from. */
+  /** The name of the file that `configuration` was read from, for the report. */
   readonly configFile?: string
   readonly runningVersion?: string
-  /** Whether the input has only some of the Services, so that rules for others are to be expected. */
+  /**
+   * True if the input has only some of the Services. Destinations that appear only in the saved rules are then not
+   * compared.
+   */
   readonly isPartial?: boolean
   readonly progress?: (text: string) => void
 }
 
-/** Where packets are sent. */
+/** The destination of a sample packet. */
 interface Destination {
   readonly protocol: string
   readonly ip: Ip
   readonly port: number
-  /** As `printRef` names it; absent if only the saved rules know the destination. */
+  /** The Service, formatted by `printRef`. Absent if the destination appears only in the saved rules. */
   readonly service?: string
 }
 
@@ -66,6 +70,7 @@ interface Client extends Pick<Packet, 'entry' | 'source' | 'inInterface'> {
   readonly name: string
 }
 
+/** What the comparison cannot detect. Every report lists these limitations. */
 const limits = [
   'the rules of other programs, such as a CNI or a firewall',
   'health check node ports, the bit that marks packets for masquerading, sync periods, connection tracking and sysctls',
@@ -73,9 +78,10 @@ const limits = [
 ]
 
 /**
- * Without a configuration, the mode is that of the saved rules.
+ * Compares the saved rules with Kubewire's, for IPv4 and IPv6. If `options` has no configuration, the proxy mode is
+ * taken from the format of the saved rules.
  *
- * @throws InputError when the rules cannot be used, ArgumentError when the input does not have the Node
+ * @throws InputError if the rules cannot be used, ArgumentError if the Node is not in the input
  */
 export function compareProxy(input: Input, options: ProxyCompareOptions): Comparison {
   const running = readRules(options.rules)
@@ -160,7 +166,7 @@ function compareFamily(
 
 const loopback = parseIp('127.0.0.1') as Ip
 
-/** The front ends of every Service port, and whatever else the saved rules translate. */
+/** Returns the addresses of every Service port, and any other destination that the saved rules translate. */
 function destinationsOf(
   ports: readonly PortView[],
   running: ProxySide | undefined,
@@ -186,6 +192,7 @@ function destinationsOf(
   ]
 }
 
+/** Returns the standard packet sources: a Pod on the node, the node itself, and a client outside the cluster. */
 function clientsOf(node: Node, { family, detector }: ProxyOptions, nodeIp: Ip | undefined): readonly Client[] {
   const ownNetwork = node.spec?.podCIDRs?.map((text) => parseCidr(text)).find((cidr) => cidr?.family === family)
   const podNetwork = ownNetwork ?? (detector?.kind === 'cidr' ? detector.cidr : undefined)
@@ -202,12 +209,16 @@ function outsider(source: Ip, name = source.text): Client {
   return { name, entry: 'arriving', source, inInterface: 'uplink0' }
 }
 
-/** Both ends of each range: if one side allows more, an end of its range shows it. */
+/**
+ * Returns a client at the first and last address of each source range. If one side allows a wider range, one of these
+ * clients gets different results.
+ */
 function clientsAround(ranges: readonly AddressRange[], family: IpFamily): readonly Client[] {
   const ends = ranges.flatMap(({ first, last }) => [ipOf(family, first), ipOf(family, last)])
   return [...new Map(ends.map((ip) => [ip.text, outsider(ip)])).values()]
 }
 
+/** Describes how two results differ, or returns undefined if they agree. */
 function causeOf(theirs: PacketAnswer, ours: PacketAnswer): string | undefined {
   if (isSameFate(theirs.fate, ours.fate))
     return theirs.affinitySeconds === ours.affinitySeconds ? undefined : 'other session affinity'

@@ -1,69 +1,70 @@
-// The result of a `compare` command: what a running program does, against what Kubewire does with the same objects.
+// The result that `dns compare`, `proxy compare` and `ingress compare` share. Each command runs samples (queries,
+// packets or requests) against a running program or its output, and against Kubewire with the same objects.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
 import { type Advice, adviceOf } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 
-/** What a running program has written. */
+/** A file that a running program produced, such as nginx.conf or the output of `iptables-save`. */
 export interface Dump {
   readonly text: string
   readonly fileName: string
 }
 
-/** One question with both answers. */
+/** One sample query, packet or request (`question`), with the results of the running program and of Kubewire. */
 export interface Witness {
-  /** The host or Service that it is about. */
+  /** The host or Service that the sample is addressed to. */
   readonly subject?: string | undefined
   readonly question: string
   readonly running: string
   readonly kubewire: string
 }
 
-/** Why some answers differ, or cannot be compared. */
+/** Why the results of a sample differ or cannot be compared. */
 export interface Cause {
   readonly cause: string
-  /** For an intended difference: its entry in the documentation. */
+  /** The documentation link, if the difference is intended. */
   readonly intended?: string
-  /** For a known difference between versions: what the running one does. */
+  /** How the running version behaves, if a known change between versions explains the difference. */
   readonly known?: string
   readonly fix?: string
 }
 
-/** The verdict on one question. */
+/** The result of comparing one sample. */
 export type Compared = { readonly verdict: 'same' } | Disagreement
 
 interface Disagreement extends Cause {
   readonly verdict: 'different' | 'not compared'
   readonly witness: Witness
-  /** The changes that `known` describes. */
+  /** The version changes that `known` describes. */
   readonly explainedBy?: readonly VersionChange[]
 }
 
-/** The questions that share a cause. */
+/** The samples that differ, or cannot be compared, for the same cause. */
 export interface CauseGroup extends Cause {
   readonly witnesses: readonly Witness[]
 }
 
 /** The result of a `compare` command. */
 export interface Comparison {
-  /** What is counted. */
+  /** The kind of sample that `counts` counts. */
   readonly unit: 'queries' | 'packets' | 'requests'
   readonly counts: { readonly same: number; readonly different: number; readonly notCompared: number }
   readonly different: readonly CauseGroup[]
   readonly notCompared: readonly CauseGroup[]
-  /** What no comparison of this kind can show. */
+  /** The differences that this command can never detect. */
   readonly limits: readonly string[]
-  /** The configuration and version that were used, and what was assumed or left out. */
+  /** Notes on which configuration and version were used, and on what was assumed or skipped. */
   readonly read: readonly string[]
-  /** What has changed since the running version, as far as it matters here. */
+  /** The behaviour changes since the running version that affect this input. */
   readonly changes: readonly Advice[]
 }
 
-/** The verdict on answers that agree. */
+/** The result for a sample on which both sides agree. */
 export const same: Compared = { verdict: 'same' }
 
-/** Names a difference as one between versions, if there are changes that explain it. */
+/** Returns the fields that attribute a difference to these version changes, or no fields if the list is empty. */
 export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
   const advice = changes.map((change) => adviceOf(change))
   if (advice.length === 0) return {}
@@ -74,13 +75,17 @@ export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, '
   }
 }
 
+/** The advice for an unintended difference that has no more specific fix. */
 const usualFixes = {
   queries: 'check that the server has loaded this Corefile, and sees the same objects',
   packets: "save the rules again, and pass the node's configuration with --config",
   requests: "check that nginx.conf is current and from the usual template, and pass the controller's flags",
 } as const
 
-/** Counts the questions and groups the verdicts by cause, the most frequent first. One question can have several causes. */
+/**
+ * Counts the results and groups them by cause, the most frequent first. A sample that differs for several causes is
+ * counted once, but appears in each group.
+ */
 export function comparisonOf(
   unit: Comparison['unit'],
   verdicts: readonly Compared[],
@@ -123,10 +128,13 @@ export function comparisonOf(
   }
 }
 
-/** The Services, as `printRef` names them, whose address or endpoints are guessed because the input has none. */
+/**
+ * Returns the Services, formatted by `printRef`, whose cluster IP or endpoints were inferred because the input lacks
+ * them.
+ */
 export function assumedServices({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code.startsWith('CLI_ASSUMED_')).map(({ object }) => printRef(object)))
 }
 
-/** The cause of a difference at one of `assumedServices`. */
+/** The reason for not comparing a Service that `assumedServices` returns. */
 export const assumedCause = 'the input lacks the cluster IP or the EndpointSlices of the Service'

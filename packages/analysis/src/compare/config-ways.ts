@@ -1,5 +1,6 @@
-// The way of a request through an nginx configuration, read from the configuration alone. Both sides of
-// `ingress compare` are read by this code, so neither is favoured by what only a model knows.
+// Simulates a request against a parsed nginx.conf, and extracts its outcome, access checks and directives. `ingress
+// compare` reads both configurations with this code, so Kubewire's side does not benefit from information that only its
+// model has.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import {
@@ -19,27 +20,31 @@ import type { Demand } from '../engine/client.ts'
 import { type Directives, directivesAt, type Levels } from './directives.ts'
 import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 
-/** The way of one request, and why it may not be the true one. */
+/** How one nginx configuration handles one request. */
 export interface ConfigWay {
   readonly way: Way
   readonly outcome: Trace['outcome']
+  /** Why the simulation may be wrong, such as custom Lua code. Undefined if the result is reliable. */
   readonly doubt: string | undefined
-  /** The Ingress of its location. */
+  /** The Ingress that the matched location belongs to. */
   readonly owner: ObjectRef | undefined
-  /** Equal for requests whose `directives` are. */
+  /** A cache key: requests with the same key have the same `directives`. */
   readonly place: string
   readonly directives: () => Directives
-  /** The `if` blocks of snippets on its way that can end or divert a request, whether or not they took this one. */
+  /**
+   * The `if` blocks from snippets in the matched server and locations that can end or divert a request, whether or not
+   * this request met their condition.
+   */
   readonly snippetRules: readonly SnippetRule[]
 }
 
-/** The text may hold a token, so only the variable is printed. */
+/** One action of a snippet's `if` block. `text` may contain a secret token, so reports print only `variable`. */
 interface SnippetRule {
   readonly variable: string
   readonly text: string
 }
 
-/** The port on which the default server takes a scheme. It need not be the one that clients use. */
+/** Returns the port on which the default server listens for a scheme. Clients may reach it through a different port. */
 export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https'): number {
   const fallback = serversOf(nodes).find(({ children }) => inForce([children], 'server_name')[0]?.args[0] === '_')
   const listen = inForce([fallback?.children ?? []], 'listen').find(
@@ -48,7 +53,10 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
   return Number(/(?:^|:)(\d+)$/.exec(listen?.args[0] ?? '')?.[1] ?? (scheme === 'https' ? 443 : 80))
 }
 
-/** Asks a configuration as a client that has every credential; the way says which of them it needed. */
+/**
+ * Returns a function that simulates requests against a configuration. The simulated client passes every authentication
+ * check, and the result lists the credentials that were required.
+ */
 export function configAsker(written: readonly SourceNode[], lua: LuaPort): (request: SimulatedRequest) => ConfigWay {
   const http = httpLevel(written).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
   const nodes = inForce([written], 'http').map((node) => ({ ...node, children: http }))
@@ -87,7 +95,7 @@ export function configAsker(written: readonly SourceNode[], lua: LuaPort): (requ
   }
 }
 
-/** Those that act on this request, and on its subrequests. */
+/** Returns the directives that affect this request and its auth and mirror subrequests. */
 function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives {
   const all = [...directivesAt(levels)]
   if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
@@ -103,7 +111,10 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
   return limit === '0' ? found : found.set('global-rate-limit', limit)
 }
 
-/** Not a directive of nginx: the simulator passes it, and `certificateDemands` reads it. */
+/**
+ * A pseudo-directive that replaces the `if` which checks the subject of a client certificate. The simulator ignores it,
+ * so the request continues, and `certificateDemands` reports it as a requirement.
+ */
 const nameCheck = 'certificate_name'
 
 function withoutNameCheck(node: SourceNode): SourceNode {
@@ -156,6 +167,7 @@ function certificateDemands({ scheme }: SimulatedRequest, levels: Levels): reado
   return isRequired ? [{ kind: 'client certificate', accepts: ['a certificate'] }] : []
 }
 
+/** Returns the password and external authentication checks that the request had to pass. */
 function loginDemands({ steps, variables }: Trace, levels: Levels, satisfiesAny: boolean): readonly Demand[] {
   const checks = steps.filter(({ phase }) => phase === 'access')
   if (satisfiesAny && checks.some(({ node }) => node?.name === 'allow')) return []
@@ -168,7 +180,10 @@ function loginDemands({ steps, variables }: Trace, levels: Levels, satisfiesAny:
   return [...demands, { kind: 'external authentication', accepts: [url] }]
 }
 
-/** With `auth-keepalive`, the URL names an upstream block in place of the host. */
+/**
+ * Returns the URL that the auth or mirror location at `path` calls. With `auth-keepalive`, the URL names an `upstream`
+ * block, which is resolved back to the host.
+ */
 function subrequestUrl(levels: Levels, path: string | undefined): string {
   const location = locationNamed(levels, path)
   const target = inForce([location], 'set').findLast(({ args }) => /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''))
@@ -182,15 +197,21 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
   )
 }
 
-/** The port is empty where it comes from the PROXY protocol. */
+/**
+ * Removes the scheme's default port from a URL. Also removes an empty port, which results when nginx takes the port
+ * from the PROXY protocol.
+ */
 function withoutUsualPort(url: string): string {
   return url.replace(/^(http:\/\/[^/]+):(?:80)?(?=[/?]|$)|^(https:\/\/[^/]+):(?:443)?(?=[/?]|$)/, '$1$2')
 }
 
-/** The conditions that the template of ingress-nginx writes by itself. */
+/** Matches the `if` conditions that come from the ingress-nginx template rather than from a snippet. */
 const templateCondition = /^\$(?:block_ua|block_ref|cors = \w+|uri = \/)$/
 
-/** The `http` level can have no `if`, and is as long as there are hosts. */
+/**
+ * Collects the actions of snippets' `if` blocks. Skips the `http` block, which cannot contain `if` and grows with the
+ * number of hosts.
+ */
 function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
   return levels.flat().flatMap(({ name, args, children }) => {
     if (name !== 'if' || templateCondition.test(args.join(' '))) return []
@@ -200,6 +221,7 @@ function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
   })
 }
 
+/** Returns why the simulation of a request is unreliable, or undefined if it is reliable. */
 function doubtOf({ outcome, steps, unknownVariables }: Trace, levels: Levels): string | undefined {
   if (steps.some(({ fact }) => fact === 'unknown-regex')) return 'a regular expression cannot be evaluated'
   const scripts = ['rewrite', 'access'].flatMap((phase) =>

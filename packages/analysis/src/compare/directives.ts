@@ -1,28 +1,36 @@
-// The directives in force at one place of an nginx configuration, in a form that both controllers write alike.
-// Every directive counts unless it is listed here, so those of snippets and custom templates do too.
+// Collects the directives that apply in one nginx context, and normalizes them so that `ingress compare` can compare
+// ingress-nginx with Kubewire. Every directive is compared unless this file excludes it, including those from snippets
+// and custom templates.
 
 import { groupBy } from '@kubewire/kube-model'
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { inForce } from '@kubewire/nginx-gen/internal'
 import { oncePer } from '../input/knows.ts'
 
-/** The blocks around a place, the outermost first. */
+/** The contents of nested blocks, outermost first: for example `http`, `server`, `location`. */
 export type Levels = readonly (readonly SourceNode[])[]
 
-/** Values by name, such as `client_max_body_size` or `proxy_set_header host`. */
+/**
+ * Directive values by name. Directives that set a header include it in the name: `client_max_body_size`,
+ * `proxy_set_header host`.
+ */
 export type Directives = ReadonlyMap<string, string>
 
+/** The names of the directives that are not compared. */
 const leftOut = [
-  // The simulated requests show their effect.
+  // The simulated requests already show the effect of these directives.
   /^(?:server|server_name|location|if|set|set_(?!real_ip)\w+|rewrite|return|allow|deny|satisfy|\w+_pass|mirror)$/,
   /^(?:auth_request|auth_digest\w*|certificate_name)$/,
-  // Definitions, and files that each controller names in its own way.
+  // Definitions, Lua code, and files that the two controllers name differently.
   /^(?:map|geo\w*|upstream|include|fastcgi_param)$|lua|_(?:zone|path|user_file|certificate|certificate_key|crl)$/,
   // Logs, tracing and tuning.
   /^(?:aio|tcp_no|resolver|reset_timedout|uninitialized|opentelemetry|log_)|_log$|_hash_/,
 ]
 
-/** Values that mean the same as no directive. `server_tokens` stands for the Server header, and our HSTS for upstream's Lua. */
+/**
+ * Directives that are treated as absent, mostly because they restate a default. The Server header is compared through
+ * `server_tokens` instead. Kubewire's HSTS header is skipped because ingress-nginx sets it in Lua.
+ */
 const implied = [
   /^(?:ssl_early_data|ssl_reject_handshake|server_name_in_redirect|proxy_intercept_errors|modsecurity|http2) off$/,
   /^(?:grpc_\w+_timeout 60s|http2_max_concurrent_streams 128|proxy_ssl_session_reuse on|default_type text\/html)$/,
@@ -32,7 +40,8 @@ const implied = [
   /^error_page 401 = @(?:signin-)?[\da-f]+$/,
 ]
 
-// The `http` level is as long as there are hosts. CORS headers stand in `if` blocks.
+// Returns the directives of one block that are compared, including the CORS headers inside its `if` blocks. Cached,
+// because the `http` block grows with the number of hosts.
 const comparedIn = oncePer((level: readonly SourceNode[]) =>
   level
     .flatMap((node) => (node.name === 'if' ? node.children.filter(({ name }) => name.startsWith('more_')) : node))
@@ -41,7 +50,10 @@ const comparedIn = oncePer((level: readonly SourceNode[]) =>
 
 const isImplied = oncePer((node: SourceNode) => implied.some((pattern) => pattern.test(printNode(node))))
 
-/** An inner block replaces the directives of one name, except those of headers-more and ModSecurity's rules. */
+/**
+ * Returns the normalized directives that apply in the innermost block. An inner block overrides outer directives of the
+ * same name, except that headers-more directives and ModSecurity rules accumulate.
+ */
 export function directivesAt(levels: Levels): Directives {
   const own = levels.map(comparedIn)
   const entries = [...groupBy(own.flat(), ({ name }) => name)]
@@ -64,7 +76,7 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
   if (name === 'limit_req' || name === 'limit_conn')
     return [[name, [...rest, ...zoneOf(node, levels.slice(0, 1))].join(' ')]]
   if (name === 'ssl_dhparam' || name === 'ssl_session_ticket_key') return [[name, 'a file']]
-  // Without parameters, nginx offers no DHE cipher.
+  // Without `ssl_dhparam`, nginx offers no DHE cipher.
   if (name === 'ssl_ciphers' && inForce(levels, 'ssl_dhparam').length === 0)
     return [[name, first.replaceAll(/:DHE-[\w-]+/g, '')]]
   if (name !== 'listen') return [[name, printNode(node).slice(name.length + 1)]]
@@ -72,7 +84,10 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
   return [[name, socket], ...(rest.includes('http2') ? [['http2', 'on'] as const] : [])]
 }
 
-/** The rate, key and exempt clients of a limit, in place of the generated name of its zone. */
+/**
+ * Returns the rate, key and exempt clients of a `limit_req` or `limit_conn`. They replace the zone's generated name,
+ * which differs between the controllers.
+ */
 function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly string[] {
   const prefix = `zone=${zone.replace('zone=', '')}:`
   const [key = '', , ...rate] =
@@ -83,23 +98,26 @@ function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly
   return [...rate, `by ${inForce([map?.children ?? []], '0')[0]?.args[0] ?? key}`, ...ranges.sort()]
 }
 
-/** A directive or block on one line. */
+/** Prints a directive or block on one line. */
 export function printNode({ name, args, children }: SourceNode): string {
   const block = children.length === 0 ? [] : [`{ ${children.map(printNode).join('; ')} }`]
   return [name, ...args, ...block].join(' ').replaceAll(/\s+/g, ' ').trim()
 }
 
-/** A name with both values. */
+/** A directive or setting whose value differs between the running controller and Kubewire. */
 export interface DirectiveDifference {
   readonly name: string
   readonly running: string
   readonly kubewire: string
 }
 
-/** Stands for a directive that one side lacks. */
+/** The value that a report shows for a directive that one side lacks. */
 export const notSet = 'not set'
 
-/** The names whose values differ. What is sent to a backend may hold a token, and so may a map, so those are not printed. */
+/**
+ * Returns the directives whose values differ. Values that may contain a secret token, such as headers sent to a backend
+ * and the entries of a map, are hidden.
+ */
 export function differingDirectives(running: Directives, ours: Directives): readonly DirectiveDifference[] {
   return [...new Set([...running.keys(), ...ours.keys()])].flatMap((name) => {
     if (running.get(name) === ours.get(name)) return []

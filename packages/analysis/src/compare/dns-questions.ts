@@ -1,5 +1,5 @@
-// What `dns compare` asks: every name and type that the cluster zones list, the reverse names of their addresses,
-// names that are almost right, every Service, and the names that the Corefile spells out.
+// Chooses the sample queries of `dns compare`: the records of the cluster zones, the reverse names of their addresses,
+// similar names that should not exist, every Service, and the names that appear in the Corefile.
 
 import { type DnsRecord, type ListedZone, rrType, typeName } from '@kubewire/dns-core'
 import { type CorefileBlock, type Directive, parseZones } from '@kubewire/dns-core/corefile'
@@ -7,24 +7,27 @@ import { parseIp, printRef, refOf, type Service } from '@kubewire/kube-model'
 import type { MountedFiles } from '../input/cluster-dns.ts'
 import { regexExample } from '../layers/regex-example.ts'
 
-/** One query. */
+/** One sample query. */
 export interface DnsQuestion {
   readonly name: string
   readonly type: number
-  /** The Service that it is about, as `printRef` names it. */
+  /** The Service that the name belongs to, formatted by `printRef`. */
   readonly service?: string
-  /** Whether a zone lists its answer. The others are asked only if the cluster's objects decide them. */
+  /**
+   * True if the answer is a record of a cluster zone. Other queries are sent only if Kubewire can answer them without
+   * an upstream server.
+   */
   readonly isListed: boolean
-  /** Whether a Service or the Corefile has this name, so that the report says if it is not asked. */
+  /** True if the name comes from a Service or the Corefile. The report lists such a name if its query is skipped. */
   readonly isWritten?: boolean
 }
 
-/** `A tea.shop.svc.cluster.local.` */
+/** Prints a query, for example `A tea.shop.svc.cluster.local.` */
 export function printDnsQuestion({ name, type }: DnsQuestion): string {
   return `${typeName(type)} ${name}`
 }
 
-/** The questions about some zones, each once. */
+/** Returns the sample queries for the given zones, Services and Corefile, without duplicates. */
 export function dnsQuestions(
   zones: readonly ListedZone[],
   services: readonly Service[],
@@ -67,6 +70,9 @@ function serviceQuestion(service: Service, domain: string): DnsQuestion {
   }
 }
 
+/**
+ * Returns queries for the names in a plugin's arguments. A regular expression is replaced by one name that matches it.
+ */
 function directiveQuestions(
   { name: { text: plugin }, args, block = [] }: Directive,
   files: MountedFiles,
@@ -105,7 +111,10 @@ function wordQuestions(word: string, types: readonly number[]): readonly DnsQues
   return name === undefined ? [] : types.map((type) => ({ name, type, isListed: false, isWritten }))
 }
 
-/** A name has a dot or a port, which tells it from a keyword. */
+/**
+ * Returns the fully qualified domain name in a Corefile token, if it has one. Requires a dot or a port, to distinguish
+ * names from keywords.
+ */
 function nameIn(word: string): string | undefined {
   const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(word)?.[1]
   return name === undefined || name.length + absent.length > 250 ? undefined : `${name.toLowerCase()}.`
@@ -125,8 +134,13 @@ function zoneQuestions({ zone, records }: ListedZone): readonly DnsQuestion[] {
   return [...ofZone, ...records.flatMap((record) => recordQuestions(record, zone))]
 }
 
+/** A label that no real name is expected to contain. */
 const absent = 'kubewire-absent'
 
+/**
+ * Returns the query for a Service's record, and queries for related names and types, most of which should have no
+ * answer.
+ */
 function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonly DnsQuestion[] {
   const [kind, namespace, serviceName, ...below] = name
     .slice(0, -zone.length - 1)
@@ -150,7 +164,7 @@ function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonl
       : [near(name, type === rrType.A ? rrType.AAAA : rrType.A), near(`_${absent}._tcp.${name}`, rrType.SRV)]),
     near(inNamespace.toUpperCase(), rrType.A),
     near(`${absent}.${inNamespace}`, rrType.A),
-    // What a search list makes of an external name.
+    // An external name after a Pod's resolver has appended a search domain.
     near(`${absent}.example.org.${inNamespace}`, rrType.A),
     near(`192-0-2-1.${namespace}.pod.${zone}`, rrType.A),
   ]

@@ -1,4 +1,5 @@
-// What `ingress compare` checks beside the hosts: TCP and UDP ports, maps, and the settings in the Lua of older versions.
+// The checks of `ingress compare` that do not belong to one host: TCP and UDP ports, `map` and `geo` blocks, and the
+// settings that older ingress-nginx versions embed in Lua.
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
 import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
@@ -11,7 +12,10 @@ type Config = readonly SourceNode[]
 const luaKeys = ['use-forwarded-headers', 'http-redirect-code', 'hsts'] as const
 const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as const
 
-/** Since 1.12 these settings are in another file. */
+/**
+ * Compares the settings in the running `init_by_lua_block` with Kubewire's. Returns nothing for ingress-nginx 1.12 and
+ * later, which keeps them outside nginx.conf.
+ */
 export function luaDifferences(running: Config, { translation, options }: Controller): readonly DirectiveDifference[] {
   const { settings } = translation.value
   const code = inForce([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
@@ -32,12 +36,15 @@ export function luaDifferences(running: Config, { translation, options }: Contro
   ].filter((one) => one.running !== one.kubewire)
 }
 
-/** The blocked user agents and referers, and the variables that both sides define. */
+/**
+ * Compares the maps of blocked user agents and referers, and the `map` and `geo` variables that both configurations
+ * define.
+ */
 export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
   const mapsOf = (config: Config): Config => ['map', 'geo'].flatMap((name) => inForce([httpLevel(config)], name))
   const shared = (config: Config, other: Config): ReadonlyMap<string, string> => {
     const names = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(({ args }) => args.at(-1))])
-    // Each side computes these in its own way.
+    // The two controllers compute these variables differently, so their definitions are not comparable.
     for (const name of ['$slashless_uri', '$forwarded_for_proxy_protocol', '$full_x_forwarded_for', '$loggable'])
       names.delete(name)
     const maps = mapsOf(config).filter(({ args }) => names.has(args.at(-1)))
@@ -46,7 +53,10 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
   return differingDirectives(shared(running, ours), shared(ours, running))
 }
 
-/** One for each port whose Service or directives differ. Our listeners for passthrough and Gateways take no part. */
+/**
+ * Returns a difference for each TCP or UDP port whose Service or directives differ. Kubewire's additional listeners for
+ * SSL passthrough and Gateways are ignored.
+ */
 export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
   const backends = new Map(
     stream.map(({ protocol, port, service, servicePort }) => [
@@ -59,6 +69,7 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
   return differingDirectives(theirs, new Map(mine))
 }
 
+/** Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. */
 function streamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const ports = new Map<string, string>()
   for (const { children } of inForce([inForce([config], 'stream')[0]?.children ?? []], 'server')) {

@@ -1,4 +1,5 @@
-// Why the two sides of `ingress compare` differ, and what to do about it.
+// Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
+// to fix it. `theirs` and `old` refer to the running ingress-nginx; `ours` and `now` refer to Kubewire.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
@@ -14,7 +15,7 @@ import { type Compared, knownAs, type Witness } from './comparison.ts'
 import type { ConfigWay } from './config-ways.ts'
 import type { DirectiveDifference } from './directives.ts'
 
-/** Our side, and the changes since the running version with the Ingresses that they affect. */
+/** Kubewire's view of the input, and the changes since the running version, each with the Ingresses that it affects. */
 export interface Circumstances extends Controller {
   readonly input: Input
   readonly changes: ReadonlyMap<VersionChange, readonly string[]>
@@ -23,7 +24,7 @@ export interface Circumstances extends Controller {
 const stricter = 'docs/compat/ingress-nginx.md#stricter'
 const improvements = 'docs/compat/ingress-nginx.md#improvements'
 
-/** The verdict on a request whose answers differ. */
+/** Determines why the two controllers handle a request differently. */
 export function requestVerdict(
   judged: JudgedRequest,
   theirs: ConfigWay,
@@ -87,7 +88,10 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Contr
   return annotations?.[`${translation.value.options.annotationsPrefix}/canary`] === 'true'
 }
 
-/** The documented improvements that show in a directive: a canary's settings, lost error pages and a repeated header. */
+/**
+ * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
+ * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
+ */
 function isImprovement(name: string, { owner, way, directives }: ConfigWay, known: Controller): boolean {
   if (name.startsWith('error_page')) return Boolean(way.answer.details?.['sign-in page']) && !directives().has(name)
   const isGlobalHeader = known.translation.value.global.requestHeaders.some(
@@ -96,6 +100,10 @@ function isImprovement(name: string, { owner, way, directives }: ConfigWay, know
   return isCanary(owner, known) || (isGlobalHeader && directives().get(name)?.includes('; ') === true)
 }
 
+/**
+ * Returns the error for which ingress-ts rejects `owner`. Without an owner, looks for a rejected Ingress that claims
+ * `host`.
+ */
 function rejectionOf(
   host: string,
   owner: ObjectRef | undefined,
@@ -111,7 +119,10 @@ function rejectionOf(
   )
 }
 
-/** The settings without which an Ingress or one of its values is not accepted. The webhook's changes no answer. */
+/**
+ * Returns the version changes that affect an Ingress, which needs their settings for all its values to be accepted.
+ * Omits `strict-validate-path-type`, which affects only the admission webhook and no response.
+ */
 function neededBy(ingress: ObjectRef | undefined, changes: Circumstances['changes']): readonly VersionChange[] {
   return [...changes.keys()].filter(
     (one) =>
@@ -146,6 +157,10 @@ function causeOf(
   return upstreamOf(theirs) === upstreamOf(ours) ? 'another rewrite' : 'another backend'
 }
 
+/**
+ * The ConfigMap keys, annotations or flags to check when a directive differs, where the directive's name does not
+ * suggest them.
+ */
 const keyOfDirective = new Map([
   ['client_max_body_size', 'proxy-body-size'],
   ['listen', 'use-proxy-protocol, --http-port and --https-port'],
@@ -155,7 +170,7 @@ const keyOfDirective = new Map([
   ['limit_req', 'limit-rps and limit-rpm'],
 ])
 
-/** The verdict on a directive or setting that differs. */
+/** Determines why a directive or setting differs, and which ConfigMap key to check. */
 export function directiveVerdict(
   { name, ...values }: DirectiveDifference,
   asked: Pick<Witness, 'subject' | 'question'>,
@@ -176,7 +191,10 @@ export function directiveVerdict(
   }
 }
 
-/** nginx.conf has no endpoints, so the objects show this. */
+/**
+ * Reports each path where only the canary has endpoints: ingress-nginx answers 503, and ingress-ts uses the canary.
+ * This is derived from the objects, because nginx.conf does not list endpoints.
+ */
 export function canaryVerdicts(model: Model): readonly Compared[] {
   const backends = backendsByName(model)
   return model.servers.flatMap(({ host, locations }) =>

@@ -1,12 +1,16 @@
-// What becomes of a packet, in a form in which two sets of rules can be compared.
+// Summarizes a packet simulation as a probability distribution of outcomes, so that `proxy compare` can compare two
+// rulesets whose chains differ.
 
 import type { Outcome } from '@kubewire/iptables-gen'
 import { joinHostPort } from '@kubewire/kube-model'
 
-/** Each end that a packet can meet, with its probability: `10.244.1.11:8080 masqueraded`, `drop`, `untouched`. */
+/**
+ * The probability of each possible outcome of a packet. Keys look like `10.244.1.11:8080 masqueraded`, `drop` or
+ * `untouched`.
+ */
 export type Fate = ReadonlyMap<string, number>
 
-/** Adds up the outcomes of a simulation that end alike. */
+/** Sums the probabilities of the simulated branches that have the same outcome. */
 export function fateOf(outcomes: readonly Pick<Outcome, 'verdict' | 'packet' | 'probability' | 'rejectsWith'>[]): Fate {
   const fate = new Map<string, number>()
   for (const { verdict, packet, probability, rejectsWith } of outcomes) {
@@ -18,12 +22,12 @@ export function fateOf(outcomes: readonly Pick<Outcome, 'verdict' | 'packet' | '
   return fate
 }
 
-/** The kernel keeps probabilities in 31 bits. */
+/** Reports whether two distributions are equal, allowing for rounding: the kernel stores probabilities in 31 bits. */
 export function isSameFate(a: Fate, b: Fate): boolean {
   return a.size === b.size && [...a].every(([end, chance]) => Math.abs(chance - (b.get(end) ?? -1)) < 1e-6)
 }
 
-/** `10.244.1.11:8080 50%, 10.244.1.12:8080 50%` */
+/** Prints a distribution, for example `10.244.1.11:8080 50%, 10.244.1.12:8080 50%`. */
 export function printFate(fate: Fate): string {
   const ends = [...fate].map(([end, chance]) =>
     fate.size === 1 ? end : `${end} ${Number((chance * 100).toFixed(3))}%`,
