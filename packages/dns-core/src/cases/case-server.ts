@@ -3,6 +3,7 @@
 
 import { type EdnsOption, queryOf } from '../message/query.ts'
 import { classNumber, typeNumber } from '../message/record-types.ts'
+import { Buffer } from '../wire/buffer.ts'
 import { encodeQuery } from '../wire/encode-query.ts'
 import type { SeenReply } from './compare-reply.ts'
 import type { DnsCase, DnsCaseQuery, DnsCaseStep } from './dns-case.ts'

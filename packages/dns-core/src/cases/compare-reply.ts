@@ -5,6 +5,7 @@
 import type { Edns } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { rcodeName, rrType } from '../message/record-types.ts'
+import { Buffer } from '../wire/buffer.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { parseRecord } from '../zone/parse-record.ts'
 import { printRecord } from '../zone/print-record.ts'

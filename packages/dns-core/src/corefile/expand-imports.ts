@@ -145,6 +145,7 @@ function importOne(target: Token, expansion: Expansion): readonly Source[] {
   }
   return found.flatMap(({ file, text }) => {
     if (within.has(file) || ++expansion.fileCount > maxFiles) {
+      // CoreDNS also prints the snippet limit in this message.
       expansion.problems.push(corefileProblem(`maximum file import depth (${maxSnippets}) exceeded`, target))
       return []
     }

@@ -4,6 +4,7 @@
 
 import type { Name } from '../message/name.ts'
 import { rrType, typeNumber } from '../message/record-types.ts'
+import { Buffer } from '../wire/buffer.ts'
 import { writeName } from '../wire/compress.ts'
 import { readName } from '../wire/reader.ts'
 import { unescapeText } from './words.ts'

@@ -1,5 +1,7 @@
 // Parses and prints the zone-file text of LOC records (RFC 1876), for parse-record.ts and print-record.ts.
 
+import { Buffer } from '../wire/buffer.ts'
+
 /** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseLocationText(words: readonly string[]): Uint8Array | undefined {
   const reader = { words, at: 0 }
