@@ -1,4 +1,5 @@
-// The flags of CoreDNS as a table, and what they say.
+// Defines and parses the command-line flags for main.ts: those of CoreDNS, plus `-udp-backend`, `-workers` and
+// `-extension`.
 
 import { type FlagTable, type ParsedFlags, parseFlags } from '@kubewire/daemon-kit'
 
@@ -24,10 +25,10 @@ const table = {
   'log-format': { kind: 'string', default: 'text', help: 'Log format (text or json)' },
 } as const satisfies FlagTable
 
-/** The table, for the usage text. */
+/** The flag definitions, from which the usage text is printed. */
 export const flagTable: FlagTable = table
 
-/** What the command line says. */
+/** The values of the command-line flags. */
 export interface CorednsFlags {
   readonly conf: string
   readonly defaultPort: number
@@ -36,14 +37,14 @@ export interface CorednsFlags {
   readonly isQuiet: boolean
   readonly isVersion: boolean
   readonly isJsonLog: boolean
-  /** Not checked yet. */
+  /** The raw value of `-udp-backend`. `chooseUdpBackend` validates it. */
   readonly udpBackend: string
   readonly workers: number
-  /** Empty without one. */
+  /** The path of `-extension`, or an empty string. */
   readonly extension: string
 }
 
-/** Reads a command line; `parsed` holds problems and further arguments. */
+/** Parses the command line. `parsed` contains the parse errors and the positional arguments. */
 export function readFlags(argv: readonly string[]): { flags: CorednsFlags; parsed: ParsedFlags<FlagTable> } {
   const parsed = parseFlags(table, argv)
   const { values } = parsed

@@ -1,4 +1,5 @@
-// Entry of `@kubewire/coredns-ts`: the daemon's server, inside another program. Its types name no other package.
+// The library entry point of `@kubewire/coredns-ts`, which runs the daemon's DNS server inside another program. Its
+// types are written inline, so that they depend on no other package.
 
 import { createDaemonLog } from './process/daemon-log.ts'
 import { type Serving, serve } from './serve.ts'
@@ -6,26 +7,29 @@ import type { ServeOptions } from './serve-options.ts'
 import { freePort } from './server/free-port.ts'
 
 /**
- * Starts the server that the coredns-ts daemon runs. It resolves once the server listens, which is after the first lists
- * of the cluster have arrived, or after `startup_timeout`.
+ * Starts the DNS server that the coredns-ts daemon runs. Resolves once the server is listening. If the Corefile uses a
+ * cluster, the server first waits for the initial lists from the API server, for at most `startup_timeout`.
  *
  * @throws Error when the Corefile is invalid, a plugin cannot start, or an address is in use
  */
 export async function startDnsServer(options: {
   /** The text of a Corefile. */
   readonly corefile: string
-  /** The port of server blocks that name none. The default is 53, and 0 picks a free one. */
+  /** The port for server blocks that do not specify one. The default is 53, and 0 picks a free port. */
   readonly port?: number
   /** Your own plugins, made with `definePlugin` or `createPlugins` of `@kubewire/dns-core`. */
   readonly plugins?: readonly { readonly name: string; readonly summary: string }[]
-  /** The cluster, unless the Corefile names one. The default is the one that the program runs in. */
+  /** The cluster to connect to, unless the Corefile names one. The default is the cluster that the program runs in. */
   readonly cluster?: { readonly kubeconfig: string; readonly context?: string } | { readonly server: string }
-  /** Receives the log, as whole lines. The default is standard output. */
+  /** Receives the log output, one or more whole lines at a time. The default writes to standard output. */
   readonly log?: (lines: string) => void
 }): Promise<{
-  /** Where it listens. The address `::` stands for all addresses, and the scheme `dns` for both UDP and TCP. */
+  /** The listening addresses. The address `::` means all addresses, and the scheme `dns` means both UDP and TCP. */
   readonly addresses: readonly { readonly scheme: string; readonly address: string; readonly port: number }[]
-  /** Whether it is open and every plugin is ready, as `/ready` would say. Until then, cluster names may get SERVFAIL. */
+  /**
+   * Reports whether the server is open and every plugin is ready, like `/ready`. Until then, queries for cluster names
+   * may get SERVFAIL.
+   */
   isReady(): boolean
   /** Answers the queries in flight, then closes every socket and watch. */
   close(): Promise<void>

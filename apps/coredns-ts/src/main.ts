@@ -1,4 +1,5 @@
-// Entry of coredns-ts: flags, then `serve` until a signal, in this process or in several.
+// The entry point of the coredns-ts daemon. Parses the flags, and then runs `serve` until a signal stops it, either in
+// this process or, with `-workers`, in several child processes.
 
 import './signals.ts'
 import { rmSync, writeFileSync } from 'node:fs'
@@ -50,11 +51,14 @@ async function main(argv: readonly string[]): Promise<void> {
     if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
     onRunning(running)
     watchThrottling(() => throttledPeriods(readText), log)
-    // Last, because a supervisor may send a signal as soon as it reads this.
+    // Print the startup lines last, because a supervisor may send a signal as soon as it reads them.
     log.announce(running.startText)
   }
 }
 
+/**
+ * Runs the server in this process, either as the only process or as a worker of `group`. Exits if the startup fails.
+ */
 async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): Promise<Running> {
   const fatal = (message: string): void => {
     log.fatal(message)
@@ -69,7 +73,8 @@ async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): P
       ...(group === undefined ? {} : { group }),
     })
     const { startText, reload, boundary } = serving
-    // A failure at startup exits. From here on, any callback or promise without a guard of its own ends at the boundary.
+    // An exception during startup exits the process. From here on, uncaught exceptions and rejections are only logged
+    // and counted.
     process.on('uncaughtException', (cause) => boundary.report('callback', cause))
     process.on('unhandledRejection', (cause) => boundary.report('promise', cause))
     return { startText, reload, shutDown: () => endOf(serving) }
@@ -85,13 +90,13 @@ function tuneV8(): void {
   const flags = chooseV8Flags({
     nodeMajor: Number.parseInt(process.versions.node, 10),
     cpuLimitMillicores: cpuLimitMillicores(readText),
-    // NODE_OPTIONS allows none of these flags.
+    // Only the command line matters, because Node accepts none of these flags in NODE_OPTIONS.
     ownFlags: process.execArgv,
   })
   for (const flag of flags) setFlagsFromString(flag)
 }
 
-/** 3 when closing failed, as for the original. */
+/** Shuts the server down and returns the exit code: 0, or 3 if the shutdown failed, as in CoreDNS. */
 async function endOf(serving: Serving): Promise<number> {
   try {
     await serving.shutDown()
@@ -112,7 +117,10 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
   return workers
 }
 
-/** A worker leaves signals to the process that started it, and ends when that one says so or is gone. */
+/**
+ * Runs this process as a worker. A worker ignores SIGTERM and SIGINT, and exits when the primary process tells it to or
+ * is gone.
+ */
 async function workAsOne(number: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => {})
   let running: Running | undefined

@@ -1,5 +1,5 @@
-// The daemon from top to bottom: watch the cluster, make a server of the Corefile, answer with it, and do so again
-// whenever the Corefile changes.
+// The top-level wiring of the daemon, called by main.ts and `startDnsServer`. It watches the cluster, builds a DNS
+// server from the Corefile, opens the ports, and rebuilds the server whenever the Corefile changes.
 
 import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
@@ -14,32 +14,34 @@ import { createReload } from './server/reload.ts'
 import { startLines } from './startup/start-lines.ts'
 import { versionText } from './version.ts'
 
-/** A serving daemon. */
+/** A handle on the running daemon. */
 export interface Serving {
-  /** The lines that tell what is served; empty with `-quiet`. */
+  /** The startup lines, which list the served zones and the version. Empty with `-quiet`. */
   readonly startText: string
   /** Logs and counts unexpected exceptions. */
   readonly boundary: ErrorBoundary
   server(): DnsServer
   /**
-   * Reads the Corefile again, whether it changed or not; the old configuration stays when that fails, and the log says
-   * what `cause` it was read for, by default the signal.
+   * Reloads the Corefile, even if it is unchanged, and resolves to whether that succeeded. On failure the old
+   * configuration keeps serving, and the error is logged with `cause` as its prefix (`SIGUSR1` by default).
    */
   reload(cause?: string): Promise<boolean>
-  /** Sleeps for the longest lameduck while still serving, answers the queries in flight, then closes everything. */
+  /** Keeps serving for the longest `lameduck` duration, waits for the queries in flight, and then closes everything. */
   shutDown(): Promise<void>
 }
 
-/** What a changed Corefile that cannot be served is reported as. */
+/** The prefix of the error that is logged when a changed Corefile fails to load. */
 const changed = 'plugin/reload: Corefile changed but reload failed'
 
-/** Starts serving. Rejects with a message for standard error when the start fails. */
+/**
+ * Starts the server and resolves once it is listening. If the startup fails, rejects with a message for the operator.
+ */
 export async function serve(options: ServeOptions): Promise<Serving> {
   const { defaultPort, group, log } = options
-  // The built-in configuration must not replace a Corefile that goes missing.
+  // Fix the path now. Otherwise a reload would fall back to the default configuration if the Corefile disappeared.
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
-  // Watch: the Corefile, and the objects that its plugins ask for.
+  // Watch the Corefile, and the Kubernetes objects that its plugins need.
   const parts = createProcessParts(options)
   const corefileChanges$ = new Subject<void>()
   const countFailure = (): void => parts.metrics.add('coredns_reload_failed_total', [])
@@ -49,11 +51,11 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   }
   const corefileWatch = createCorefileWatch({ ...options, conf, onUnreadable }, () => corefileChanges$.next())
 
-  // Generate: a server from the Corefile. Its plugins follow the cluster by themselves.
+  // Generate a server from the Corefile. Its plugins receive cluster changes directly, without being regenerated.
   const generate = async (): Promise<Instance> => startInstance(readCorefile(conf, defaultPort), parts)
   const first = await generate()
 
-  // Apply: that server answers on the ports, until a reload has prepared the next.
+  // Apply: serve that configuration on the ports until a reload replaces it.
   const frontend = createFrontend(first, parts, options)
   options.onLoaded?.()
   const reload = createReload({
@@ -74,7 +76,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   })
   corefileChanges$.subscribe(() => void reload(changed))
 
-  // Report: the other workers ask for this one's metrics and readiness, also while the first lists are loading.
+  // Report metrics and readiness to the other workers, even while the initial lists are still loading.
   group?.answerWith({
     tell: (fact) => (fact === 'metrics' ? parts.metricsText() : frontend.running().server.notReady()),
     reload: () => reload(changed),

@@ -1,4 +1,5 @@
-// Connects to the API server that a plugin's directive names.
+// Connects to the API server that a plugin's Corefile directive names. `createProcessParts` calls this for each new
+// connection.
 
 import { existsSync } from 'node:fs'
 import { type ConnectClusterOptions, connectCluster, type Log } from '@kubewire/daemon-kit'
@@ -8,7 +9,10 @@ import type { Cluster } from '@kubewire/informer'
 import { version } from '../version.ts'
 import { meterCluster } from './metered-cluster.ts'
 
-/** Rejects when there is nothing to connect with. */
+/**
+ * Returns a rate-limited, instrumented client for the API server. Rejects if the kubeconfig or the in-cluster
+ * configuration is missing or unusable.
+ */
 export async function connectAccess(
   access: ClusterAccess,
   metrics: MetricsPort,
@@ -21,14 +25,17 @@ export async function connectAccess(
   return meterCluster(cluster, { limits: access, host: await apiServerHost(login), metrics })
 }
 
-/** In the order of CoreDNS: `kubeconfig`, then `endpoint` with `tls`, then the Pod's service account. */
+/**
+ * Chooses the server and credentials in the same order as CoreDNS: `kubeconfig`, then `endpoint` with `tls`, then the
+ * Pod's service account. Throws if none is available.
+ */
 export function chooseLogin(
   { kubeconfig, endpoint, tls }: ClusterAccess,
   env: NodeJS.ProcessEnv,
 ): ConnectClusterOptions {
   if (kubeconfig !== undefined) return { kubeconfig: kubeconfig.file, context: kubeconfig.context ?? '' }
   if (endpoint !== undefined) {
-    // With certificates, `host:port` means TLS (client-go `DefaultServerUrlFor`).
+    // An endpoint without a scheme uses HTTPS if `tls` is set, and HTTP otherwise (client-go `DefaultServerUrlFor`).
     const server = endpoint.includes('://') ? endpoint : `${tls === undefined ? 'http' : 'https'}://${endpoint}`
     return { server, tlsFiles: tls ?? {} }
   }

@@ -1,13 +1,20 @@
-// Connects the plugins of a configuration to their API servers, before they start.
+// Connects every plugin that reads Kubernetes objects to its API server. `startInstance` calls this before it starts
+// the plugins of a Corefile.
 
 import type { ClusterAccess, KubernetesConfig, Ports } from '@kubewire/dns-core'
 import type { ServerPlan } from '@kubewire/dns-core/corefile'
 import type { ClusterLease } from './shared-clusters.ts'
 
-/** No settings: the Pod's service account, with client-go's rate limits. */
+/**
+ * The access settings when the Corefile gives none: the Pod's service account, with client-go's default rate limits.
+ */
 const defaultAccess: ClusterAccess = { qps: 0, burst: 0, maxInflight: 0 }
 
-/** Resolves to the ports through which the plugins watch. Rejects with the name of a plugin that cannot connect. */
+/**
+ * Opens the connections, and returns the functions with which the plugins start their watches. A plugin without a
+ * kubeconfig of its own uses the connection of the `kubernetes` plugin, preferably the one in its server block. Rejects
+ * with an error that names the plugin that failed to connect.
+ */
 export async function connectPlugins(
   plans: readonly ServerPlan[],
   clusters: ClusterLease,
@@ -36,7 +43,7 @@ export async function connectPlugins(
   }
 }
 
-/** That of the first `kubernetes` plugin. */
+/** Returns the API server settings of the first `kubernetes` plugin in these server blocks. */
 function kubernetesAccess(plans: readonly ServerPlan[]): ClusterAccess | undefined {
   const found = plans.flatMap(({ plugins }) => plugins).find(({ definition }) => definition.name === 'kubernetes')
   return (found?.config as KubernetesConfig | undefined)?.watch.access

@@ -1,22 +1,25 @@
-// A cluster whose lists and watches are counted and held back as a kubernetes block says (`apiserver_qps`, `_burst`,
-// `_max_inflight`). COMPAT: in the original these three have no effect, here they do.
+// Adds rate limits and the `coredns_kubernetes_rest_client_*` metrics to an API client. `connectAccess` wraps every
+// connection with it. The limits are `apiserver_qps`, `apiserver_burst` and `apiserver_max_inflight` of the
+// `kubernetes` plugin.
+// COMPAT: CoreDNS accepts these three options, but they have no effect there.
 
 import type { ClusterAccess, MetricsPort } from '@kubewire/dns-core'
 import { type Cluster, type ResourceSource, rateLimiters, WatchError } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** What a metered cluster needs to know. */
 export interface MeterOptions {
   readonly limits: Pick<ClusterAccess, 'qps' | 'burst' | 'maxInflight'>
-  /** `host:port` of the API server, a label. */
+  /** The API server's `host:port`, used as a metric label. */
   readonly host: string
   readonly metrics: MetricsPort
 }
 
-/** What client-go uses where nothing is said (rest.DefaultQPS, DefaultBurst). */
+/** client-go's default rate limits (rest.DefaultQPS, rest.DefaultBurst). */
 const clientDefaults = { perSecond: 5, burst: 10 }
 
-/** Every list and watch of the cluster goes through the limits and into the metrics; `request` is left alone. */
+/**
+ * Returns a client whose list and watch requests are rate-limited and counted. `request` is passed through unchanged.
+ */
 export function meterCluster(cluster: Cluster, options: MeterOptions): Cluster {
   const send = createSender(options)
   return {
@@ -33,6 +36,7 @@ export function meterCluster(cluster: Cluster, options: MeterOptions): Cluster {
   }
 }
 
+/** Returns a function that runs a request once the rate limit and `maxInflight` allow it, and records its metrics. */
 function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => Promise<T>) => Promise<T> {
   const bucket = rateLimiters.bucket<string>({
     perSecond: limits.qps > 0 ? limits.qps : clientDefaults.perSecond,
@@ -44,7 +48,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
     const delayMs = bucket.when('')
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
     if (limits.maxInflight === 0 || inFlight < limits.maxInflight) inFlight++
-    // Who leaves hands its place over, so that nobody slips in between.
+    // A finishing request passes its slot directly to the next waiter, so that a new request cannot overtake the queue.
     else await new Promise<void>((resolve) => waiting.push(resolve))
   }
   const leave = (): void => {
@@ -68,7 +72,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
       code = cause instanceof WatchError && cause.status?.code !== undefined ? String(cause.status.code) : '<error>'
       throw cause
     } finally {
-      // A watch is in flight until its headers are there, as for the original's client.
+      // A watch counts as in flight only until its response headers arrive, as in CoreDNS's client.
       leave()
       const seconds = (performance.now() - startMs) / 1000
       metrics.observe('coredns_kubernetes_rest_client_request_duration_seconds', ['GET', host], seconds)

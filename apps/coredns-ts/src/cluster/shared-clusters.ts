@@ -1,21 +1,28 @@
-// Connections to API servers and the indexes that they feed. They belong to the process, so a reload that watches the
-// same objects starts with all of them and sends the API server nothing.
+// Shares API server connections, watches and zone indexes (the DNS records derived from Services and endpoints) across
+// Corefile reloads. Each loaded configuration holds a lease on the ones that it uses. A reload that watches the same
+// objects therefore starts with complete data, and sends no request to the API server.
 
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type ClusterAccess, createZoneIndex, type Ports, type WatchRequest, type ZoneIndex } from '@kubewire/dns-core'
 import type { ObjectSink, ObjectWatch, WatchedResource } from './watch-objects.ts'
 
-/** How connections and watches are made. */
+/** Factories for connections and watches. `C` is the type of a connection. */
 export interface ClusterMakers<C> {
   connect(access: ClusterAccess): Promise<C>
   watch(cluster: C, request: WatchRequest, index: ZoneIndex): { close(): void }
   watchObjects(cluster: C, resource: WatchedResource): ObjectWatch
 }
 
-/** What one configuration uses. A connection or a watch ends with its last lease. */
+/**
+ * One configuration's reference to the shared connections and watches. Each of them is closed when its last user
+ * releases it.
+ */
 export interface ClusterLease extends Required<Pick<Ports, 'sharedIndex'>> {
-  /** Must have resolved before `sharedIndex` or `watchObjects` is called with this access. */
+  /**
+   * Opens or reuses a connection. It must resolve before `sharedIndex` or `watchObjects` is called with the same access
+   * settings.
+   */
   connect(access: ClusterAccess): Promise<void>
   watchObjects(access: ClusterAccess, resource: WatchedResource, sink: ObjectSink): { close(): void }
   close(): Promise<void>
@@ -26,7 +33,7 @@ type Listener = Parameters<ZoneIndex['onChange']>[0]
 interface SharedIndex {
   readonly index: ZoneIndex
   readonly watch: { close(): void }
-  /** The listeners of each plugin that uses it. */
+  /** The change listeners, in one array for each plugin that uses the index. */
   readonly users: Set<Listener[]>
 }
 
@@ -38,7 +45,7 @@ interface Connection<C> {
   leases: number
 }
 
-/** Returns the function that opens a lease. Only one `connect` may be under way at a time. */
+/** Returns a function that opens a new lease. Calls to `connect` must not overlap, even on different leases. */
 export function shareClusters<C extends { close(): Promise<void> }>(makers: ClusterMakers<C>): () => ClusterLease {
   const connections = new Map<string, Connection<C>>()
   return () => {
@@ -75,6 +82,7 @@ export function shareClusters<C extends { close(): Promise<void> }>(makers: Clus
   }
 }
 
+/** Returns the connection's zone index for this request, and starts its watch if no other plugin uses the index yet. */
 function useIndex<C>(
   { cluster, indexes }: Connection<C>,
   request: WatchRequest,
@@ -104,6 +112,9 @@ function useIndex<C>(
   }
 }
 
+/**
+ * Subscribes `sink` to the connection's watch of a resource, and starts the watch if the sink is its first subscriber.
+ */
 function useObjects<C>(
   { cluster, objectWatches }: Connection<C>,
   resource: WatchedResource,
@@ -124,7 +135,10 @@ function useObjects<C>(
   }
 }
 
-/** The files that a connection reads only once. A reload after one of them has changed connects again. */
+/**
+ * Returns the contents of the kubeconfig and certificate files, which a connection reads only once. They are part of
+ * the connection's key, so a reload reconnects after one of them has changed.
+ */
 function credentialsOf({ kubeconfig, tls }: ClusterAccess): readonly string[] {
   if (kubeconfig === undefined) return Object.values(tls ?? {}).map(textOf)
   const text = textOf(kubeconfig.file)
@@ -136,7 +150,7 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'latin1')
   } catch {
-    // Connecting reports it.
+    // The attempt to connect reports the unreadable file.
     return ''
   }
 }

@@ -1,5 +1,6 @@
-// Watches of a kubernetes plugin: API objects into its index, without a store of their own between. The index keeps
-// what names depend on; here only keys are remembered, to notice what a new list no longer has.
+// Runs the watches of a `kubernetes` plugin, and applies their events to the zone index, from which the plugin answers
+// queries. There is no informer cache in between: the index keeps the fields that DNS needs, and this file keeps only
+// object keys, to detect deletions after a relist. `createProcessParts` passes `watchCluster` to `shareClusters`.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
@@ -25,14 +26,17 @@ const resources: { readonly [kind in WatchedKind]: Resource<never> } = {
   ImportedSlice: EndpointSlices as Resource<never>,
 }
 
-/** Where watches report to. */
+/** The log, metrics and exception handler that the watches report to. */
 export interface WatchWorld {
   readonly log: Pick<Log, 'info' | 'warn'>
   readonly metrics: MetricsPort
   readonly boundary: ErrorBoundary
 }
 
-/** Follows every kind of a request until closed; marks the index synchronised when all first lists are in. */
+/**
+ * Watches every kind in `request` until closed. Marks the index as synced once the initial list of every kind has been
+ * applied.
+ */
 export function watchCluster(
   cluster: Cluster,
   request: WatchRequest,
@@ -56,6 +60,7 @@ export function watchCluster(
   }
 }
 
+/** Watches one kind and applies its events to the index. Calls `synced` after each complete list. */
 function followKind(
   cluster: Cluster,
   kind: WatchedKind,

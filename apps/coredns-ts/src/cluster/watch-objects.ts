@@ -1,5 +1,6 @@
-// The watch of one resource for plugins that read the cluster. It keeps the objects, so that the plugins of the next
-// configuration start with them.
+// Watches one resource on behalf of plugins other than `kubernetes` that read cluster objects. The watch caches its
+// objects, so that the plugins of a reloaded Corefile receive them without a new list. `shareClusters` keeps one watch
+// per resource and connection.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
@@ -11,15 +12,18 @@ type WatchArguments = Parameters<NonNullable<Ports['watchObjects']>>
 export type WatchedResource = WatchArguments[0]
 export type ObjectSink = WatchArguments[1]
 
-/** A running watch. */
+/** A running watch, with the sinks (the plugins' event handlers) that are subscribed to it. */
 export interface ObjectWatch {
   readonly sinks: ReadonlySet<ObjectSink>
-  /** Gives the sink the current objects, and then every change. Returns the function that ends this. */
+  /** Sends the sink the current objects, and then every change. Returns a function that unsubscribes it. */
   subscribe(sink: ObjectSink): () => void
   close(): void
 }
 
-/** A resource that is not installed counts as empty until it is. */
+/**
+ * Starts the watch. A resource that the API server does not serve, such as a missing CRD, is treated as empty until it
+ * is installed.
+ */
 export function watchObjects(
   cluster: Cluster,
   resource: WatchedResource,
@@ -79,7 +83,10 @@ export function watchObjects(
   }
 }
 
-/** Each request goes to the first version that is served. */
+/**
+ * Returns a source that tries the resource's API versions in order on every request, and uses the first that does not
+ * return 404.
+ */
 function sourceOf(cluster: Cluster, resource: WatchedResource): ResourceSource<KubeObject> {
   const { kind, group, plural, namespace, labelSelector, trim } = resource
   const scope = { ...(namespace && { namespace }), ...(labelSelector && { labelSelector }) }

@@ -1,20 +1,24 @@
-// The Corefile and what it imports, from disk or standard input.
+// Reads the Corefile from disk or standard input, and gives the Corefile parser access to imported files and
+// environment variables. Used at startup, on every reload and by the `reload` plugin's polling.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import type { CorefileSurroundings } from '@kubewire/dns-core/corefile'
 import { fileErrorOf } from './file-error.ts'
 
-/** What CoreDNS serves when there is no Corefile at all. */
+/** The configuration that CoreDNS serves when there is no Corefile. */
 const defaultCorefile = '.:53 {\n    whoami\n    log\n}\n'
 
-/** A Corefile with its name in messages. */
+/** The text of a Corefile, with the file name to show in error messages. */
 export interface CorefileText {
   readonly text: string
   readonly fileName: string
 }
 
-/** Reads the file of `-conf`; empty means `Corefile` if it is there. Throws with the original's words. */
+/**
+ * Reads the file that `-conf` names. An empty path means `./Corefile`, or the default configuration if that file does
+ * not exist. Throws with CoreDNS's error message if the file cannot be read.
+ */
 export function readCorefile(path: string | CorefileText, defaultPort: number): CorefileText {
   if (typeof path !== 'string') return path
   if (path === 'stdin') return { text: readFileSync(0, 'utf8'), fileName: 'stdin' }
@@ -28,7 +32,10 @@ export function readCorefile(path: string | CorefileText, defaultPort: number): 
   }
 }
 
-/** Environment and imported files of this process. Reading throws if a file or directory is there and cannot be read. */
+/**
+ * Resolves `{$VAR}` and `import` for the Corefile parser. `files.read` throws if a file or directory exists but cannot
+ * be read.
+ */
 export const processSurroundings: CorefileSurroundings = {
   environment: (name) => process.env[name],
   files: {
@@ -39,7 +46,8 @@ export const processSurroundings: CorefileSurroundings = {
           return [{ file, text: readFileSync(file, 'utf8') }]
         } catch (cause) {
           const { code, isAbsent, message } = fileErrorOf(file, cause)
-          // The parser reports a named file that is missing. A pattern also matches directories, such as a volume's `..data`.
+          // Skip a missing literal path, which the parser reports itself. Also skip directories that a glob matched,
+          // such as `..data` in a ConfigMap volume.
           if (file === path ? isAbsent : code === 'EISDIR') return []
           throw new Error(`${importingFile} - Error during parsing: Could not import ${file}: ${message}`)
         }
@@ -48,7 +56,10 @@ export const processSurroundings: CorefileSurroundings = {
   },
 }
 
-/** Files of a glob with wildcards in any part; they match hidden files too (Go filepath.Match). */
+/**
+ * Expands a glob that may have wildcards in any path segment. Wildcards match hidden files too, as in Go's
+ * filepath.Match.
+ */
 function expandGlob(path: string): string[] {
   if (!/[*?]/.test(path)) return [path]
   return expandGlob(dirname(path)).flatMap((directory) => matchesIn(directory, basename(path)))

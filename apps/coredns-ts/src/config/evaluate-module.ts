@@ -1,5 +1,6 @@
-// Runs an extension's module. Node never frees what `import()` has loaded, so a module whose only module syntax is
-// `export default` runs as the body of a function instead, which is garbage once nothing uses its plugins.
+// Evaluates the ES module of `-extension` for `loadExtension`. Node never frees a module that `import()` has loaded, so
+// every changed version would leak. A module whose only module syntax is `export default` is therefore compiled as a
+// function body, which is garbage-collected once its plugins are unused.
 
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -8,23 +9,29 @@ import { compileFunction, runInNewContext } from 'node:vm'
 
 /** A module that is loading or has loaded. */
 export interface EvaluatedModule {
-  /** Its default export. Rejects if the module fails, or has not finished by the deadline. */
+  /** The module's default export. Rejects if the module throws, or has not finished loading by the deadline. */
   readonly value: Promise<unknown>
-  /** Stops the timers that it started with `setTimeout` and `setInterval`, unless it had to be imported. */
+  /**
+   * Cancels the timers that the module started with `setTimeout` and `setInterval`. Has no effect on a module that was
+   * loaded with `import()`.
+   */
   close(): void
 }
 
 type Timers = Record<'setTimeout' | 'setInterval' | 'clearTimeout' | 'clearInterval', unknown>
 type Body = (exported: { default?: unknown }) => Promise<void>
 
-/** `hash` tells the versions of one file apart. */
+/**
+ * Starts evaluating `text`, the contents of `file`. `hash` identifies this version of the file, so that `import()` does
+ * not return an older one from its cache.
+ */
 export function evaluateModule(file: string, text: string, hash: string, deadlineMs: number): EvaluatedModule {
   const { timers, close } = createTimers()
   const run = async (): Promise<unknown> => {
     const body = compileBody(file, text, timers)
     if (body === undefined) return importDefault(file, hash)
     const exported: { default?: unknown } = {}
-    // The timeout ends a loop that never yields.
+    // The timeout interrupts a synchronous infinite loop, which the timer below cannot.
     await runInNewContext('body(exported)', { body, exported }, { timeout: deadlineMs })
     return exported.default
   }
@@ -35,7 +42,10 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
   return { value: Promise.race([run(), late]).finally(() => clearTimeout(deadline)), close }
 }
 
-/** Undefined for a module that only `import()` runs correctly, or reports correctly. */
+/**
+ * Compiles the module as a function body. Returns `undefined` if it needs `import()`: it has other module syntax, or a
+ * syntax error that `import()` reports better.
+ */
 function compileBody(file: string, text: string, timers: Timers): Body | undefined {
   const exportDefault = /^[ \t]*export[ \t]+default\b(?!\s+(?:async\s+)?(?:function\s*\*?|class)\s*[\w$])/m
   if (text.match(/\bexport\s+default\b/g)?.length !== 1 || !exportDefault.test(text) || /\bimport\s*\(/.test(text))
@@ -50,12 +60,16 @@ function compileBody(file: string, text: string, timers: Timers): Body | undefin
 }
 
 async function importDefault(file: string, hash: string): Promise<unknown> {
-  // Node keeps modules, and the targets of symbolic links, by URL. The kubelet updates a ConfigMap by moving a link.
+  // Node caches modules and symlink targets by URL, and the kubelet updates a ConfigMap volume by swapping a symlink.
+  // The real path and the hash give each version its own URL.
   const url = pathToFileURL(realpathSync(file))
   url.searchParams.set('hash', hash)
   return ((await import(url.href)) as { readonly default?: unknown }).default
 }
 
+/**
+ * Returns replacements for the global timer functions that track the module's timers, so that `close` can cancel them.
+ */
 function createTimers(): { readonly timers: Timers; close(): void } {
   const pending = new Set<NodeJS.Timeout>()
   let isClosed = false

@@ -1,4 +1,5 @@
-// The module of `-extension`, which defines plugins. It is read at startup and at each reload.
+// Loads the ES module of `-extension`, which defines additional plugins. `startInstance` loads it at startup and on
+// each reload.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -6,24 +7,27 @@ import { describeImportError } from '@kubewire/daemon-kit/internal'
 import { createPlugins, type PluginDefinition } from '@kubewire/dns-core'
 import { type EvaluatedModule, evaluateModule } from './evaluate-module.ts'
 
-/** One version of the file, as one configuration uses it. */
+/** The plugins from one version of the extension file, held by one loaded configuration. */
 export interface Extension {
   readonly plugins: readonly PluginDefinition<unknown>[]
-  /** See `extensionHash`. */
+  /** The SHA-256 of the file's contents, or an empty string without a file. */
   readonly hash: string
-  /** The version is freed with its last user. */
+  /** Releases this reference. The module is freed when no configuration uses this version any more. */
   close(): void
 }
 
-/** By hash. A reload with an unchanged file keeps the module and its state. */
+/** The loaded modules by content hash. A reload with an unchanged file reuses the module, and so keeps its state. */
 const versions = new Map<string, EvaluatedModule & { users: number }>()
 
-/** Changes with the content of the file; empty without a file. Throws when it cannot be read. */
+/**
+ * Returns the SHA-256 of the file's contents, or an empty string if no file is named. Throws if the file cannot be
+ * read.
+ */
 export function extensionHash(file: string): string {
   return file === '' ? '' : hashOf(readFileSync(file, 'utf8'))
 }
 
-/** Loads the file, if one is named. Rejects with a message that names it. */
+/** Loads the plugins of `file`, or none if `file` is empty. Rejects with a message that names the file. */
 export async function loadExtension(file: string, deadlineMs = 10_000): Promise<Extension> {
   let close = (): void => {}
   if (file === '') return { plugins: [], hash: '', close }

@@ -1,4 +1,5 @@
-// Why a file cannot be read, in the words of Go, which CoreDNS's users search their logs for.
+// Formats file errors as Go does, such as `open Corefile: permission denied`, because CoreDNS users search their logs
+// for those messages. Used for the Corefile, the plugins' files and upstream certificates.
 
 import type { Ports } from '@kubewire/dns-core'
 
@@ -11,10 +12,10 @@ const reasons: { readonly [code: string]: string } = {
   EIO: 'input/output error',
 }
 
-/** What `Ports.fileError` returns, with the code of the system. */
+/** A file error as dns-core's `Ports.fileError` returns it, plus the system error code, such as `ENOENT`. */
 export type FileError = NonNullable<ReturnType<Required<Ports>['fileError']>> & { readonly code: string }
 
-/** Describes what `node:fs` has thrown. */
+/** Converts an exception from `node:fs`. `isAbsent` is true if there is no regular file at the path. */
 export function fileErrorOf(path: string, cause: unknown): FileError {
   const code = String(cause instanceof Error && 'code' in cause ? cause.code : cause)
   const isAbsent = ['ENOENT', 'ENOTDIR', 'EISDIR'].includes(code)

@@ -1,19 +1,19 @@
-// The files that the plugins of one configuration read, such as hosts and zone files.
+// Gives plugins access to files, such as hosts and zone files, and records which reads failed. `startInstance` creates
+// one for each loaded configuration, so that a reload can fail rather than drop a file that is being served.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Ports } from '@kubewire/dns-core'
 import { type FileError, fileErrorOf } from './file-error.ts'
 
-/** The ports, and what became of the reads. */
+/** The file functions that plugins receive (`ports`), and the results of their reads. */
 export interface PluginFiles {
   readonly ports: Pick<Ports, 'readFile' | 'readBytes' | 'fileStamp' | 'listDirectory' | 'fileError'>
   hasRead(path: string): boolean
-  /** Throws if `running` serves a file that is still there, and that these plugins could not read. */
+  /** Throws if these plugins failed to read a file that still exists and that the running configuration has read. */
   requireFilesOf(running: PluginFiles): void
 }
 
-/** Creates them. */
 export function createPluginFiles(): PluginFiles {
   const read = new Set<string>()
   const errors = new Map<string, FileError>()
@@ -30,7 +30,7 @@ export function createPluginFiles(): PluginFiles {
       return undefined
     }
   }
-  // Links to directories are not followed (Go filepath.Walk).
+  // Lists files recursively, without following symlinks to directories, like Go's filepath.Walk.
   const listDirectory = (path: string): string[] =>
     (attempt(path, () => readdirSync(path, { withFileTypes: true })) ?? []).flatMap((entry) =>
       entry.isDirectory() ? listDirectory(join(path, entry.name)).map((name) => join(entry.name, name)) : entry.name,

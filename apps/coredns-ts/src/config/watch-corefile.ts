@@ -1,5 +1,6 @@
-// Looks whether the Corefile changed, as the plugin reload says. An invalid file is tried once. A valid one is tried until
-// it is served, because what stopped it may pass, such as a port in use or a name that does not resolve.
+// Polls the Corefile for changes at the interval of the `reload` plugin, and asks `serve` to reload. An invalid
+// Corefile is tried once. A valid one is retried until it is served, because the cause of the failure may be temporary,
+// such as a port in use or a hostname that does not resolve.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
@@ -8,31 +9,34 @@ import type { Group } from '../workers/join-group.ts'
 import { type CorefileText, readCorefile } from './corefile-files.ts'
 import { type Extension, extensionHash } from './extension-file.ts'
 
-/** Where the Corefile is, and who is told of what happens to it. */
 export interface CorefileWatchOptions {
   readonly conf: string | CorefileText
   readonly defaultPort: number
-  /** The file of `-extension`; a change of it counts as one of the Corefile. */
+  /** The file of `-extension`. A change to it also triggers a reload. */
   readonly extension?: string
-  /** The other processes that serve with this one; the first looks for all. */
+  /** The worker processes of `-workers`. The first worker polls on behalf of all of them. */
   readonly group?: Group
   readonly log: Log
-  /** Called at each look that cannot read the Corefile, an import or the extension. */
+  /** Called on each poll that fails to read the Corefile, an imported file or the extension. */
   readonly onUnreadable?: (reason: string) => void
 }
 
-/** Watches while a configuration runs. */
+/** Controls the polling, which is stopped during a reload. */
 export interface CorefileWatch {
-  /** From now on this configuration runs, and its interval counts. */
+  /**
+   * Records `instance` as the running configuration, and starts polling at the interval of its `reload` plugin, if it
+   * has one.
+   */
   enter(instance: Instance): void
   stop(): void
-  /** Goes on after a reload that failed, with what was seen before. */
+  /** Resumes polling after a failed reload, without treating the same contents as a new change. */
   goOn(): void
 }
 
+/** The minimum delay before a valid Corefile that failed to load is tried again. */
 const retryMs = 10_000
 
-/** A watch that calls back when the Corefile changed; in a group it tells the group instead. */
+/** Creates a watch that calls `changed` when a reload is due. With several workers it notifies the group instead. */
 export function createCorefileWatch(
   { conf, defaultPort, extension = '', group, log, onUnreadable }: CorefileWatchOptions,
   changed: () => void,
@@ -50,7 +54,7 @@ export function createCorefileWatch(
     const hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + ofExtension
     const isNew = hash !== seen
     seen = hash
-    // Another extension may define the plugin that is missing.
+    // A changed extension may define the plugin whose absence makes the Corefile invalid.
     const mayBeValid = problems.length === 0 || ofExtension !== (loaded?.hash ?? '')
     return (isNew && isFirst) || (mayBeValid && hash !== served && (sinceFailureMs ?? 0) >= retryMs)
   }
@@ -69,7 +73,7 @@ export function createCorefileWatch(
   const start = (): void => {
     stop()
     if (everyMs === undefined || conf === 'stdin') return
-    // The other workers look only while their own reload has failed.
+    // Workers other than the first poll only after their own reload has failed.
     if (isFirst || sinceFailureMs !== undefined) timer = setInterval(look, everyMs)
   }
   return {
@@ -79,7 +83,7 @@ export function createCorefileWatch(
       served = seen
       sinceFailureMs = undefined
       const [config] = configsOf<ReloadConfig>(instance, 'reload')
-      // INTERVAL plus a random part of JITTER, drawn at each load (CoreDNS plugin/reload).
+      // The period is INTERVAL plus or minus up to half of JITTER, drawn again at each load (CoreDNS plugin/reload).
       everyMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
       if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${instance.hash}`)
       start()

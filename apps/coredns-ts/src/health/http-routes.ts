@@ -1,30 +1,34 @@
-// What /health, /ready and /metrics answer.
+// The handlers of `/health`, `/ready` and `/metrics`, which http-servers.ts serves.
 
 import type { EndpointReply } from '@kubewire/daemon-kit'
 import type { DnsServer, ReadyConfig } from '@kubewire/dns-core'
 import type { HttpPlugin } from './http-sites.ts'
 
-/** What the routes read; changes at a reload or at the end. */
+/** The daemon state that the handlers read. `createFrontend` updates it at startup, on reload and at shutdown. */
 export interface HttpState {
   server: DnsServer
-  /** The DNS ports are open. */
+  /** Whether the DNS ports are open. */
   isListening: boolean
   isShuttingDown: boolean
   metricsText(): Promise<string>
-  /** Plugins that are not ready in any process of the group; absent where there is no group. */
+  /**
+   * With `-workers`, returns the names of the plugins that are not ready in one or more workers. Absent in a single
+   * process.
+   */
   waiting?(): Promise<readonly string[]>
 }
 
-/** The route of one plugin. */
+/** The HTTP path and handler of one plugin. */
 export interface HttpRoute {
   readonly plugin: HttpPlugin
   readonly path: string
   answer(): Promise<EndpointReply>
 }
 
-/** The routes of all three plugins. */
+/** Returns the routes of the `health`, `ready` and `prometheus` plugins. */
 export function httpRoutes(state: HttpState): readonly HttpRoute[] {
-  // By identity, so that nothing carries over to the plugins of the next configuration.
+  // Keyed by plugin object rather than by name, so that readiness does not carry over to the plugins of a reloaded
+  // Corefile.
   const wasReady = new WeakSet<object>()
   const ready = async (): Promise<EndpointReply> => {
     if (state.isShuttingDown) return { status: 503, body: 'Shutting down' }
@@ -41,7 +45,10 @@ export function httpRoutes(state: HttpState): readonly HttpRoute[] {
   ]
 }
 
-/** With `until-ready` a plugin that was ready once is not asked again. */
+/**
+ * Returns the names of the plugins that are not ready. With `monitor until-ready`, the default, a plugin that was ready
+ * once is not checked again.
+ */
 function notReady({ blocks }: DnsServer, wasReady: WeakSet<object>): readonly string[] {
   const config = blocks
     .flatMap(({ plan }) => plan.plugins)

@@ -1,4 +1,5 @@
-// The HTTP servers of health, ready and prometheus, kept over reloads by address.
+// Runs the HTTP servers of the `health`, `ready` and `prometheus` plugins for `createFrontend`. A server whose address
+// is unchanged stays open across reloads.
 
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
@@ -7,11 +8,11 @@ import { type HttpRoute, type HttpState, httpRoutes } from './http-routes.ts'
 import { canonicalAddress, failAs, type HttpSite, httpSitesOf } from './http-sites.ts'
 import { probeHealth } from './probe-health.ts'
 
-/** The open servers. */
 export interface HttpServers {
   /**
-   * Opens what a server's plugins ask for, runs `rest`, and then closes what is no longer asked for. If an address
-   * cannot be bound or `rest` rejects, it rejects with everything as it was.
+   * Opens the sockets that the plugins of `server` need, runs `rest` (the remainder of the reload), and then closes the
+   * sockets that are no longer needed. If an address cannot be bound or `rest` rejects, restores the previous sockets
+   * and rejects.
    */
   switchTo(server: DnsServer, rest?: () => Promise<void>): Promise<void>
   close(): Promise<void>
@@ -19,15 +20,18 @@ export interface HttpServers {
 
 interface OpenSite {
   site: HttpSite
-  /** Serves the routes of a reloaded configuration, and its web configuration. */
+  /**
+   * Switches to the routes of a reloaded configuration, and rereads the web configuration file of `prometheus { tls
+   * FILE }`.
+   */
   update(site: HttpSite): void
   close(): Promise<void>
 }
 
-// CoreDNS reads the web configuration for every connection.
+// How often the web configuration file is reread. CoreDNS reads it for every connection.
 const followMs = 1000
 
-/** No servers yet. */
+/** Creates the set of servers, which is empty until the first `switchTo`. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
   const routes = httpRoutes(state)
   const open = new Map<string, OpenSite>()
@@ -40,7 +44,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     }
   }
   const openMissing = async (sites: ReadonlyMap<string, HttpSite>): Promise<void> => {
-    // Whatever can fail without closing a socket fails first.
+    // Open the sockets that conflict with no open one first, so that a failure is found before anything is closed.
     const displaces = (site: HttpSite): number => Number([...open.values()].some((one) => isInTheWay(one.site, site)))
     for (const [key, site] of [...sites].sort(([, a], [, b]) => displaces(a) - displaces(b))) {
       await closeWhere((other) => isInTheWay(other, site))
@@ -73,13 +77,17 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
   }
 }
 
-/** Whether an open socket must be closed before another can listen. */
+/** Reports whether the socket of `open` must be closed before `wanted` can listen. */
 function isInTheWay(open: HttpSite, wanted: HttpSite): boolean {
   if (open.port !== wanted.port) return false
   if (open.address === wanted.address) return open.tlsConfig !== wanted.tlsConfig
   return open.address === '' || wanted.address === ''
 }
 
+/**
+ * Opens one HTTP server. A route returns 404 unless its plugin is configured for the local address that the request
+ * arrived on.
+ */
 async function openSite(site: HttpSite, routes: readonly HttpRoute[], log: Log): Promise<OpenSite> {
   const { address, port, tlsConfig } = site
   const web = tlsConfig === undefined ? undefined : readWebConfig(tlsConfig)

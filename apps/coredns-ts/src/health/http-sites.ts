@@ -1,5 +1,6 @@
-// Which sockets the plugins health, ready and prometheus need. CoreDNS opens one for each spelling of an address, with
-// SO_REUSEPORT. Here each address has one, and a wildcard also serves the other addresses of its port.
+// Determines the listening sockets ("sites") that the `health`, `ready` and `prometheus` plugins need, for
+// http-servers.ts. CoreDNS opens a socket with SO_REUSEPORT for each spelling of an address. coredns-ts opens one per
+// address, and a wildcard socket also serves the specific addresses on its port.
 
 import { lookup } from 'node:dns/promises'
 import type { DnsServer, PrometheusConfig } from '@kubewire/dns-core'
@@ -8,18 +9,21 @@ import { joinHostPort, parseIp } from '@kubewire/kube-model'
 /** The plugins that serve HTTP. */
 export type HttpPlugin = 'health' | 'ready' | 'prometheus'
 
-/** One listening socket. */
+/** One listening socket, and the plugins that are served on it. */
 export interface HttpSite {
-  /** In canonical form; empty for the wildcard. */
+  /** The IP address in canonical form, or an empty string for the wildcard. */
   readonly address: string
   readonly port: number
-  /** The file of `prometheus { tls }`. */
+  /** The web configuration file of `prometheus { tls FILE }`. */
   readonly tlsConfig: string | undefined
-  /** Each plugin, with the address that it asked for. */
+  /** The plugins on this socket, each with the address that the Corefile gives it. */
   readonly routes: { readonly plugin: HttpPlugin; readonly address: string }[]
 }
 
-/** The sites of a server, by a key that does not depend on spelling. Rejects if one would need both HTTP and HTTPS. */
+/**
+ * Returns the sockets that a server needs, keyed by canonical `address:port`. Rejects if one socket would need
+ * different TLS settings, such as both HTTP and HTTPS.
+ */
 export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, HttpSite>> {
   const wanted = []
   for (const { definition, config } of blocks.flatMap(({ plan }) => plan.plugins)) {
@@ -31,7 +35,7 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
   const sites = new Map<string, HttpSite>()
   const seen = new Set<string>()
   for (const { plugin, tlsConfig, text, address, port } of wanted) {
-    // COMPAT: of the blocks that spell an address alike, the first decides about TLS.
+    // COMPAT: if several server blocks give a plugin the same address string, the first block's TLS setting applies.
     if (seen.has(`${plugin} ${text}`)) continue
     seen.add(`${plugin} ${text}`)
     const bound = wanted.some((other) => other.port === port && other.address === '') ? '' : address
@@ -45,7 +49,10 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
   return sites
 }
 
-/** Rethrows an error of an address with the plugins that asked for it. Its `code` and other fields stay. */
+/**
+ * Returns a rejection handler that prefixes an error's message with the plugin names, and keeps its `code` and other
+ * fields.
+ */
 export function failAs(plugins: readonly HttpPlugin[]): (cause: Error) => never {
   return (cause) => {
     const names = [...new Set(plugins)].map((plugin) => `plugin/${plugin}`).join(', ')
@@ -53,19 +60,19 @@ export function failAs(plugins: readonly HttpPlugin[]): (cause: Error) => never 
   }
 }
 
-/** `:8080`, `localhost:9153`, `[::1]:8181`. */
+/** Resolves a listen address such as `:8080`, `localhost:9153` or `[::1]:8181`. The wildcard gives an empty address. */
 async function resolveAddress(text: string): Promise<{ readonly address: string; readonly port: number }> {
   const colon = text.lastIndexOf(':')
   const host = text.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
   const port = Number(text.slice(colon + 1))
   if (host === '') return { address: '', port }
-  // As in Go, a name means its first IPv4 address, and either unspecified address means both families.
+  // As in Go, a hostname resolves to its first IPv4 address, and `0.0.0.0` and `::` both listen on both families.
   const found = await lookup(host, { all: true })
   const address = canonicalAddress((found.find(({ family }) => family === 4) ?? found[0])?.address ?? host)
   return { address: address === '0.0.0.0' || address === '::' ? '' : address, port }
 }
 
-/** An IPv4-mapped address becomes an IPv4 address. */
+/** Returns the canonical text of an IP address. An IPv4-mapped IPv6 address becomes plain IPv4. */
 export function canonicalAddress(text: string): string {
   const plain = text.replace(/^::ffff:(?=.*\.)/i, '')
   return parseIp(plain)?.text ?? plain

@@ -1,6 +1,9 @@
-// Shows an overloaded process in the metrics of the health plugin. CoreDNS requests its own health port once a second
-// (plugin/health overloaded.go). Here one thread would send and answer that request, so it could not start while the
-// thread is busy. The time that a request would wait is measured instead: how late a timer runs.
+// Records the `coredns_health_*` metrics, which reveal an overloaded process. http-servers.ts runs this while the
+// `health` plugin is configured.
+//
+// CoreDNS requests its own health port once a second (plugin/health overloaded.go). In Node, one thread would both send
+// and answer that request, so the request could not start while the thread is busy. This file measures how late a timer
+// fires instead, which is how long a request would have waited.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { MetricsPort } from '@kubewire/dns-core'
@@ -9,7 +12,7 @@ import { monotonicMs } from '../process/clock.ts'
 const everyMs = 1000
 const timeoutSeconds = 3
 
-/** Measures until the returned function is called. */
+/** Starts measuring once a second. Returns a function that stops it. */
 export function probeHealth(
   metrics: MetricsPort,
   log: Pick<Log, 'warn'>,

@@ -1,19 +1,25 @@
-// `basic_auth_users` of a web configuration. bcrypt runs on the thread that answers DNS, so results are kept, and each
-// user's checks are rationed.
+// Checks metrics scrapes against `basic_auth_users` of the Prometheus web configuration, for web-config.ts. bcrypt runs
+// on the thread that answers DNS queries, so results are cached, and the checks for each user are rate-limited.
 
 import { createHash } from 'node:crypto'
 
-/** `busy`: the password was not checked, because another one for this user just was. */
+/** `busy` means that the password was not checked, because another password for this user was checked too recently. */
 export type AuthResult = 'accepted' | 'rejected' | 'busy'
 
 type Compare = (password: string, hash: string) => Promise<boolean>
 
-/** Guessing a user's password takes at most a twentieth of the time. */
+/**
+ * The pause after a bcrypt check, as a multiple of its duration. Guessing one user's password can thus take at most 5%
+ * of the thread's time.
+ */
 const restPerCheck = 19
 
 const compareBcrypt: Compare = async (password, hash) => (await import('bcryptjs')).compare(password, hash)
 
-/** Checks `Authorization` headers against user names and their bcrypt hashes. */
+/**
+ * Returns a function that checks an `Authorization` header against `users`, which maps names to bcrypt hashes. Without
+ * users, every request is accepted.
+ */
 export function createBasicAuth(
   users: Readonly<Record<string, string>>,
   nowMs: () => number,
@@ -29,12 +35,13 @@ export function createBasicAuth(
   }
 }
 
+/** Returns the rate-limited password check of one user. It caches the accepted password and the latest attempt. */
 function passwordCheck(hash: string, nowMs: () => number, compare: Compare): (password: string) => Promise<AuthResult> {
   let accepted: string | undefined
   let latest: { readonly digest: string; readonly isRight: Promise<boolean> } | undefined
   let notBeforeMs = 0
   return async (password) => {
-    // The time that comparing digests takes says nothing about the password.
+    // Compare digests rather than passwords, so that the comparison's timing reveals nothing about the password.
     const digest = createHash('sha256').update(hash).update(password).digest('hex')
     if (digest === accepted) return 'accepted'
     if (digest !== latest?.digest) {

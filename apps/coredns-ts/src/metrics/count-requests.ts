@@ -1,4 +1,6 @@
-// Counts questions and replies of a listener, as the prometheus plugin does (CoreDNS plugin/metrics/vars Report).
+// Records the `coredns_dns_*` request and response metrics of the `prometheus` plugin (CoreDNS plugin/metrics/vars
+// Report). The listeners call this for every query, including those answered with a pre-encoded ("hot") response, so
+// each time series is looked up once and then cached.
 
 import {
   type HotArrival,
@@ -12,7 +14,7 @@ import {
 } from '@kubewire/dns-core'
 import { addObservation, type MetricSlot, type MetricStore } from './metric-store.ts'
 
-/** One finished question. */
+/** A query that went through the plugin chain, and its result. */
 export interface FinishedRequest {
   readonly query: Query
   readonly facts: ServerFacts
@@ -22,16 +24,21 @@ export interface FinishedRequest {
   readonly seconds: number
 }
 
-/** How a question came, and where the series of ready answers for this way are kept. */
+/**
+ * The transport and IP family over which a query arrived. `index` selects the cached time series for this combination.
+ */
 export interface Way extends HotArrival {
   readonly transport: Transport
   readonly index: 0 | 1 | 2 | 3
 }
 
-/** Counts questions; series are looked up once and kept. */
+/** Records queries in the metrics. */
 export interface CountRequest {
   finished(request: FinishedRequest): void
-  /** A question that a ready answer was found for. */
+  /**
+   * Records a query that was answered with a pre-encoded response. `group` holds the label values and their cached time
+   * series.
+   */
   hot(
     group: HotGroup,
     isDnssecOk: boolean,
@@ -42,7 +49,7 @@ export interface CountRequest {
   ): void
 }
 
-/** The way of a transport over a family. */
+/** Returns the shared descriptor for a transport and IP family. TLS and HTTPS count as TCP. */
 export function wayOf(transport: Transport, family: 4 | 6): Way {
   return ways[transport === 'udp' ? (family === 4 ? 0 : 1) : family === 4 ? 2 : 3] as Way
 }
@@ -54,7 +61,7 @@ const ways: readonly Way[] = [
   { transport: 'tcp', isDatagram: false, family: 6, index: 3 },
 ]
 
-/** A counter over a store. */
+/** Creates a counter that writes to `store`. It skips queries to server blocks without the `prometheus` plugin. */
 export function createRequestCounter(store: MetricStore): CountRequest {
   const slotOf = store.slot
   const groups = new WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>()
@@ -77,7 +84,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     const { query, facts, replyBytes, seconds } = request
     if (!facts.isMeasured) return
     const way = wayOf(query.transport, query.client.address.includes(':') ? 6 : 4)
-    // COMPAT: what was dropped counts as an answer of no size.
+    // COMPAT: a dropped query is counted as a response of zero bytes.
     hot(groupOf(request), query.edns?.dnssecOk === true, way, query.sizeBytes, replyBytes, seconds * 1000)
   }
   const hot: CountRequest['hot'] = (group, isDnssecOk, way, requestBytes, replyBytes, durationMs) => {
@@ -100,7 +107,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
   return { finished, hot }
 }
 
-/** The series of ready answers of one kind that came one way. */
+/** The cached time series for one `HotGroup`, transport and IP family. */
 interface HotSlots {
   readonly requests: MetricSlot
   dnssecOk: MetricSlot | undefined
@@ -128,6 +135,7 @@ function hotSlots(
   }
 }
 
+/** Returns the `type` label for a query type. Types that CoreDNS does not monitor become `other`. */
 function monitoredName(type: number): string {
   const name = typeName(type)
   return monitoredTypes.has(name) ? name : 'other'

@@ -1,26 +1,32 @@
-// The numbers behind the metrics, kept by name and label values, printed in the text format of Prometheus. A slot found
-// once can be kept, so that counting costs an addition.
+// Stores the values of the DNS metrics by name and label values, and prints them in the Prometheus text format. The
+// process has one store. Callers can keep a slot (one time series) that they have looked up, so that counting a query
+// costs only an addition.
 
 import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
 
-/** One time series. For histograms `counts` holds one number for each bucket and `value` the sum. */
+/**
+ * One time series. For a histogram, `counts` has the non-cumulative count of each bucket, and `value` is the sum of the
+ * observations.
+ */
 export interface MetricSlot {
   value: number
   count: number
   readonly counts: number[]
-  /** Upper bounds of the buckets; none unless it is a histogram. */
+  /** The upper bounds of a histogram's buckets. Empty for counters and gauges. */
   readonly buckets: readonly number[]
 }
 
-/** A store that plugins write and `/metrics` prints. */
+/** The store that plugins write to and that `/metrics` prints. */
 export interface MetricStore extends MetricsPort {
   slot(name: string, labels: readonly string[]): MetricSlot
-  /** Forgets every series of these metrics; a reload starts them anew. */
+  /** Deletes every time series of these metrics, so that a reload can set them from scratch. */
   forget(names: readonly string[]): void
   text(): string
 }
 
-/** A slot with the start of each of its lines, so that a scrape only adds the numbers. */
+/**
+ * A slot with the preformatted name and labels of each of its output lines, so that a scrape only appends the numbers.
+ */
 interface PrintableSlot {
   readonly slot: MetricSlot
   readonly heads: readonly string[]
@@ -32,7 +38,7 @@ interface Series {
   index: LabelNode
 }
 
-/** Series by their label values, one level a label, so that a lookup builds no key. */
+/** A trie of time series with one level per label, so that a lookup does not have to build a string key. */
 interface LabelNode {
   readonly children: Map<string, LabelNode>
   slot: MetricSlot | undefined
@@ -42,7 +48,7 @@ function emptyNode(): LabelNode {
   return { children: new Map(), slot: undefined }
 }
 
-/** A store for these metrics; a name without definition is a bug and throws. */
+/** Creates a store for the given metrics. Using any other metric name is a bug, and throws. */
 export function createMetricStore(definitions: readonly MetricDefinition[]): MetricStore {
   const metrics = new Map<string, Series>(
     definitions.map((definition) => [definition.name, { definition, slots: [], index: emptyNode() }]),
@@ -106,7 +112,7 @@ function emptySlot({ buckets = [] }: MetricDefinition): MetricSlot {
 
 function printSeries({ definition, slots }: Series): string {
   const { name, kind, help, labels } = definition
-  // COMPAT: counters without labels are there from the start, series with labels once they were used.
+  // COMPAT: a metric without labels is printed from the start. A metric with labels appears only once it has been used.
   if (slots.length === 0 && labels.length > 0) return ''
   let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
   for (const { slot, heads } of slots.length === 0 ? [printable(definition, [])] : slots) {

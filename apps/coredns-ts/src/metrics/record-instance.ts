@@ -1,9 +1,10 @@
-// The metrics that describe the running configuration.
+// Sets the metrics that describe the running configuration: `coredns_build_info`, `coredns_reload_version_info` and
+// `coredns_plugin_enabled`. `createFrontend` calls this at startup and after each reload.
 
 import type { Instance } from '../server/instance.ts'
 import type { MetricStore } from './metric-store.ts'
 
-/** Plugins that only set something; CoreDNS does not list them. */
+/** Plugins that do not handle queries. CoreDNS omits them from `coredns_plugin_enabled`. */
 const withoutHandler: ReadonlySet<string> = new Set([
   'root',
   'https',
@@ -17,7 +18,7 @@ const withoutHandler: ReadonlySet<string> = new Set([
   'tls',
 ])
 
-/** Replaces those of the configuration before. */
+/** Sets the metrics for a configuration, and removes the time series of the previous one. */
 export function recordInstance(metrics: MetricStore, { server, hash }: Instance): void {
   metrics.forget(['coredns_plugin_enabled', 'coredns_reload_version_info', 'coredns_build_info'])
   metrics.set('coredns_build_info', ['1.15.0', '', process.version], 1)

@@ -1,11 +1,11 @@
-// Several expositions in the text format of Prometheus as one, as if one process had counted: counters and histograms
-// are added, and so are gauges of what a process holds. Of other gauges (versions, settings, times) the largest is shown.
+// Merges the `/metrics` output of several worker processes, as if one process had produced it. Counters, histograms and
+// gauges of resource usage are summed. For other gauges (versions, settings, timestamps), the maximum is used.
 
-/** Gauges that say how much there is: of all processes together it is the sum. */
+/** Gauges that measure resource usage, and are therefore summed across processes. */
 const heldGauges =
   /^(?:coredns_cache_entries|process_(?:resident|virtual|heap)_.*|process_open_fds|nodejs_(?:heap|external|active)_.*)$/
 
-/** Adds up; the order is that of the first exposition in which a series stands. */
+/** Merges texts in the Prometheus exposition format. Metrics and series keep the order of their first appearance. */
 export function sumExpositions(texts: readonly string[]): string {
   const metrics = new Map<string, { readonly head: readonly string[]; readonly series: Map<string, number> }>()
   for (const text of texts) {

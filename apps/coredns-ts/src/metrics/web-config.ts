@@ -1,4 +1,6 @@
-// Reads and follows the file of `prometheus { tls FILE }`. While a setting cannot be applied, scrapes are denied.
+// Applies the web configuration file of `prometheus { tls FILE }` (TLS, basic authentication, headers and rate limit)
+// to a metrics socket. http-servers.ts rereads it every second. While any setting cannot be applied, all scrapes are
+// denied.
 
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -20,17 +22,19 @@ type ServerTls = KeyPair & WebSettings['handshake']
 const tooMany: EndpointReply = { status: 429, body: 'Too Many Requests\n' }
 const unauthorized: EndpointReply = { status: 401, headers: { 'WWW-Authenticate': 'Basic' }, body: 'Unauthorized\n' }
 
-/** The file as it applies to one socket. */
+/** The web configuration of one listening socket. */
 export interface WebConfig {
-  /** What to open the socket with; absent for plain HTTP. */
+  /** The TLS options to open the socket with, or `undefined` for plain HTTP. */
   readonly tls: ServerTls | undefined
-  /** Reads the file again, and calls `use` if the TLS settings have changed. */
+  /**
+   * Rereads the file, and calls `use` if the TLS settings have changed. A problem is logged once, not on every call.
+   */
   refresh(use: (tls: ServerTls) => void, log: Pick<Log, 'warn' | 'error'>): void
-  /** Answers a scrape if the file allows it. */
+  /** Calls `answer` if the scrape passes the rate limit and authentication. Otherwise returns 401, 403 or 429. */
   guard(answer: () => Promise<EndpointReply>, authorization: string | undefined): Promise<EndpointReply>
 }
 
-/** Throws with the reason if the file, or the certificate that it names, cannot be used. */
+/** Reads the file. Throws with the reason if the file, or the certificate that it names, cannot be used. */
 export function readWebConfig(path: string, nowMs: () => number = monotonicMs): WebConfig {
   const describe = (error: unknown): string => `plugin/prometheus: ${path}: ${(error as Error).message}`
   let settings: WebSettings
@@ -91,12 +95,16 @@ function readSettings(path: string): WebSettings {
   return decodeWebSettings(parsed.value)
 }
 
+/**
+ * Reads the certificate and key, relative to the file at `path`. Validates them unless they equal `checked`, the pair
+ * already in use.
+ */
 function readKeyPair({ keyPair }: WebSettings, path: string, checked?: KeyPair): KeyPair | undefined {
   if (keyPair === undefined) return undefined
   const read = (source: PemSource): string =>
     'text' in source ? source.text : readFileSync(resolve(dirname(path), source.file), 'utf8')
   const pair = { cert: read(keyPair.cert), key: read(keyPair.key) }
-  // Node takes an empty text for an absent option.
+  // Node would treat an empty string as an omitted option, and report no error.
   if (pair.cert === '' || pair.key === '') throw new Error('the certificate or its key is empty')
   if (!deepEqual(pair, checked)) createSecureContext(pair)
   return pair

@@ -1,28 +1,31 @@
-// What a web configuration of the Prometheus exporter toolkit asks for, and which of that cannot be applied.
+// Decodes a web configuration file of the Prometheus exporter toolkit for web-config.ts, and lists the settings that
+// coredns-ts cannot apply.
 // Source: exporter-toolkit web/tls_config.go and web/handler.go.
 
 import type { SecureContextOptions, SecureVersion } from 'node:tls'
 import { parseGoDuration } from '@kubewire/kube-model'
 
-/** A PEM text, or the file that holds it. */
+/** PEM data, given either inline or as a file path. */
 export type PemSource = { readonly file: string } | { readonly text: string }
 
-/** The settings of one file. */
+/** The decoded settings of one web configuration file. */
 export interface WebSettings {
-  /** Absent for plain HTTP. */
+  /** The certificate and key, or `undefined` for plain HTTP. */
   readonly keyPair: { readonly cert: PemSource; readonly key: PemSource } | undefined
   readonly handshake: Pick<SecureContextOptions, 'minVersion' | 'maxVersion' | 'ciphers' | 'ecdhCurve'>
   readonly headers: Readonly<Record<string, string>>
-  /** User name → bcrypt hash. Without any, no password is asked for. */
+  /** Maps user names to bcrypt hashes. If it is empty, no authentication is required. */
   readonly users: Readonly<Record<string, string>>
   readonly rateLimit: { readonly intervalMs: number; readonly burst: number } | undefined
-  /** The keys that cannot be applied. Any of them may be a protection, so no scrape is allowed. */
+  /**
+   * The keys that cannot be applied. Any of them might restrict access, so all scrapes are denied unless this is empty.
+   */
   readonly unsupported: readonly string[]
 }
 
 type Mapping = Readonly<Record<string, unknown>>
 
-// Versions before 1.2 stay off.
+// TLS 1.0 and 1.1 are never enabled, so their names map to 1.2.
 const versions = new Map<unknown, SecureVersion>([
   ['TLS10', 'TLSv1.2'],
   ['TLS11', 'TLSv1.2'],
@@ -59,6 +62,7 @@ const isBcryptHash = (value: unknown): boolean =>
   /^\$2[aby]\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/.test(String(value))
 const isHeaderValue = (value: unknown): boolean => typeof value !== 'object' && /^[ -~]*$/.test(String(value))
 
+/** A schema of the supported keys. Each key has a nested schema, or a predicate that accepts the supported values. */
 interface Supported {
   readonly [key: string]: Supported | ((value: unknown) => boolean)
 }
@@ -81,7 +85,10 @@ const supported: Supported = {
   rate_limit: { interval: (value) => parseGoDuration(String(value)) !== undefined, burst: Number.isInteger },
 }
 
-/** Decodes the YAML value of a file. Throws if it is no web configuration, or has half a key pair. */
+/**
+ * Decodes the parsed YAML of a file. Throws if it is not a mapping, or if `tls_server_config` lacks the certificate or
+ * the key.
+ */
 export function decodeWebSettings(value: unknown): WebSettings {
   if (!isEmpty(value) && !isMapping(value)) throw new Error('expected a mapping')
   const file = asMapping(value)
@@ -110,7 +117,7 @@ function pemSource(tls: Mapping, name: string): PemSource {
 function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
   const suites = opensslList(tls['cipher_suites'], ciphers)
   const ecdhCurve = opensslList(tls['curve_preferences'], curves)
-  // As in Go, the list does not restrict TLS 1.3.
+  // If no listed cipher suite is supported, only TLS 1.3 remains. As in Go, the list does not restrict TLS 1.3.
   const allowsTls12 = isEmpty(tls['cipher_suites']) || suites !== ''
   return {
     minVersion: allowsTls12 ? (versions.get(tls['min_version']) ?? 'TLSv1.2') : 'TLSv1.3',
@@ -120,7 +127,10 @@ function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
   }
 }
 
-/** Leaves unknown names out, which only allows less. */
+/**
+ * Converts a list of Go names to OpenSSL's colon-separated form. Unknown names are dropped, which can only make the
+ * list stricter.
+ */
 function opensslList(value: unknown, names: ReadonlyMap<unknown, string>): string {
   return Array.isArray(value) ? value.flatMap((name) => names.get(name) ?? []).join(':') : ''
 }

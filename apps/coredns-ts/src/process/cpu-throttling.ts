@@ -1,8 +1,8 @@
-// Tells the operator when the CPU limit keeps delaying answers.
+// Warns the operator when the container's CPU limit keeps delaying responses. main.ts starts the check.
 
 import type { Log } from '@kubewire/daemon-kit'
 
-/** Every start is throttled under a small limit, so one minute says nothing. */
+/** Under a small CPU limit every startup is throttled, so a single throttled minute does not indicate a problem. */
 const minutesInARow = 3
 
 /** Logs one warning once the count of throttled periods has risen in each of three minutes in a row. */

@@ -1,20 +1,20 @@
-// The log on standard output, as text or as the JSON of CoreDNS's `-log-format json`.
+// The daemon's logger. It writes CoreDNS's text format, or its JSON format with `-log-format json`.
 
 import { createLog, type Log, type LogFields } from '@kubewire/daemon-kit'
 import { logWriter } from '@kubewire/daemon-kit/internal'
 
-/** The daemon's log. */
+/** A `Log` with additional methods for startup lines and fatal errors. */
 export interface DaemonLog extends Log {
   readonly isJson: boolean
   /** Writes startup lines, which have no level in the text format. */
   announce(text: string): void
-  /** Writes the last line before the process exits. */
+  /** Flushes the buffered lines and writes a FATAL line at once. The caller is responsible for exiting. */
   fatal(message: string): void
   /** Called when lines are dropped because standard output is not being read. */
   onDrop: () => void
 }
 
-/** Creates the log. Its lines go to `sink`, or else to standard output. */
+/** Creates a logger that writes to `sink`, or by default to standard output. */
 export function createDaemonLog(isJson: boolean, sink?: (lines: string) => void): DaemonLog {
   const write = sink ?? logWriter(process.stdout, () => log.onDrop())
   const base = isJson ? createJsonLog(write) : createLog({ format: 'coredns', level: 'debug', write })
@@ -54,7 +54,10 @@ function createJsonLog(write: (lines: string) => void): Log {
   return log
 }
 
-/** `ts` repeats `time` for readers of earlier releases. */
+/**
+ * Formats one JSON log line, moving a `plugin/NAME: ` prefix into the `plugin` field. `ts` duplicates `time` for log
+ * parsers that were written for earlier releases.
+ */
 function jsonLine(level: string, message: string, fields?: LogFields): string {
   const time = new Date().toISOString()
   const [prefix = '', plugin] = /^plugin\/(\w+): /.exec(message) ?? []

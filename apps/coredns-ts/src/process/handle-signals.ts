@@ -1,16 +1,20 @@
-// What each signal does, as in CoreDNS (caddy, sigtrap_posix.go).
+// Installs the signal handlers for main.ts, with the same behaviour as CoreDNS (caddy, sigtrap_posix.go). SIGTERM and
+// SIGINT shut down gracefully, SIGQUIT or a SIGINT during shutdown exits at once, and SIGUSR1 reloads the Corefile.
 
 import type { DaemonLog } from './daemon-log.ts'
 
-/** What signals are handed to. */
+/** The running server, or group of workers, that signals act on. */
 export interface Running {
   readonly startText: string
   reload(): Promise<unknown>
-  /** The exit code. */
+  /** Shuts down gracefully and resolves to the exit code. */
   shutDown(): Promise<number>
 }
 
-/** Call the result once the server runs: until then there is nothing to drain, and a reload waits. */
+/**
+ * Installs the handlers, and returns a function to call once the server has started. Until then, SIGTERM exits at once
+ * and SIGUSR1 is deferred. `finish` runs after a graceful shutdown.
+ */
 export function handleSignals(
   process: Pick<NodeJS.Process, 'on' | 'exit'>,
   log: DaemonLog,

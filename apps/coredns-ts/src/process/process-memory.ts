@@ -1,8 +1,8 @@
-// The memory limit of this process.
+// Reads the memory limit, which `createProcessParts` divides among caches and buffers.
 
 import { totalmem } from 'node:os'
 
-/** The cgroup's limit in bytes, divided among the workers; `undefined` when there is none. */
+/** Returns one worker's share of the cgroup memory limit in bytes, or `undefined` if there is no limit. */
 export function memoryLimitBytes(workers: number): number | undefined {
   // Without a limit, Node returns undefined, 0 or a huge number, depending on its version.
   const limit = process.constrainedMemory()

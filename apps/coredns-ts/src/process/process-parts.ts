@@ -1,4 +1,5 @@
-// What lives as long as the process, whichever Corefile runs: metrics, the watches of the cluster, timers and limits.
+// Creates the services that last for the life of the process and survive Corefile reloads: metrics, API server
+// connections, timers, memory limits and the UDP backend. `serve` calls this once.
 
 import { createMetrics } from '@kubewire/daemon-kit'
 import { createContactMetric, type TrackContact } from '@kubewire/daemon-kit/internal'
@@ -15,19 +16,19 @@ import type { UdpBackend } from '../udp/udp-backend.ts'
 import { monotonicMs } from './clock.ts'
 import { memoryLimitBytes } from './process-memory.ts'
 
-/** What every configuration is started with. */
+/** The process-wide services that every loaded configuration is started with. */
 export interface ProcessParts extends InstanceOptions {
   readonly boundary: ErrorBoundary
-  /** All metrics of this process, in Prometheus' format. */
+  /** Returns all metrics of this process in the Prometheus text format. */
   metricsText(): Promise<string>
 }
 
-/** Opens nothing yet. */
+/** Creates the services. No socket or connection is opened until a configuration needs it. */
 export function createProcessParts(options: ServeOptions): ProcessParts {
   const { log, defaultPort, extension, plugins = [], fatal } = options
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()
-  // rate() misses the first increase of a series that does not start at 0.
+  // Initialize these series to 0, because Prometheus' rate() would otherwise miss their first increase.
   for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
   log.onDrop = () => metrics.add('kubewire_dns_shed_total', ['log'])
 
@@ -49,7 +50,7 @@ export function createProcessParts(options: ServeOptions): ProcessParts {
       const timer = setTimeout(runTimer, delayMs, callback)
       return () => clearTimeout(timer)
     },
-    // The native part takes its time to load, so that waits until the first lists have been asked for.
+    // The native module is slow to load, so it is loaded lazily, after the initial list requests have been sent.
     udpBackend() {
       backend ??= chooseUdpBackend(options.udpBackend)
       return backend

@@ -1,7 +1,7 @@
-// The settings of V8's compilers and garbage collector that can change at run time. The image sets those that cannot.
-// docs/performance-limits.md has the measurements.
+// Chooses the V8 compiler and garbage collector flags that main.ts sets at run time. The container image sets the flags
+// that must be given at launch. docs/performance-limits.md has the measurements.
 
-/** What the flags depend on. */
+/** The properties of the process that determine the flags. */
 export interface Runtime {
   readonly nodeMajor: number
   readonly cpuLimitMillicores: number | undefined
@@ -9,16 +9,20 @@ export interface Runtime {
   readonly ownFlags: readonly string[]
 }
 
-/** Up to this limit, one optimization can use up the quota of a period, and queries then wait for the next. */
+/**
+ * At or below this CPU limit, optimizing one function can use up the CPU quota of a period, and queries then wait for
+ * the next period.
+ */
 const smallLimitMillicores = 250
 
-/** The flags to set. One that the user has given is left out, whatever its value. */
+/** Returns the flags to set. A flag that the user passed to Node, with any value, is omitted. */
 export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, ownFlags }: Runtime): string[] {
-  // By default the heap may grow to four times its live size, beyond a small memory limit.
+  // By default the heap may grow to four times its live size, which can exceed a small memory limit.
   const flags = ['--heap-growing-percent=40']
   // Earlier versions lack Maglev, the cheaper of the two optimizing compilers, or have it turned off.
   if (nodeMajor >= 24) {
-    // The defaults of 400 and 3,000 calls cost more than they save, for the code of a start and of a quiet server.
+    // With the default thresholds of 400 and 3,000 calls, optimizing startup code or a mostly idle server costs more
+    // than it saves.
     flags.push('--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=30000')
     if (cpuLimitMillicores !== undefined && cpuLimitMillicores <= smallLimitMillicores)
       flags.push('--no-turbofan', '--no-maglev-inlining')
@@ -27,9 +31,11 @@ export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, ownFlags }: Runti
   return flags.filter((flag) => !given.has(settingName(flag)))
 }
 
-/** For example, `--no_maglev_inlining` sets `maglev-inlining`. */
+/**
+ * Returns the name of the setting that a flag controls. For example, `--no_maglev_inlining` gives `maglev-inlining`.
+ */
 function settingName(flag: string): string {
   const name = flag.replaceAll('_', '-').replace(/^--?(?:no-?)?|=.*/g, '')
-  // Both say whether TurboFan runs.
+  // `--opt` and `--max-opt` also control whether TurboFan runs.
   return name === 'opt' || name === 'max-opt' ? 'turbofan' : name
 }

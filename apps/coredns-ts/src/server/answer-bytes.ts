@@ -1,4 +1,5 @@
-// Bytes in, bytes out: what every listener does with a question, whatever its transport.
+// Decodes a query, runs it through the plugin chain, encodes the reply and records the metrics. The UDP, TCP, TLS and
+// HTTPS listeners all call `answerBytes`. Repeated queries usually take the fast path in answer-hot.ts instead.
 
 import { performance } from 'node:perf_hooks'
 import {
@@ -17,7 +18,7 @@ import {
 import type { CountRequest } from '../metrics/count-requests.ts'
 import type { InFlight } from './in-flight.ts'
 
-/** Answers the queries of one listener, until the next reload. */
+/** The state needed to answer the queries of one listener. Each reload creates a new one. */
 export interface Answering {
   readonly listener: Listener
   readonly hot: HotAnswers
@@ -26,16 +27,22 @@ export interface Answering {
   readonly inFlight: InFlight
 }
 
-/** Where the reply to one query goes. */
+/** The destination of the reply to one query. */
 export interface ReplyTarget {
-  /** Called for each message of the reply, at once when no plugin waits. It must copy what it keeps. */
+  /**
+   * Sends one message of the reply. It is called synchronously unless a plugin does I/O. The buffer is reused, so the
+   * target must copy any bytes that it keeps.
+   */
   send(reply: Uint8Array): void
-  /** Awaited between the messages of a zone transfer; false when the client has gone. */
+  /** Awaited between the messages of a zone transfer. Resolves to false if the client has disconnected. */
   whenWritable?(): Promise<boolean>
   done?(): void
 }
 
-/** Answers one message; an exception on the way costs a SERVFAIL. `bytes` are not used after the call returns. */
+/**
+ * Answers one DNS message. If an exception is thrown, the client gets SERVFAIL. The caller may reuse `bytes` as soon as
+ * the call returns.
+ */
 export function answerBytes(answering: Answering, bytes: Uint8Array, arrival: Arrival, target: ReplyTarget): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind !== 'query') {
@@ -102,14 +109,17 @@ function end({ answering, target }: Request): void {
   target.done?.()
 }
 
-/** Returns the bytes sent. */
+/** Encodes and sends one message, and returns its size in bytes. */
 function send({ query, target }: Request, reply: Reply): number {
   const message = borrowEncodedReply(query, reply)
   target.send(message)
   return message.length
 }
 
-/** Encodes each message when the client has read the one before. */
+/**
+ * Sends a zone transfer, encoding each message only when the client has room for it. Replies with SERVFAIL if the
+ * memory budget for transfers is used up.
+ */
 async function sendTransfer(request: Request, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
   const { inFlight } = request.answering
   const { replies, facts } = answer
@@ -132,7 +142,8 @@ async function sendTransfer(request: Request, answer: Answer & { readonly kind: 
 
 function countAnswer({ answering: { count }, query, startMs }: Request, answer: Answer, sentBytes: number): void {
   const seconds = (performance.now() - startMs) / 1000
-  // COMPAT: a failure is counted before its reply is made, but for refusals that reach no block (CoreDNS plugin/metrics).
+  // COMPAT: CoreDNS counts an error that no plugin wrote before it builds the reply, so the response size is 0. Queries
+  // that are refused because they match no server block are the exception (CoreDNS plugin/metrics).
   const isUnwritten = answer.kind === 'reply' && answer.plugin === '' && answer.facts.zone !== 'dropped'
   const code = answer.kind === 'reply' ? answer.reply.rcode : 0
   const plugin = answer.kind === 'reply' ? answer.plugin : ''

@@ -1,17 +1,20 @@
-// The short way of a hot question: no values in between, only bytes, and counters that were looked up before.
+// The fast path of the UDP and TCP listeners. A repeated query is answered by copying a pre-encoded ("hot") response,
+// without decoding the query or running the plugins, and is counted in cached time series.
 
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
 import type { Way } from '../metrics/count-requests.ts'
 import type { Answering } from './answer-bytes.ts'
 
-/** `performance.now()` when the last answer was written. */
+/** The value of `performance.now()` at the end of the previous lookup. */
 let lastMs = 0
 
 /**
- * Writes the ready answer to a message into `out`; its length, or 0 when there is none or it has no room.
+ * Copies the pre-encoded response to a query into `out`. Returns its length, or 0 if there is none or it does not fit,
+ * in which case the caller uses `answerBytes`.
  *
- * @param isFollowing - this message came together with one that was just answered, so its time begins where that ended
+ * @param isFollowing - true if the previous query of the same batch was just answered here. Its end time then serves as
+ * this query's start time, which saves a clock read.
  */
 export function answerHot(
   answering: Answering,
@@ -25,13 +28,13 @@ export function answerHot(
   const startMs = isFollowing ? lastMs : performance.now()
   const { hot, count } = answering
   const replyBytes = hot.answer(bytes, requestBytes, way, out, sender)
-  // What takes the ordinary way is measured there; the next one begins after it.
+  // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   lastMs = performance.now()
   if (replyBytes > 0) count.hot(hot.answered, hot.isDnssecOk, way, requestBytes, replyBytes, lastMs - startMs)
   return replyBytes
 }
 
-/** Hands the query that `answerHot` has just answered to the `log` plugin; needed only when `hot.logger` is set. */
+/** Passes the query that `answerHot` has just answered to the `log` plugin. Only needed when `hot.logger` is set. */
 export function logHot({ hot }: Answering, bytes: Uint8Array, arrival: Arrival): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind === 'query') hot.logger?.(decoded.query)

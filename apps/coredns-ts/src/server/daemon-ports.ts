@@ -1,4 +1,5 @@
-// The world as plugins see it in the daemon: real clock, files, sockets and clusters.
+// Implements dns-core's `Ports`, the interface through which plugins do all their I/O, with the real clock, files,
+// sockets and API servers. `startInstance` creates one for each loaded configuration.
 
 import { randomBytes } from 'node:crypto'
 import { hostname, networkInterfaces } from 'node:os'
@@ -15,26 +16,28 @@ import { createHostResolver } from '../upstream/resolve-hosts.ts'
 import type { UpstreamClient, UpstreamOptions } from '../upstream/upstream.ts'
 import { interfaceAddresses } from './machine-addresses.ts'
 
-/** What ports are made of. */
+/** The dependencies of `daemonPorts`. */
 export interface PortsOptions extends UpstreamOptions {
   readonly log: DaemonLog
   readonly cacheBytes: number
   readonly files: PluginFiles['ports']
   readonly metrics: MetricStore
   readonly upstreams: UpstreamClient
-  /** For questions to itself, which nobody counts. */
+  /** The client for the `loop` plugin's probes to this server. It records no connection metrics. */
   readonly uncounted: UpstreamClient
   /** Whether lines of level `debug` are written. */
   readonly isDebugging: boolean
   readonly watches: Pick<Ports, 'sharedIndex' | 'watchObjects'>
-  /** Addresses of the host names of forward directives. */
+  /** The resolved addresses of the hostnames in `forward` directives. */
   readonly hosts: ReadonlyMap<string, readonly string[]>
-  /** Where a server block can be reached, once it is served; for `loop`. */
+  /**
+   * Resolves to the address at which a server block answers, once it is listening. The `loop` plugin sends its probe
+   * there.
+   */
   addressOf(block: BlockFacts | undefined): Promise<Upstream | undefined>
   fatal(message: string): void
 }
 
-/** Ports of a running daemon. */
 export function daemonPorts(options: PortsOptions): Ports {
   const { log, metrics, upstreams, isDebugging, schedule, cacheBytes } = options
   const count = createRequestCounter(metrics)
@@ -72,7 +75,10 @@ export function daemonPorts(options: PortsOptions): Ports {
   }
 }
 
-/** Once a second until answered, at most 30 s (CoreDNS plugin/loop setup.go). */
+/**
+ * Sends the `loop` plugin's HINFO probe to this server once a second until it is answered, for at most 30 s (CoreDNS
+ * plugin/loop setup.go). Returns a function that cancels the probing.
+ */
 function probeSelf(options: PortsOptions, ...[name, answered, loop]: Parameters<Ports['probeLoop']>): () => void {
   const deadlineMs = monotonicMs() + 30_000
   const address = options.addressOf(loop?.block)
@@ -95,10 +101,10 @@ function probeSelf(options: PortsOptions, ...[name, answered, loop]: Parameters<
   }
 }
 
-/** Addresses of the interfaces, loopback left out (CoreDNS plugin/kubernetes/local.go). */
+/** Returns the addresses of all network interfaces, except loopback addresses (CoreDNS plugin/kubernetes/local.go). */
 function localAddresses(): string[] {
   const all = Object.values(networkInterfaces()).flatMap((list) => list ?? [])
-  // Addresses on `lo` that are not of the loopback network count: the original looks at the address, not the device.
+  // CoreDNS tests the address rather than the device, so a non-loopback address on `lo` is included.
   const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
   return all.map(({ address }) => address).filter((address) => !isLoopback(address))
 }

@@ -1,38 +1,47 @@
-// What one listening socket serves. Node cannot listen on an address and on the wildcard of the same port, so where a
-// Corefile has both, the wildcard's endpoint serves both and chooses by the address that the client contacted.
+// Maps the listeners of a Corefile to the sockets that open-listeners.ts must open. A "site" is one listener with its
+// handlers, and an "endpoint" is one protocol, address and port.
+//
+// Node cannot listen on both a specific address and the wildcard of the same port. If a Corefile has both, the wildcard
+// endpoint serves both, and selects the site by the address that the client contacted.
 
 import type { StreamSocket } from '../sockets/stream-socket.ts'
 import type { ConnectionBounds } from '../streams/listen-bounded.ts'
 import type { Answering } from './answer-bytes.ts'
 
-/** A listener of the Corefile, ready to serve. */
+/** One listener of the Corefile, with its query handler, connection limits and connection handler. */
 export interface Site {
   readonly answering: Answering
   readonly bounds: ConnectionBounds
-  /** Changes with the scheme or with the clients that TLS admits; open connections are then closed. */
+  /**
+   * A fingerprint of the scheme and the TLS client authentication settings. If a reload changes it, open connections
+   * are closed.
+   */
   readonly admission: string
   accept(socket: StreamSocket): void
 }
 
-/** An address and port with its sites. */
+/** A protocol, address and port to listen on, with the sites that it serves. */
 export interface Endpoint {
   readonly network: 'udp' | 'tcp'
-  /** Empty for the wildcard. */
+  /** The IP address, or an empty string for the wildcard. */
   readonly address: string
   readonly port: number
-  /** By bound address. */
+  /** The sites by their `bind` address. The empty string is the key of the wildcard. */
   readonly sites: Map<string, Site>
   siteAt(localAddress: string): Site
 }
 
 /** The open sockets of an endpoint. */
 export interface OpenEndpoint {
-  /** Serves a reloaded configuration on the same sockets. */
+  /** Switches the open sockets to a reloaded configuration. */
   update(endpoint: Endpoint): void
   close(): Promise<void>
 }
 
-/** The endpoints of sites, by a key that is the same after a reload. Throws when two sites need the same socket. */
+/**
+ * Groups sites into endpoints, keyed by protocol, port and address, so that keys are stable across reloads. Throws if
+ * two sites need the same socket.
+ */
 export function endpointsOf(all: readonly Site[]): Map<string, Endpoint> {
   const endpoints = new Map<string, Endpoint>()
   const wildcardsFirst = all.toSorted((a, b) => a.answering.listener.bind.length - b.answering.listener.bind.length)

@@ -1,4 +1,5 @@
-// Unused ports for a server inside another program. Its sockets have SO_REUSEPORT, so their own bind would not fail.
+// Finds free ports and detects used ones for `startDnsServer`, which embeds the server in another program. The server's
+// own sockets use SO_REUSEPORT, so binding them would not reveal that another such server has the port.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -7,7 +8,7 @@ import type { DnsServer } from '@kubewire/dns-core'
 
 const maxAttempts = 20
 
-/** A port that is unused for both protocols right now. */
+/** Returns a port that is currently unused for both UDP and TCP. */
 export async function freePort(): Promise<number> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -18,10 +19,10 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Servers of one process take turns, so that none binds between another's check and its bind. */
+/** Serializes the servers of one process, so that none can bind a port between another server's check and its bind. */
 let lastTurn: Promise<unknown> = Promise.resolve()
 
-/** Calls `listen`, or rejects with EADDRINUSE if a port of the server is in use. */
+/** Checks that all of the server's ports are unused, and then calls `listen`. Rejects with EADDRINUSE otherwise. */
 export function onUnusedPorts({ listeners }: DnsServer, listen: () => Promise<void>): Promise<void> {
   const turn = lastTurn.then(async () => {
     for (const { port, bind, scheme } of listeners)
@@ -32,7 +33,7 @@ export function onUnusedPorts({ listeners }: DnsServer, listen: () => Promise<vo
   return turn
 }
 
-/** Binds a port alone and releases it. Only plain DNS has a UDP socket. */
+/** Binds a port exclusively, releases it and returns its number. UDP is only checked for plain DNS. */
 async function tryPort(wanted: number, address: string | undefined, scheme: string): Promise<number> {
   const [tcp, udp] = [createServer(), createSocket(address?.includes(':') ? 'udp6' : 'udp4')]
   try {

@@ -1,4 +1,5 @@
-// The DNS and HTTP ports of the process, and the configuration that answers on them.
+// Owns the DNS and HTTP listening sockets of the process, and tracks which loaded configuration (`Instance`) is served
+// on them. `serve` uses it to start, to switch configurations on reload, and to shut down.
 
 import type { HealthConfig } from '@kubewire/dns-core'
 import type { HttpState } from '../health/http-routes.ts'
@@ -16,18 +17,21 @@ import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 /** How long shutdown waits for queries in flight (CoreDNS core/dnsserver, graceTimeout). */
 const drainMs = 5000
 
-/** The open ports. */
+/** The listening sockets, and the configuration that they currently serve. */
 export interface Frontend {
   running(): Instance
-  /** Opens the HTTP ports, waits for the first lists, and opens the DNS ports. If it rejects, everything is closed. */
+  /**
+   * Opens the HTTP ports, waits for the initial lists from the API server, and then opens the DNS ports. On failure,
+   * closes everything and rejects.
+   */
   open(): Promise<void>
-  /** Makes another configuration answer, or rejects with nothing changed. */
+  /** Switches all ports to another configuration. If it rejects, the previous configuration is still served. */
   switchTo(next: Instance): Promise<void>
-  /** Sleeps for the longest lameduck while still serving, answers the queries in flight, then closes everything. */
+  /** Keeps serving for the longest `lameduck` duration, waits for the queries in flight, and then closes everything. */
   shutDown(): Promise<void>
 }
 
-/** No port is open before `open`. */
+/** Creates the frontend for the initial configuration. No port is opened until `open` is called. */
 export function createFrontend(first: Instance, parts: ProcessParts, { group, isExclusive }: ServeOptions): Frontend {
   const { log, metrics } = parts
   let running = first

@@ -1,13 +1,14 @@
-// The queries of this process that are not answered yet: shutdown waits for them, and zone transfers are bounded.
+// Tracks the unanswered queries of this process, so that shutdown can wait for them, and limits the memory of
+// concurrent zone transfers. `answerBytes` updates the counts.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { monotonicMs } from '../process/clock.ts'
 
-/** Estimated memory of one record of a transfer that is being sent. */
+/** The estimated memory use of one record in a zone transfer that is being sent. */
 const recordBytes = 200
 const pollMs = 20
 
-/** Counts queries that wait for a plugin or for a client to read. */
+/** Counts the queries that are waiting for a plugin, or for the client to read a zone transfer. */
 export class InFlight {
   queries = 0
   private transferBytes = 0
@@ -19,7 +20,10 @@ export class InFlight {
     this.onShed = onShed
   }
 
-  /** Reserves memory for a transfer. One transfer is admitted whatever its size. */
+  /**
+   * Reserves memory for a zone transfer, and returns false if it does not fit. A transfer of any size is admitted if no
+   * other is running.
+   */
   startTransfer(records: number): boolean {
     const fits = this.transferBytes === 0 || this.transferBytes + records * recordBytes <= this.maxTransferBytes
     if (fits) this.transferBytes += records * recordBytes

@@ -1,5 +1,6 @@
-// One loaded configuration: plans, connections, running plugins. A reload makes a second one beside it and throws the
-// old one away when the new one stands.
+// Loads a Corefile into an `Instance`: its parsed server blocks (`ServerPlan`), API server connections and running
+// plugins. `serve` starts one at startup. A reload starts a second one alongside it, and closes the old one once the
+// new one is serving.
 
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -28,24 +29,24 @@ import { createUpstreamClient, type UpstreamOptions } from '../upstream/upstream
 import { daemonPorts } from './daemon-ports.ts'
 import { interfaceAddresses } from './machine-addresses.ts'
 
-/** A running configuration. */
+/** One loaded Corefile with its running plugins. The listening sockets belong to the `Frontend`. */
 export interface Instance {
   readonly server: DnsServer
   readonly plans: readonly ServerPlan[]
-  /** SHA-512 of the parsed configuration, comments and layout left out. */
+  /** The SHA-512 of the parsed configuration, which ignores comments and whitespace. */
   readonly hash: string
   readonly files: PluginFiles
   readonly extension: Extension
   /** Resolves when the clusters have synced or `startup_timeout` has passed. */
   waitForClusters(): Promise<void>
-  /** Whether every plugin that reads the cluster has its first lists. */
+  /** Reports whether every plugin that reads the cluster has received its initial lists. */
   hasSynced(): boolean
-  /** The sockets now serve this configuration, so `loop` can send its probes. */
+  /** Signals that the sockets now serve this configuration, so that the `loop` plugin can send its probes. */
   onListening(): void
   close(): Promise<void>
 }
 
-/** What every instance of a process shares. */
+/** The settings and services that all instances of a process share. */
 export interface InstanceOptions extends UpstreamOptions {
   readonly log: DaemonLog
   readonly metrics: MetricStore
@@ -56,7 +57,10 @@ export interface InstanceOptions extends UpstreamOptions {
   fatal(message: string): void
 }
 
-/** Reads and starts a configuration, sockets left out. Throws with the problems, one a line. */
+/**
+ * Parses a Corefile and starts its plugins, without opening listening sockets. Rejects with an error that lists one
+ * problem per line.
+ */
 export async function startInstance(corefile: CorefileText, options: InstanceOptions): Promise<Instance> {
   const file = await loadExtension(options.extension)
   const extension = { ...file, plugins: [...file.plugins, ...options.plugins] }
@@ -135,7 +139,7 @@ async function startPlans(
   }
 }
 
-/** Configurations of a plugin in all blocks. */
+/** Returns the configuration of the named plugin from every server block that uses it. */
 export function configsOf<C>(instance: Instance, name: string): C[] {
   const plugins = instance.plans.flatMap((plan) => plan.plugins)
   return plugins.filter(({ definition }) => definition.name === name).map(({ config }) => config as C)
@@ -152,7 +156,7 @@ function startErrorsOf({ blocks }: DnsServer): string[] {
   )
 }
 
-/** A certificate of a block that cannot be read. */
+/** Returns CoreDNS's error message if this is a `tls` plugin whose certificate, key or CA file does not exist. */
 function missingFile({ definition, config }: ServerPlan['plugins'][number]): string[] {
   if (definition.name !== 'tls') return []
   const { cert, key, ca } = config as TlsConfig
@@ -172,7 +176,10 @@ function notAnAddress(text: string): string {
   return `plugin/bind: not a valid IP address or interface name: ${JSON.stringify(text)}`
 }
 
-/** Plans of a Corefile in this process's surroundings. */
+/**
+ * Parses a Corefile into server plans, using this process's environment variables and file system for `{$VAR}` and
+ * `import`.
+ */
 export function planCorefile(
   { text, fileName }: CorefileText,
   defaultPort: number,
@@ -187,7 +194,7 @@ export function planCorefile(
   })
 }
 
-/** SHA-512 over keys and configurations of all blocks. */
+/** Returns the SHA-512 of the keys and directives of all server blocks. */
 export function hashPlans(plans: readonly ServerPlan[]): string {
   const value = plans.map(({ source }) => source)
   return createHash('sha512').update(JSON.stringify(value)).digest('hex')
@@ -203,7 +210,7 @@ function forwardConfigs(plans: readonly ServerPlan[]): ForwardConfig[] {
 /** The default of the kubernetes plugin's `startup_timeout`. */
 const startupTimeoutMs = 5000
 
-/** The plugins that read the cluster, with how long the server waits for their first lists. */
+/** Returns the plugins that read the cluster, each with how long the server waits for its initial lists. */
 function watchersOf({ blocks }: DnsServer): { name: string; timeoutMs: number; hasSynced(): boolean }[] {
   return blocks
     .flatMap((block) => block.plugins)
@@ -216,20 +223,23 @@ function watchersOf({ blocks }: DnsServer): { name: string; timeoutMs: number; h
     })
 }
 
-/** Checked every 100 ms, with a line every 500 ms (CoreDNS plugin/kubernetes/kubernetes.go InitKubeCache). */
+/**
+ * Waits until each plugin has synced or timed out. Polls every 100 ms, and logs every 500 ms (CoreDNS
+ * plugin/kubernetes/kubernetes.go InitKubeCache).
+ */
 async function waitForSync(server: DnsServer, log: Log): Promise<void> {
   for (const { name, timeoutMs, hasSynced } of watchersOf(server)) {
     const deadlineMs = monotonicMs() + timeoutMs
     for (let rounds = 1; !hasSynced(); rounds++) {
       if (monotonicMs() >= deadlineMs) break
       if (rounds % 5 === 0) log.info(`plugin/${name}: waiting for Kubernetes API before starting server`)
-      // Most clusters answer within a few milliseconds; the first looks come faster.
+      // Most API servers respond within a few milliseconds, so the first three polls use a shorter delay.
       await new Promise((resolve) => setTimeout(resolve, rounds < 4 ? 20 : 100))
     }
   }
 }
 
-/** Where a server block answers plain DNS. */
+/** Returns the address at which a server block answers plain DNS, or `undefined` if it has no such listener. */
 function addressOf({ listeners }: DnsServer, block: ServerPlan['facts'] | undefined): Upstream | undefined {
   const listener = listeners.find(
     ({ scheme, blocks }) => scheme === 'dns' && blocks.some(({ plan }) => plan.facts === block),

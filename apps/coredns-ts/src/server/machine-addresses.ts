@@ -1,4 +1,5 @@
-// The addresses of this network namespace.
+// Lists the IP addresses of this network namespace, including those of interfaces that are down, which Node omits. Used
+// for `bind INTERFACE`, and by `listenUdp` to open one socket per address.
 
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
@@ -7,7 +8,10 @@ import { ipOf } from '@kubewire/kube-model'
 import { type Libc, linux, loadLibc, openSocket } from '../sockets/libc.ts'
 import { decodeSocketAddress } from '../sockets/socket-address.ts'
 
-/** Addresses of an interface, link-local ones with their scope; `undefined` when it has none or does not exist. */
+/**
+ * Returns the addresses of an interface, with a `%NAME` scope on link-local ones. Returns `undefined` if the interface
+ * has no address or does not exist.
+ */
 export function interfaceAddresses(name: string): readonly string[] | undefined {
   if (isIP(name) !== 0) return undefined
   const up = networkInterfaces()[name]?.map(({ address, scopeid }) => (scopeid ? `${address}%${name}` : address))
@@ -21,9 +25,10 @@ export function interfaceAddresses(name: string): readonly string[] | undefined 
   return down.length === 0 ? undefined : down
 }
 
-/** `struct ifreq`: a name of 16 bytes, then a socket address (netdevice(7), 64-bit). */
+/** The size of `struct ifreq` on 64-bit Linux: a 16-byte name followed by a socket address (netdevice(7)). */
 const requestBytes = 40
 
+/** Returns the IPv4 addresses of an interface through the SIOCGIFCONF ioctl, or none if libc cannot be loaded. */
 function ipv4AddressesOf(name: string): string[] {
   let libc: Libc
   try {
@@ -44,7 +49,7 @@ function ipv4AddressesOf(name: string): string[] {
     .map((entry) => decodeSocketAddress(entry, 16).address)
 }
 
-/** All addresses except link-local IPv6 ones. Those of interfaces that are down, which Node does not list, come last. */
+/** Returns all addresses except link-local IPv6 ones. The addresses of interfaces that are down come last. */
 export function machineAddresses(): string[] {
   const up = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
   const ipv4 = kernelTable('fib_trie').match(/(?<=-- )[0-9.]+(?=\n(?: +\/.*\n)*? +\/32 host LOCAL)/g) ?? []
