@@ -1,7 +1,8 @@
-// The first import of main.ts, so that signals are handled while the other modules load.
+// Installs the early signal handlers. main.ts imports this file first, so that signals are handled while the other
+// modules load.
 
 import { guardSignals } from '@kubewire/daemon-kit/internal'
 
 guardSignals()
-// CoreDNS ignores it too.
+// CoreDNS also ignores SIGHUP.
 process.on('SIGHUP', () => {})

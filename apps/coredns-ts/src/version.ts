@@ -1,7 +1,10 @@
-// What `-version` and the start print.
+// The version that `-version` and the startup lines print.
 
-/** The version of this program. */
+/** The version of coredns-ts. */
 export const version = '0.4.0'
 
-/** The version of CoreDNS whose behaviour this program has, and its own. */
+/**
+ * The output of `-version`: the CoreDNS version that coredns-ts is compatible with, then the platform and the actual
+ * versions.
+ */
 export const versionText: string = `CoreDNS-1.15.0\n${process.platform}/${process.arch}, node ${process.version}, coredns-ts ${version}`

@@ -1,4 +1,5 @@
-// Sockets of a server, kept over reloads: a listener that stays only gets its new chains.
+// Opens and closes the DNS listening sockets for `createFrontend`. A socket that a reloaded Corefile still needs stays
+// open, and is only switched to the new plugin chains.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -25,14 +26,17 @@ import type { Answering } from './answer-bytes.ts'
 import { type Endpoint, endpointsOf, type OpenEndpoint, type Site } from './endpoint.ts'
 import type { InFlight } from './in-flight.ts'
 
-/** Every open socket by transport, address and port. */
+/** The set of open DNS sockets. */
 export interface OpenListeners {
-  /** Opens what is new, moves what stays to the new server, closes what is gone. Rejects with nothing changed. */
+  /**
+   * Opens new sockets, switches the remaining ones to `server`, and closes those that are no longer needed. On failure,
+   * restores the previous sockets and rejects.
+   */
   switchTo(server: DnsServer): Promise<void>
   close(): Promise<void>
 }
 
-/** What all listeners share. */
+/** The process-wide services that all listeners share. */
 interface Shared {
   readonly ways: ListeningWays
   readonly count: CountRequest
@@ -43,10 +47,10 @@ interface Shared {
   readonly inFlight: InFlight
 }
 
-/** Connections of an HTTPS listener (CoreDNS core/dnsserver/server_https.go). */
+/** The default connection limit of an HTTPS listener (CoreDNS core/dnsserver/server_https.go). */
 const defaultHttpsConnections = 200
 
-/** No sockets yet. */
+/** Creates the set of sockets, which is empty until the first `switchTo`. */
 export function createOpenListeners(shared: Shared): OpenListeners {
   const open = new Map<string, OpenEndpoint>()
   let active = new Map<string, Endpoint>()
@@ -57,12 +61,13 @@ export function createOpenListeners(shared: Shared): OpenListeners {
   const moveTo = async (wanted: Map<string, Endpoint>, before: Map<string, Endpoint>): Promise<void> => {
     const unwanted = [...before].filter(([key]) => !wanted.has(key))
     const inTheWay = (endpoint: Endpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
-    // Whatever can fail without closing a socket fails first.
+    // Open the sockets that conflict with no old one first, so that a failure is found before anything is closed.
     const missing = [...wanted].filter(([key]) => !open.has(key))
     for (const [key, endpoint] of missing.sort(([, a], [, b]) => inTheWay(a).length - inTheWay(b).length)) {
       const listen = () =>
         endpoint.network === 'udp' ? listenUdp(shared.ways, endpoint) : listenStreams(endpoint, shared)
-      // With SO_REUSEPORT, an address and the wildcard of its port can be open together.
+      // With SO_REUSEPORT, a specific address and the wildcard can share a port. Close the old socket only if the bind
+      // fails.
       const opened = await listen().catch(async (error: NodeJS.ErrnoException) => {
         if (error.code !== 'EADDRINUSE' || inTheWay(endpoint).length === 0) throw error
         for (const [other] of inTheWay(endpoint)) await closeOne(other)
@@ -74,7 +79,7 @@ export function createOpenListeners(shared: Shared): OpenListeners {
     active = wanted
     for (const [key] of unwanted) await closeOne(key)
   }
-  // A connection outlives reloads, so it looks its listener up for each read.
+  // A TCP connection can outlive a reload, so it looks up the current handler on every read.
   const answeringAt: StreamOptions['answeringAt'] = ({ address, port }) =>
     (active.get(`tcp ${port} `) ?? active.get(`tcp ${port} ${address}`))?.siteAt(address).answering
   return {
@@ -97,7 +102,10 @@ export function createOpenListeners(shared: Shared): OpenListeners {
   }
 }
 
-/** Rejects if the machine lacks an address that a server binds. It touches no port of the running server. */
+/**
+ * Rejects if a `bind` address of the server is not assigned to this machine. The check binds ephemeral ports, so it
+ * does not disturb the running server.
+ */
 export async function checkAddresses({ listeners }: DnsServer): Promise<void> {
   for (const { bind, port } of listeners)
     for (const address of bind) {
@@ -114,10 +122,14 @@ function conflicts(a: Endpoint, b: Endpoint): boolean {
   return a.network === b.network && a.port === b.port && (a.address === '' || b.address === '')
 }
 
-/** Reads certificates, so that a reload picks up renewed ones and fails before any socket is touched. */
+/**
+ * Builds the connection handler and limits of one listener. Certificates are read here, so that a reload picks up
+ * renewed ones, and fails on bad ones before any socket changes.
+ */
 function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'], { metrics, limits }: Shared): Site {
   const { listener } = answering
-  // COMPAT: without the tls plugin such a listener speaks in the clear, for a proxy that ends TLS before it.
+  // COMPAT: without the `tls` plugin, a `tls://` or `https://` listener speaks plaintext, for use behind a proxy that
+  // terminates TLS.
   const tls = listener.scheme === 'dns' ? undefined : configOf<TlsConfig>(listener, 'tls')
   const options: StreamOptions = {
     answering,
@@ -142,6 +154,7 @@ function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'],
   }
 }
 
+/** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
 async function listenStreams(first: Endpoint, { metrics, log, boundary, ways }: Shared): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)

@@ -1,31 +1,38 @@
-// A reload is a transaction: everything that can fail is prepared beside the running configuration, which keeps serving
-// until the switch. A failure leaves it as it was.
+// Runs a Corefile reload as a transaction, for `serve`. The new configuration is prepared alongside the running one,
+// which keeps serving until the switch. If any step fails, the running configuration is left unchanged.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { Instance } from './instance.ts'
 
 type Loaded = Pick<Instance, 'waitForClusters' | 'hasSynced' | 'close'>
 
-/** The steps of a reload. */
+/** The operations that a reload consists of. `I` is a loaded configuration. */
 export interface ReloadSteps<I extends Loaded> {
   running(): I
   /** Reads the Corefile and starts its plugins. */
   prepare(): Promise<I>
-  /** Makes it the running configuration, or rejects with nothing changed. */
+  /** Makes `next` the running configuration, or rejects without changing anything. */
   switchTo(next: I): Promise<void>
   onStart(): void
   onFailure(): void
-  /** A configuration that failed for lack of cluster data has the data now. */
+  /**
+   * Requests another reload. Called when a configuration that failed because it had not synced with the API server has
+   * now synced.
+   */
   retry(): void
   readonly log: Pick<Log, 'info' | 'error'>
 }
 
 const syncCheckMs = 200
 
-/** Returns the function that reloads, one reload at a time. It resolves to whether the new configuration is served. */
+/**
+ * Returns a function that reloads, and resolves to whether the new configuration is being served. Concurrent calls run
+ * one after another.
+ */
 export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: string) => Promise<boolean> {
   const { log } = steps
-  // It stays open, so that lists which take longer than `startup_timeout` do not begin again at every attempt.
+  // A configuration that did not sync in time. It stays open, so that lists that take longer than `startup_timeout` are
+  // not restarted by every attempt.
   let waiting: I | undefined
   let syncCheck: NodeJS.Timeout | undefined
   const retryWhenSynced = (next: I): void => {

@@ -1,17 +1,23 @@
-// Listening sockets as plain descriptors. Like those of CoreDNS, they share their port with other processes of the same
-// user, and the kernel spreads queries over them.
+// Creates and binds listening sockets as raw file descriptors, for the batched backend. As in CoreDNS, they use
+// SO_REUSEPORT, so processes of the same user can share a port and the kernel distributes queries among them.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { type Libc, linux, openSocket, systemError } from './libc.ts'
 import { encodeSocketAddress } from './socket-address.ts'
 
-/** So large that a pause of the process loses nothing; the kernel caps it (net.core.rmem_max). */
+/**
+ * The size of UDP socket buffers, large enough to avoid drops while the process is paused. The kernel caps it at
+ * net.core.rmem_max.
+ */
 export const socketBufferBytes: number = 4 * 1024 * 1024
 
 /** A socket option: level, name and value. */
 type SocketOption = readonly [number, number, number]
 
-/** A bound UDP socket for one family. With `wantsLocalAddress` each datagram comes with the address it was sent to. */
+/**
+ * Returns a bound UDP socket for one IP family. With `wantsLocalAddress`, the kernel reports each datagram's
+ * destination address.
+ */
 export function bindDatagrams(libc: Libc, where: PeerAddress, wantsLocalAddress: boolean): number {
   const flag = wantsLocalAddress ? 1 : 0
   const byFamily: readonly SocketOption[] = where.address.includes(':')
@@ -27,7 +33,7 @@ export function bindDatagrams(libc: Libc, where: PeerAddress, wantsLocalAddress:
   ])
 }
 
-/** A bound TCP socket; `::` takes both families. */
+/** Returns a bound TCP socket. The address `::` accepts both IP families. */
 export function bindStreams(libc: Libc, where: PeerAddress): number {
   return bindDescriptor(libc, linux.SOCK_STREAM, where, [
     ...(where.address.includes(':') ? [[linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 0] as const] : []),
@@ -36,7 +42,7 @@ export function bindStreams(libc: Libc, where: PeerAddress): number {
   ])
 }
 
-/** Throws the error that Node would give. */
+/** Creates a socket, sets its options and binds it. Throws an error in the same form as Node's sockets. */
 function bindDescriptor(libc: Libc, type: number, where: PeerAddress, options: readonly SocketOption[]): number {
   const check = (call: string, result: number): number => {
     if (result < 0) throw systemError(libc, call, where)

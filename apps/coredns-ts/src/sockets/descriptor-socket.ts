@@ -1,4 +1,5 @@
-// An accepted TCP connection as a plain descriptor. A `net.Socket` costs more to open and close than a query to answer.
+// An accepted TCP connection on a raw file descriptor, created by `listenDescriptor`. It replaces `net.Socket`, which
+// costs more to open and close than a query costs to answer.
 
 import { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
@@ -13,8 +14,9 @@ type Listener = (chunk: Buffer) => void
 const noChunk = Buffer.alloc(0)
 
 /**
- * Reads from the first `resume` on. It is always half-open, an error destroys it without an `error` event, and `close` is
- * emitted before `destroy` returns.
+ * Implements the part of `net.Socket` that the listeners use, with these differences: reading starts at the first
+ * `resume`, the socket is always half-open, an error destroys it without an `error` event, and `close` is emitted
+ * before `destroy` returns.
  */
 export class DescriptorSocket implements StreamSocket {
   readonly remoteAddress: string
@@ -123,7 +125,7 @@ export class DescriptorSocket implements StreamSocket {
     }
     if (this.destroyed) return
     if ((this.watched & linux.EPOLLIN) !== 0) this.receive()
-    // These two are reported whatever is watched, until the descriptor is closed.
+    // epoll always reports EPOLLERR and EPOLLHUP, and repeats them until the descriptor is closed.
     else if ((events & (linux.EPOLLERR | linux.EPOLLHUP)) !== 0) this.destroy()
   }
 

@@ -1,11 +1,14 @@
-// The few functions of the C library behind the batched UDP sockets, through the optional package koffi. Constants and
-// struct layouts are those of 64-bit little-endian Linux, where alone this is used.
+// Binds the libc socket and epoll functions through the optional FFI package koffi, mainly for the batched backend. The
+// constants and struct layouts are those of 64-bit little-endian Linux, the only platform on which this is loaded.
 
 import { createRequire } from 'node:module'
 import { getSystemErrorName } from 'node:util'
 import type { PeerAddress } from '@kubewire/dns-core'
 
-/** Functions as libc has them: -1 means failed, the reason is in `errno()`. Pointers are typed arrays or addresses. */
+/**
+ * The libc functions, with C conventions: -1 means failure, and `errno()` gives the reason. Pointers are passed as
+ * typed arrays or memory addresses.
+ */
 export interface Libc {
   socket(family: number, type: number, protocol: number): number
   bind(fd: number, address: Uint8Array, length: number): number
@@ -27,11 +30,11 @@ export interface Libc {
   /** Calls back from Node's event loop whenever a descriptor is readable, until the returned function is called. */
   onReadable(fd: number, callback: () => void, options?: { readonly keepsProcessAlive: boolean }): () => void
   errno(): number
-  /** Where the memory behind a buffer lies; it stays there as long as the buffer lives. */
+  /** Returns the memory address of a buffer, which stays valid for the buffer's lifetime. */
   addressOf(buffer: ArrayBuffer): bigint
 }
 
-/** Numbers of Linux on x64 and arm64 (asm-generic). */
+/** Linux constants on x64 and arm64 (asm-generic). */
 export const linux = {
   AF_INET: 2,
   AF_INET6: 10,
@@ -67,16 +70,16 @@ export const linux = {
   ECONNABORTED: 103,
 } as const
 
-/** Loads the functions. Throws an Error that says why they are not to be had here. */
+/** Loads the functions. Throws with the reason if the platform is unsupported or koffi cannot be loaded. */
 export function loadLibc(): Libc {
   const { platform, arch } = process
   if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64')) {
     throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
   }
   const koffi = loadKoffi()
-  // Without a name: what this process is linked with, glibc or musl.
+  // `null` selects the symbols that the process is already linked with, so both glibc and musl work.
   const library = koffi.load(null)
-  // Handles must stay referenced to keep polling.
+  // Keep a reference to each poll handle, because it stops polling once it is garbage-collected.
   const polls = new Set<unknown>()
   return {
     socket: library.func('int socket(int, int, int)'),
@@ -110,18 +113,18 @@ export function loadLibc(): Libc {
   }
 }
 
-/** The error of the call that has just failed, as Node would report it. */
+/** Builds a Node-style error from the `errno` of the call that has just failed. */
 export function systemError(libc: Libc, call: string, { address, port }: PeerAddress): Error {
   const code = getSystemErrorName(-libc.errno())
   return Object.assign(new Error(`${call} ${code} ${address}:${port}`), { code, syscall: call, address, port })
 }
 
-/** A new non-blocking socket, or -1. */
+/** Creates a non-blocking socket and returns its descriptor, or -1 on failure. */
 export function openSocket(libc: Libc, family: 4 | 6, type: number): number {
   return libc.socket(family === 6 ? linux.AF_INET6 : linux.AF_INET, type | linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC, 0)
 }
 
-/** The part of koffi used here. */
+/** The part of koffi's API that this file uses. */
 interface Koffi {
   // biome-ignore lint/suspicious/noExplicitAny: the text says the type, the caller knows it
   load(path: string | null): { func(definition: string): any }

@@ -1,13 +1,14 @@
-// One epoll set for descriptors that come and go. Adding one costs a system call, and no handle of Node's.
+// One epoll set for the short-lived descriptors of the batched backend: client TCP connections and upstream UDP
+// sockets. Adding a descriptor costs one system call, and creates no Node handle.
 
 import { type Libc, linux } from './libc.ts'
 
-/** `struct epoll_event` in 32-bit words; it is packed on x64 only. */
+/** The size of `struct epoll_event` in 32-bit words. The struct is packed only on x64. */
 const eventWords = process.arch === 'x64' ? 3 : 4
 const dataWord = eventWords - 2
 const maxEvents = 64
 
-/** Level-triggered readiness of descriptors, reported from Node's event loop. */
+/** Calls a handler from Node's event loop whenever its descriptor is ready (level-triggered). */
 export class PollSet {
   private readonly libc: Libc
   private readonly epoll: number
@@ -24,11 +25,11 @@ export class PollSet {
         this.handlers[ready[at + dataWord] as number]?.(ready[at] as number)
       }
     }
-    // The listeners keep the process alive. Once they are closed, a program that embeds the server must be able to end.
+    // Only the listeners keep the process alive, so that a program that embeds the server can exit after closing it.
     libc.onReadable(this.epoll, dispatch, { keepsProcessAlive: false })
   }
 
-  /** Adds a descriptor, or changes the events it waits for. False when the kernel refuses. */
+  /** Adds a descriptor, or changes the events that it waits for. Returns false if `epoll_ctl` fails. */
   watch(fd: number, events: number, handler: (events: number) => void): boolean {
     const operation = this.handlers[fd] === undefined ? linux.EPOLL_CTL_ADD : linux.EPOLL_CTL_MOD
     this.handlers[fd] = handler

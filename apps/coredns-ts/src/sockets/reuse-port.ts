@@ -1,4 +1,5 @@
-// Whether Node's own sockets can share a port with other processes (SO_REUSEPORT), as those of CoreDNS do.
+// Detects whether Node's own sockets support SO_REUSEPORT. If so, the UDP and TCP listeners share their ports with
+// other processes, as those of CoreDNS do.
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 

@@ -1,14 +1,18 @@
-// Addresses of sockets as the kernel lays them out (ip(7), ipv6(7)), and as Node spells them.
+// Converts between IP address strings and the kernel's `sockaddr_in` and `sockaddr_in6` structs (ip(7), ipv6(7)), for
+// the code that calls libc directly.
 
 import { networkInterfaces } from 'node:os'
 import type { PeerAddress } from '@kubewire/dns-core'
 import { ipOf, parseIp } from '@kubewire/kube-model'
 import { linux } from './libc.ts'
 
-/** Bytes of the larger of both, `sockaddr_in6`; a `sockaddr_in` takes 16. */
+/** The size of `sockaddr_in6`, the larger of the two structs. A `sockaddr_in` takes 16 bytes. */
 export const socketAddressBytes = 28
 
-/** Lays out an address; `%DEVICE` behind it is its scope. Throws when it is none. */
+/**
+ * Encodes an address and port as a `sockaddr`. A `%DEVICE` suffix sets the IPv6 scope ID. Throws if the address is not
+ * an IP address.
+ */
 export function encodeSocketAddress({ address, port }: PeerAddress): Uint8Array {
   const [plain = '', device] = address.split('%')
   const ip = parseIp(plain)
@@ -26,7 +30,7 @@ export function encodeSocketAddress({ address, port }: PeerAddress): Uint8Array 
   return bytes
 }
 
-/** Reads the address at an offset. */
+/** Decodes the `sockaddr` at byte offset `at`. */
 export function decodeSocketAddress(bytes: Uint8Array, at: number): PeerAddress {
   const port = ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)
   if (bytes[at] === linux.AF_INET) return { address: decodeIpAddress(bytes, at + 4, 4), port }
@@ -35,7 +39,7 @@ export function decodeSocketAddress(bytes: Uint8Array, at: number): PeerAddress 
   return { address: device === undefined ? text : `${text}%${device}`, port }
 }
 
-/** Reads an IP address at an offset; an IPv4-mapped one becomes IPv4. */
+/** Decodes the IP address at byte offset `at`. An IPv4-mapped IPv6 address is returned as IPv4. */
 export function decodeIpAddress(bytes: Uint8Array, at: number, family: 4 | 6): string {
   if (family === 4) return `${bytes[at]}.${bytes[at + 1]}.${bytes[at + 2]}.${bytes[at + 3]}`
   let zeros = 0

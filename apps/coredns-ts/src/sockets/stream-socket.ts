@@ -1,4 +1,5 @@
-// The part of `node:net` that listeners use, so that plain descriptors can take its place.
+// The subset of `node:net` that the TCP, TLS and HTTPS listeners use. Both Node's sockets and the raw descriptors of
+// the batched backend implement it.
 
 import type { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
@@ -7,10 +8,10 @@ export type StreamEvent = 'data' | 'timeout' | 'error' | 'drain' | 'end' | 'clos
 
 type SocketState = 'destroyed' | 'writable' | 'writableLength' | 'readableEnded' | 'allowHalfOpen'
 
-/** An accepted connection. Members mean what they mean in `net.Socket`. */
+/** An accepted connection. The members have the same meaning as in `net.Socket`. */
 export interface StreamSocket
   extends Pick<Socket, SocketState | 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'> {
-  /** Only `data` has a chunk. */
+  /** Adds an event listener. Only the `data` event passes a chunk. */
   on(event: StreamEvent, listener: (chunk: Buffer) => void): unknown
   setTimeout(idleMs: number): unknown
   write(bytes: Buffer): unknown
@@ -18,11 +19,13 @@ export interface StreamSocket
   resume(): unknown
   end(): unknown
   destroy(): unknown
-  /** Hands a connection that is not a `net.Socket`, and was not read yet, to one. Closing either closes both. */
+  /**
+   * Wraps a raw descriptor in a `net.Socket`, and must be called before the first read. Closing either one closes both.
+   */
   toNodeSocket?(): Socket
 }
 
-/** The connection as Node's TLS and HTTP servers need it. */
+/** Returns the connection as a `net.Socket`, which Node's TLS and HTTP servers require. */
 export function nodeSocketOf(socket: StreamSocket): Socket {
   return socket.toNodeSocket?.() ?? (socket as Socket)
 }
@@ -33,14 +36,17 @@ export interface StreamListener {
   close(): void
 }
 
-/** What a listening socket reports. It keeps listening after an error. */
+/** The callbacks of a listening socket. The socket keeps listening after an error. */
 export interface StreamListenerEvents {
   onConnection(socket: StreamSocket): void
   onError(error: Error): void
 }
 
-/** Opens a listening socket; `::` takes both families. Rejects with Node's error when it cannot be bound. */
+/**
+ * Opens a listening TCP socket. The address `::` accepts both IP families. Rejects with a Node-style error if the bind
+ * fails.
+ */
 export type ListenStreams = (where: PeerAddress, events: StreamListenerEvents) => Promise<StreamListener>
 
-/** Connections that the kernel holds until they are accepted. */
+/** The listen backlog: how many connections the kernel queues until they are accepted. */
 export const backlog = 1024

@@ -1,4 +1,4 @@
-// The message of a failed start, with the usual fix if a socket could not be bound.
+// Formats the error that main.ts prints when the startup fails.
 
 const bindFixes: { readonly [code: string]: string } = {
   EACCES: 'a port below 1024 needs the capability NET_BIND_SERVICE; add it, or use a higher port',
@@ -7,7 +7,7 @@ const bindFixes: { readonly [code: string]: string } = {
   EADDRNOTAVAIL: 'no interface has this address; correct it in the Corefile',
 }
 
-/** For standard error. */
+/** Returns the error's message, followed by the usual fix if a socket could not be bound. */
 export function describeStartError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const { code = '', syscall } = error as NodeJS.ErrnoException

@@ -1,9 +1,9 @@
-// The lines that tell at the start what is served: one for each zone of each listening address (CoreDNS
+// Formats the lines that the daemon prints at startup: one for each zone on each listening address (CoreDNS
 // core/dnsserver/onstartup.go).
 
 import type { DnsServer, Listener } from '@kubewire/dns-core'
 
-/** Lines such as `cluster.local.:53` or `example.org.:53 on 192.0.2.53`. */
+/** Returns lines such as `cluster.local.:53` or `example.org.:53 on 192.0.2.53`. */
 export function startLines({ listeners }: Pick<DnsServer, 'listeners'>): string {
   return listeners
     .flatMap((listener) =>
@@ -22,7 +22,9 @@ function warningOf(zone: string): string {
   return `Warning: Domain ${JSON.stringify(zone)} does not follow RFC1035 preferred syntax\n`
 }
 
-/** RFC 1035 §2.3.1; the root and names of addresses are always usual. */
+/**
+ * Reports whether a zone follows the preferred name syntax of RFC 1035 §2.3.1. The root and reverse zones always pass.
+ */
 function isUsual(zone: string): boolean {
   if (zone === '.' || /(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone)) return true
   return /^(?:[A-Za-z](?:[A-Za-z0-9-]*[A-Za-z0-9])?\.)+$/.test(zone)

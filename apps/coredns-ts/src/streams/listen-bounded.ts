@@ -1,6 +1,6 @@
-// The TCP socket under every listener with connections (TCP, TLS, HTTPS): bounded in number, in all and for one client
-// address, so that a client that only opens connections leaves room for the others. What a connection carries and how
-// long it may be idle is its listener's.
+// The listening TCP socket under the TCP, TLS and HTTPS listeners. It limits the number of connections, in total and
+// per client address, so that one client cannot lock out the others. The protocol and idle timeouts are handled by
+// listen-tcp.ts and listen-https.ts.
 
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
@@ -8,49 +8,52 @@ import type { PeerAddress } from '@kubewire/dns-core'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import { backlog, type ListenStreams, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
 
-/** How many connections there may be at a time. */
+/** Limits on concurrent connections. */
 export interface ConnectionBounds {
   readonly maxConnections: number
-  /** From one address. */
+  /** The limit for one client IP address. */
   readonly maxPerClient: number
 }
 
-/** Why a connection was closed at once. */
+/** The limit that a rejected connection exceeded: the listener's total, or the one per client address. */
 export type RefusalReason = 'listener' | 'client'
 
-/** What happens to a listener while it is open. */
+/** Callbacks of an open listener. */
 export interface ListenerEvents {
-  /** A connection was closed for a bound. */
+  /** Called when a new connection is closed because it exceeds a limit. */
   onRefused?(reason: RefusalReason): void
-  /** Connections could not be taken, for want of memory or descriptors; the listener goes on. */
+  /** Called when accepting fails, such as for lack of memory or file descriptors. The listener stays open. */
   onError?(error: Error): void
 }
 
-/** A listening socket. */
+/** A listening socket with connection limits. */
 export interface BoundedServer {
   readonly port: number
-  /** Those that are open now. */
+  /** Returns the open connections. */
   connections(): readonly StreamSocket[]
-  /** Applies to connections accepted from now on. */
+  /** Changes the limits for new connections. Open connections are not affected. */
   setBounds(bounds: ConnectionBounds): void
-  /** Stops listening and ends every connection. */
+  /** Stops listening and destroys every open connection. */
   close(): Promise<void>
 }
 
-/** Where to listen; an empty address means all of both families. */
+/** The address and port to listen on. An empty address means all addresses of both IP families. */
 export interface ListenAddress extends PeerAddress {
-  /** Takes the place of `node:net`. */
+  /** An implementation to use instead of `node:net`. */
   readonly listenStreams?: ListenStreams | undefined
 }
 
-/** One address takes at most half, so that it cannot keep all others out, but a small limit is not divided. */
+/**
+ * Derives the per-client limit from the total. One client may use half of the connections, but at least 4, or all of
+ * them if the total is smaller.
+ */
 export function boundsOf(maxConnections: number): ConnectionBounds {
   return { maxConnections, maxPerClient: Math.max(Math.min(maxConnections, 4), Math.ceil(maxConnections / 2)) }
 }
 
 /**
- * Listens on an address, or on all of both families when it is empty, and hands over the connections within bounds.
- * Rejects with Node's error when the address cannot be bound.
+ * Opens the socket, and calls `serve` for each connection that is within the limits. Rejects with Node's error if the
+ * address cannot be bound.
  */
 export async function listenBounded(
   where: ListenAddress,
@@ -59,14 +62,15 @@ export async function listenBounded(
   events: ListenerEvents = {},
   create: typeof createServer = createServer,
 ): Promise<BoundedServer> {
-  // Not a Set: its outgrown tables would keep closed connections alive until the next full garbage collection.
+  // An array with a free list is used instead of a Set, whose discarded hash tables would keep closed connections alive
+  // until the next full garbage collection.
   const slots: (StreamSocket | undefined)[] = []
   const freeSlots: number[] = []
   const connections = (): StreamSocket[] => slots.filter((socket) => socket !== undefined)
   let { maxConnections, maxPerClient } = bounds
   const perClient = new Map<string, number>()
   const onConnection = (socket: StreamSocket): void => {
-    // Without an address it was closed by the client before it was taken.
+    // The address is missing if the client closed the connection before it was accepted.
     if (socket.remoteAddress === undefined) return void socket.destroy()
     const client = plainAddress(socket.remoteAddress)
     const held = perClient.get(client) ?? 0
@@ -111,7 +115,7 @@ export async function listenBounded(
   }
 }
 
-/** An address without scope, IPv4 as IPv4. */
+/** Removes the `%scope` suffix, and converts an IPv4-mapped IPv6 address to IPv4. */
 export function plainAddress(address: string): string {
   if (!address.includes(':')) return address
   const scope = address.indexOf('%')

@@ -1,5 +1,6 @@
-// DNS over HTTPS (RFC 8484) on /dns-query, GET and POST, over HTTP/2 and HTTP/1.1. Without a certificate it is plain
-// HTTP/1.1 for a proxy that ends TLS, as in CoreDNS core/dnsserver/server_https.go.
+// Serves DNS over HTTPS (RFC 8484) for open-listeners.ts: GET and POST on `/dns-query`, over HTTP/2 and HTTP/1.1.
+// Without a certificate it serves plain HTTP/1.1, for use behind a proxy that terminates TLS, as in CoreDNS
+// core/dnsserver/server_https.go.
 
 import type { EventEmitter } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -17,25 +18,28 @@ import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
 const contentType = 'application/dns-message'
 const maxMessageBytes = 65_535
 
-/** Without a finished question or reply a connection ends after this (CoreDNS core/dnsserver, idle timeout). */
+/**
+ * A connection is closed after this long without a complete query or response (CoreDNS core/dnsserver, idle timeout).
+ */
 const defaultIdleMs = 10_000
 
-/** Queries of one connection at a time (CoreDNS core/dnsserver/server_https.go). */
+/** The default limit of concurrent HTTP/2 streams per connection (CoreDNS core/dnsserver/server_https.go). */
 const defaultMaxStreams = 250
 
 type Request = IncomingMessage | Http2ServerRequest
 
-/** The one half of both kinds of responses that is used here. */
+/** An HTTP/1.1 or HTTP/2 response. This file uses only the methods that both have. */
 type Response = ServerResponse | Http2ServerResponse
 
-/** Serves connections with HTTPS, or with HTTP when there is no certificate. */
+/** Returns a handler that serves an accepted connection with HTTPS, or with plain HTTP if there is no certificate. */
 export function acceptHttps(
   options: StreamOptions,
   maxStreams: number,
   countStatus: (status: number) => void,
 ): (socket: StreamSocket) => void {
   const idleMs = options.timeouts.idleMs ?? defaultIdleMs
-  // By client address and port. Only whole questions and replies restart the time, so that a slow sender holds nothing.
+  // Keyed by client address and port. Only a complete query or response resets a timer, so a client cannot hold a
+  // connection open by sending slowly.
   const idleTimers = new Map<string, NodeJS.Timeout>()
   const server = serverOf(options, idleMs, maxStreams || defaultMaxStreams, (request, response) => {
     const { socket } = request
@@ -55,7 +59,7 @@ export function acceptHttps(
   }
 }
 
-/** A server without a socket of its own: connections are given to it. */
+/** Creates an HTTP server that does not listen itself. The caller passes it connections by emitting `connection`. */
 function serverOf(
   { tls }: StreamOptions,
   idleMs: number,
@@ -85,7 +89,7 @@ async function answerRequest(
 ): Promise<void> {
   const write = (status: number, headers: { readonly [name: string]: string | number }, body: string | Uint8Array) => {
     countStatus(status)
-    // Both kinds have the same methods; the types of their overloads do not meet.
+    // Both response types have these methods, but TypeScript cannot unify their overloads.
     const one = response as ServerResponse
     one.writeHead(status, { ...headers, 'content-length': body.length }).end(body)
   }
@@ -115,7 +119,7 @@ async function answerRequest(
   write(200, { 'content-type': contentType, 'cache-control': `max-age=${maxAgeSeconds(reply)}` }, reply)
 }
 
-/** The question of a request; `undefined` when there is none that can be read. */
+/** Returns the DNS message of a request, or `undefined` if it is missing or malformed. */
 async function readMessage(request: Request, url: URL, options: StreamOptions): Promise<Uint8Array | undefined> {
   const bytes = await readBytes(request, url, options)
   return bytes === undefined || decodeMessage(bytes) === undefined ? undefined : bytes

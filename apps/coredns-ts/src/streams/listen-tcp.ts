@@ -1,4 +1,5 @@
-// DNS over TCP and TLS (RFC 7766, RFC 7858): length-prefixed messages, pipelining, limits of time and backlog.
+// Serves DNS over TCP and TLS (RFC 7766, RFC 7858) on the connections that open-listeners.ts accepts. Handles
+// length-prefixed messages, pipelining, timeouts and backpressure.
 
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
@@ -9,39 +10,50 @@ import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
 import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
 
-/** Limits of a connection (CoreDNS core/dnsserver: read 3 s, write 5 s, idle 10 s). */
+/** The default timeouts of a connection. CoreDNS uses 3 s to read, 5 s to write and 10 s when idle (core/dnsserver). */
 const defaultTimeouts = { readMs: 3000, idleMs: 10_000 }
 
-/** Replies waiting in one connection beyond this stop the reading of it. */
+/** Reading from a connection pauses while more than this many bytes of replies are unsent. */
 const maxBacklogBytes = 64 * 1024
 
-/** Queries of one connection that may wait for upstreams; further ones are read when these finish (RFC 7766 §6.2.1.1). */
+/**
+ * The maximum number of pending queries per connection. Further queries are read as these finish (RFC 7766 §6.2.1.1).
+ */
 const maxPipelined = 32
 
-/** Node reads one more chunk from a socket that is paused. */
+/** The memory to reserve for a paused socket, from which Node still reads one more chunk. */
 const readAheadBytes = 64 * 1024
 
-/** Replies to the messages of one chunk are gathered here, each with its length in front, and written at once. */
+/**
+ * Collects the length-prefixed replies to the queries of one chunk, so that they are sent with one write. All
+ * connections share it.
+ */
 const gathered = Buffer.alloc(256 * 1024)
 const nothing = Buffer.alloc(0)
 
-// A question and its ready answer are copied into these and out again, which costs less than new views of a chunk.
+// Scratch buffers for a query and its pre-encoded response. Copying is cheaper than creating a view of the chunk for
+// each query.
 const question = Buffer.alloc(512)
 const reply = Buffer.alloc(65_535)
 
-/** The settings of a listener with connections. */
+/** The settings of a TCP, TLS or HTTPS listener. */
 export interface StreamOptions {
-  /** Answers until the configuration is active, and `answeringAt` finds it or its successor. */
+  /**
+   * The fallback handler, used while `answeringAt` finds no active listener for the local address, such as before this
+   * configuration is activated.
+   */
   readonly answering: Answering
   answeringAt(local: PeerAddress): Answering | undefined
   readonly timeouts: TimeoutsConfig
   readonly tls: TlsConfig | undefined
   readonly buffers: ByteBudget
-  /** A connection was closed because `buffers` is used up. */
+  /** Called when a connection is closed because the memory budget `buffers` is used up. */
   onShed(): void
 }
 
-/** Serves connections with plain DNS or, given a certificate, DNS over TLS. */
+/**
+ * Returns a handler that serves an accepted connection with plain DNS, or with DNS over TLS if there is a certificate.
+ */
 export function acceptTcp(options: StreamOptions): (socket: StreamSocket) => void {
   const { tls, timeouts } = options
   if (tls === undefined) return (socket) => new ClientConnection(socket, 'tcp', options).serve()
@@ -55,12 +67,13 @@ export function acceptTcp(options: StreamOptions): (socket: StreamSocket) => voi
   return (socket) => void server.emit('connection', nodeSocketOf(socket))
 }
 
+/** Reads the queries of one TCP or TLS connection, and writes their replies. */
 class ClientConnection implements ReplyTarget {
   private readonly socket: StreamSocket
   private readonly options: StreamOptions
   private readonly arrival: Arrival
   private readonly way: Way
-  /** Answers what can be answered now. */
+  /** Processes the buffered input. If that throws, the exception is reported and the connection is destroyed. */
   private readonly advance: () => void
   private readonly waitingWriters: (() => void)[] = []
   private input: Buffer = nothing
@@ -135,7 +148,7 @@ class ClientConnection implements ReplyTarget {
         if (socket.writableLength > maxBacklogBytes && !socket.destroyed) this.waitingWriters.push(look)
         else resolve(socket.writable)
       }
-      // Other clients get a turn between the messages of a transfer.
+      // Yield to the event loop, so that other clients are served between the messages of a zone transfer.
       setImmediate(look)
     })
   }
@@ -178,7 +191,8 @@ class ClientConnection implements ReplyTarget {
       clearTimeout(this.readTimer)
       this.readTimer = undefined
     }
-    // A message that has begun must be whole within the read limit, however slowly it arrives (RFC 7766 §6.2.3).
+    // Once a message has begun, all of it must arrive within the read timeout, even if bytes keep trickling in (RFC
+    // 7766 §6.2.3).
     if (!isBlocked && input.length > 0 && !socket.destroyed) {
       this.readTimer ??= setTimeout(() => socket.destroy(), this.options.timeouts.readMs ?? defaultTimeouts.readMs)
     }
@@ -199,7 +213,7 @@ class ClientConnection implements ReplyTarget {
     return fits
   }
 
-  /** Returns whether a pre-encoded response was used. */
+  /** Answers the message at offset `at` of the input. Returns whether a pre-encoded response was used. */
   private answerMessage(answering: Answering, at: number, length: number, isFollowing: boolean): boolean {
     let written = 0
     if (length <= question.length) {
@@ -231,7 +245,7 @@ class ClientConnection implements ReplyTarget {
   }
 }
 
-/** Short copies are faster in a loop than through a view. */
+/** Copies bytes between buffers. For short lengths, a loop is faster than creating a view. */
 function copyBytes(from: Uint8Array, at: number, length: number, to: Buffer, toAt: number): void {
   if (length > 256) to.set(from.subarray(at, at + length), toAt)
   else for (let i = 0; i < length; i++) to[toAt + i] = from[at + i] as number

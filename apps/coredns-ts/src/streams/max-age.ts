@@ -1,13 +1,14 @@
-// How long an HTTP cache may keep a reply: the smallest TTL in it (RFC 8484 §5.1; CoreDNS plugin/pkg/dnsutil/ttl.go).
+// Computes how long an HTTP cache may keep a DNS-over-HTTPS response, for listen-https.ts (RFC 8484 §5.1; CoreDNS
+// plugin/pkg/dnsutil/ttl.go).
 
 import { decodeMessage, rcode } from '@kubewire/dns-core'
 
-/** What replies without records, and failures, get. */
+/** The lifetime of error responses and of responses without records. */
 const shortSeconds = 5
 
 const longSeconds = 3600
 
-/** Seconds for `Cache-Control: max-age`. */
+/** Returns the value for `Cache-Control: max-age`: the smallest TTL in the response, capped at one hour. */
 export function maxAgeSeconds(reply: Uint8Array): number {
   const message = decodeMessage(reply)
   const code = (message?.flags ?? 0) & 15

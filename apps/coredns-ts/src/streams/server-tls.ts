@@ -1,11 +1,12 @@
-// The tls plugin's settings as Node takes them, and the half of `client_auth` that Node leaves to its user.
+// Converts the settings of the `tls` plugin to Node's TLS options, for the TLS and HTTPS listeners. Also enforces the
+// `client_auth` modes that Node's handshake does not.
 
 import type { EventEmitter } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import type { TLSSocket, TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@kubewire/dns-core'
 
-/** Options of a TLS server. Throws when a file cannot be read. */
+/** Reads the certificate files and returns the options for a TLS server. Throws if a file cannot be read. */
 export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): TlsOptions {
   return {
     cert: readFileSync(tls.cert),
@@ -17,10 +18,11 @@ export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): Tl
   }
 }
 
-/** What `openssl x509 -addtrust clientAuth` appends to a certificate. */
+/** The DER bytes that `openssl x509 -addtrust clientAuth` appends to a certificate. */
 const clientAuthTrust = Buffer.from('300c300a06082b06010505070302', 'hex')
 
-// In Go every listed certificate is a trust anchor, also an intermediate CA. Node's servers ignore `allowPartialTrustChain`.
+// Marks each certificate as trusted for client authentication. Go treats every listed certificate as a trust anchor,
+// even an intermediate CA, but Node's servers ignore `allowPartialTrustChain`.
 function asClientAnchors(pem: string): Buffer {
   const trusted = (_block: string, base64: string): string => {
     const bytes = Buffer.concat([Buffer.from(base64, 'base64'), clientAuthTrust])
@@ -30,7 +32,10 @@ function asClientAnchors(pem: string): Buffer {
   return Buffer.from(pem.replace(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g, trusted), 'latin1')
 }
 
-/** Appends the secrets of a server's sessions to the file of `keylog`. Throws when it cannot be written. */
+/**
+ * Appends the server's TLS session secrets to the `keylog` file, if one is configured. Throws if the file cannot be
+ * written.
+ */
 export function logKeys({ keyLog }: TlsConfig, server: EventEmitter): void {
   if (keyLog === undefined) return
   const append = (text: string | Buffer): void => appendFileSync(keyLog, text, { mode: 0o600 })
@@ -42,7 +47,10 @@ export function logKeys({ keyLog }: TlsConfig, server: EventEmitter): void {
   server.on('keylog', append)
 }
 
-/** Whether a client's certificate is as `client_auth` wants it; the handshake refused the rest. */
+/**
+ * Reports whether a client that completed the handshake satisfies `client_auth`. The handshake itself enforces only
+ * `require_and_verify`.
+ */
 export function admitsClient(tls: TlsConfig, socket: TLSSocket): boolean {
   switch (tls.clientAuth) {
     case undefined:
@@ -61,7 +69,10 @@ function hasCertificate(socket: TLSSocket): boolean {
   return Object.keys(socket.getPeerCertificate() ?? {}).length > 0
 }
 
-/** A text that differs when the settings admit other clients. */
+/**
+ * Returns a fingerprint of the `client_auth` mode and the CA file, so that a reload can detect a change in which
+ * clients are admitted.
+ */
 export function admissionOf(tls: TlsConfig | undefined): string {
   return tls === undefined ? 'plain' : `${tls.clientAuth} ${tls.ca === undefined ? '' : readFileSync(tls.ca, 'latin1')}`
 }

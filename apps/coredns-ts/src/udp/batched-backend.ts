@@ -1,5 +1,6 @@
-// UDP sockets that take and give many datagrams with one system call. Node's event loop waits on the descriptor; recvmmsg
-// reads what has arrived, and sendmmsg sends the replies that are known at once.
+// The `batched` UDP backend, which calls libc directly to receive and send many datagrams per system call. When Node's
+// event loop reports a socket readable, `recvmmsg` reads a batch of queries, and `sendmmsg` sends the replies that are
+// available synchronously. `chooseUdpBackend` selects it.
 
 import type { ReplyTarget } from '../server/answer-bytes.ts'
 import { bindDatagrams } from '../sockets/bind-descriptor.ts'
@@ -10,7 +11,7 @@ import { createBatchedDialer } from './batched-dialer.ts'
 import { DatagramBatch, type ReturnPath } from './datagram-batch.ts'
 import type { DatagramEnds, DatagramReceiver, UdpBackend } from './udp-backend.ts'
 
-/** A back end over these functions. */
+/** Creates the backend, which also provides upstream UDP sockets and TCP listeners on raw descriptors. */
 export function createBatchedBackend(libc: Libc): UdpBackend {
   const batch = new DatagramBatch(libc)
   const polls = new PollSet(libc)
@@ -43,7 +44,10 @@ interface OpenSocket {
   isOpen: boolean
 }
 
-/** One system call each way. What is left wakes the socket again. */
+/**
+ * Answers one batch with one `recvmmsg` and normally one `sendmmsg`. If more datagrams are queued, the event loop calls
+ * this again.
+ */
 function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, ends: DatagramEnds): void {
   const { fd, batch } = socket
   const count = batch.receive(fd)
@@ -66,7 +70,7 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, ends: Datag
   batch.flush(fd)
 }
 
-/** The reply to one datagram: part of the current batch if it is known at once, otherwise sent by itself. */
+/** Sends the reply to one datagram: with the current batch if it is ready synchronously, and otherwise on its own. */
 class DatagramTarget implements ReplyTarget {
   private readonly socket: OpenSocket
   private isSent = false
@@ -76,6 +80,7 @@ class DatagramTarget implements ReplyTarget {
     this.socket = socket
   }
 
+  /** Saves the client's address if no reply has been sent yet, because the next batch overwrites it. */
   leaveBatch(): void {
     if (!this.isSent) this.path = this.socket.batch.returnPath()
   }

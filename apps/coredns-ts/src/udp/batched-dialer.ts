@@ -1,5 +1,5 @@
-// Connected UDP sockets to upstreams as plain descriptors in one epoll set. A `dgram` socket costs several times more to
-// open and to read.
+// Opens connected UDP sockets to upstream servers for the batched backend, as raw descriptors in one epoll set. A
+// `dgram` socket costs several times more to open and to read.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { copyOf } from '../sockets/copy-of.ts'
@@ -10,7 +10,7 @@ import type { UdpBackend } from './udp-backend.ts'
 
 const enabled = Int32Array.of(1)
 
-/** Opens sockets whose responses are read in batches. */
+/** Returns the backend's `dial` function. One `epoll_wait` finds all of its sockets that have a response. */
 export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dial'] {
   const encoded = new WeakMap<PeerAddress, Uint8Array>()
   const input = new Uint8Array(65_536)

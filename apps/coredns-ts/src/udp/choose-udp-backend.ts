@@ -1,16 +1,17 @@
-// Which UDP back end serves, by `--udp-backend` and by what is there.
+// Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. Called by
+// `createProcessParts`.
 
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'
 import { dgramBackend } from './dgram-backend.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
-/** Its epoll set stays open, so all servers of a process share one. */
+/** All servers of a process share one batched backend, because its epoll set is never closed. */
 let batched: UdpBackend | undefined
 
 /**
- * The back end of a name: `dgram`, `batched`, or `auto`, which is batched where that is possible. Throws an Error in one
- * line where it is not, and for any other name.
+ * Returns the backend for `dgram`, `batched` or `auto`. `auto` selects `batched` if it is available, and `dgram`
+ * otherwise. Throws a one-line error for any other name, or if `batched` is requested but unavailable.
  */
 export function chooseUdpBackend(name: string): UdpBackend {
   if (name === 'dgram') return dgramBackend

@@ -1,34 +1,42 @@
-// Memory that the kernel fills with up to 64 datagrams at once and sends as many replies from: `struct mmsghdr`, `iovec`,
-// addresses, control messages and bytes for both directions, laid out once. One batch serves all sockets of a process,
-// because nothing stays in it after `flush`.
+// The preallocated memory with which the batched backend receives and sends up to 64 datagrams per system call. For
+// each direction it holds the `mmsghdr` and `iovec` structs, socket addresses, control messages and payloads. All
+// sockets of a process share one batch, because it holds no pending data after `flush`.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { type Libc, linux } from '../sockets/libc.ts'
 import { decodeIpAddress, decodeSocketAddress, socketAddressBytes } from '../sockets/socket-address.ts'
 
-/** Datagrams of one system call. */
+/** The maximum number of datagrams per system call. */
 const batchSlots = 64
 
-// Offsets in 32-bit words. `struct mmsghdr` begins with a `struct msghdr` (recvmmsg(2), 64-bit).
+// Struct sizes and field offsets, in 32-bit words. `struct mmsghdr` begins with a `struct msghdr` (recvmmsg(2),
+// 64-bit).
 const header = { words: 16, name: 0, nameLength: 2, iovec: 4, iovecCount: 6, control: 8, controlLength: 10, length: 14 }
 const iovec = { words: 4, length: 2 }
-// A path is the client's socket address, then a control message with `in_pktinfo` or `in6_pktinfo` (ip(7), ipv6(7)).
+// A "path" holds both addresses of a datagram: the client's socket address, followed by a control message with the
+// local address in `in_pktinfo` or `in6_pktinfo` (ip(7), ipv6(7)).
 const path = { words: 18, control: 8, data: 12 }
 const controlBytes = 40
 
-/** A datagram may be as large as UDP allows. Pages never touched take no memory. */
+/** Each slot fits the largest UDP datagram. Pages that are never touched use no physical memory. */
 const maxDatagram = 65_536
-// Slots must not begin at equal places of the processor's caches.
+// The padding keeps the slots from all mapping to the same CPU cache sets.
 const slotBytes = maxDatagram + 192
 
-/** What is needed to reply to a datagram after its batch is gone: the words of its path, then its control length. */
+/**
+ * The addresses needed to reply to a datagram after its batch has been overwritten: the words of its path, followed by
+ * the length of its control message.
+ */
 export type ReturnPath = readonly number[]
 
-/** Both directions, and the received datagram that is being handled. */
+/**
+ * A batch of received datagrams and their queued replies. Call `receive`, then `select` and `queue` for each datagram,
+ * and finally `flush`.
+ */
 export class DatagramBatch {
-  /** The selected datagram, followed by stale bytes. */
+  /** The buffer of the selected datagram. Bytes beyond the length that `select` returned are stale. */
   message: Buffer
-  /** Room for the next reply. */
+  /** The buffer to write the next reply into. */
   out: Buffer
   private readonly libc: Libc
   private readonly incoming: Slots
@@ -45,7 +53,7 @@ export class DatagramBatch {
     this.out = this.outgoing.buffers[0] as Buffer
   }
 
-  /** Reads what has arrived; the number of datagrams. */
+  /** Reads the waiting datagrams without blocking, and returns their number. */
   receive(fd: number): number {
     const { headers, headersAt } = this.incoming
     for (let at = 0; at < this.received * header.words; at += header.words) {
@@ -56,7 +64,7 @@ export class DatagramBatch {
     return this.received
   }
 
-  /** Selects a received datagram; its length. */
+  /** Makes the datagram in `slot` the current one, and returns its length. */
   select(slot: number): number {
     this.selected = slot
     this.message = this.incoming.buffers[slot] as Buffer
@@ -67,7 +75,10 @@ export class DatagramBatch {
     return decodeSocketAddress(this.incoming.pathBytes, 4 * this.selected * path.words)
   }
 
-  /** Where the selected datagram was sent to, if its socket asks for that. */
+  /**
+   * Returns the destination address of the selected datagram, or `undefined` if its socket does not request packet
+   * info.
+   */
   localAddress(): string | undefined {
     const { paths, pathBytes } = this.incoming
     const at = this.selected * path.words
@@ -84,7 +95,10 @@ export class DatagramBatch {
     return words
   }
 
-  /** Queues the first bytes of `out` as the reply to the selected datagram, or to an earlier one. */
+  /**
+   * Queues the first `length` bytes of `out` as the reply to the selected datagram, or to the one that `earlier` was
+   * saved from.
+   */
   queue(length: number, earlier?: ReturnPath): void {
     const { headers, iovecs, paths, buffers } = this.outgoing
     const slot = this.queued++
@@ -93,7 +107,8 @@ export class DatagramBatch {
       const from = this.selected * path.words
       for (let i = 0; i < path.words; i++) paths[to + i] = this.incoming.paths[from + i] as number
     } else for (let i = 0; i < path.words; i++) paths[to + i] = earlier[i] as number
-    // Routing chooses the interface, except for a link-local source address (fe80::/10).
+    // Clear the interface index so that routing chooses the interface, unless the source address is link-local
+    // (fe80::/10).
     if (isIpv4(paths, to)) paths[to + path.data] = 0
     else if (((paths[to + path.data] as number) & 0xc0ff) !== 0x80fe) paths[to + path.data + 4] = 0
     headers[slot * header.words + header.controlLength] = earlier?.[path.words] ?? this.controlLength()
@@ -101,7 +116,10 @@ export class DatagramBatch {
     this.out = buffers[this.queued % batchSlots] as Buffer
   }
 
-  /** Sends the queued replies. What the kernel refuses or has no room for is lost, as on a full network. */
+  /**
+   * Sends the queued replies. A reply that the kernel rejects or has no buffer space for is dropped, as on a congested
+   * network.
+   */
   flush(fd: number): void {
     const { queued, outgoing } = this
     this.queued = 0
@@ -121,7 +139,7 @@ function isIpv4(paths: Int32Array, at: number): boolean {
   return ((paths[at] as number) & 0xffff) === linux.AF_INET
 }
 
-/** One direction. */
+/** The structs and buffers of one direction, receiving or sending. */
 interface Slots {
   readonly headers: Int32Array
   readonly headersAt: bigint
@@ -131,6 +149,7 @@ interface Slots {
   readonly buffers: readonly Buffer[]
 }
 
+/** Allocates the memory of one direction, and sets the pointers between its structs. */
 function layOut({ addressOf }: Libc): Slots {
   const [headers, iovecs, paths] = [header, iovec, path].map(
     ({ words }) => new Int32Array(new ArrayBuffer(4 * words * batchSlots)),

@@ -1,4 +1,4 @@
-// A listening `dgram` socket.
+// The listening UDP socket of the `dgram` backend.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -8,15 +8,18 @@ import { copyOf } from '../sockets/copy-of.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import type { DatagramOptions, DatagramReceiver, DatagramSocket } from './udp-backend.ts'
 
-/** Answers that are longer cannot be sent in a datagram (65,535 without the headers of UDP and IPv4). */
+/** The largest UDP payload: 65,535 bytes minus the UDP and IPv4 headers. */
 const maxDatagramBytes = 65_507
 
-/** Responses that wait for the kernel beyond this many bytes are dropped, as a full network would drop them. */
+/**
+ * Responses are dropped while more than this many bytes are queued for sending, as they would be on a congested
+ * network.
+ */
 const maxQueuedBytes = 64 * 1024
 
 const response = Buffer.alloc(maxDatagramBytes)
 
-/** Binds a socket and answers what it receives. Rejects when it cannot be bound. */
+/** Binds a socket and passes each datagram to `receiver`. Rejects if the bind fails. */
 export async function bindDatagramSocket(
   { address, port, family, isShared }: DatagramOptions,
   receiver: DatagramReceiver,
@@ -24,16 +27,16 @@ export async function bindDatagramSocket(
   const socket = createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
     ipv6Only: family === 6,
-    // Either lets the sockets of single addresses share the port of the wildcard.
+    // Either option lets sockets on specific addresses share the port with the wildcard socket.
     ...(hasReusePort ? { reusePort: true } : { reuseAddr: isShared }),
     recvBufferSize: socketBufferBytes,
-    // The default goes through the resolver and a tick for every datagram.
+    // The default lookup would call the resolver and wait a tick for every datagram sent.
     lookup: (host, _options, callback) => callback(null, host, family),
   })
   let isOpen = true
-  // Sent without a callback: that would cost a third more, and nobody could do anything about a failure.
+  // No callback is passed to `send`: it would cost a third more, and a failed send cannot be handled anyway.
   const send = (bytes: Uint8Array, to: PeerAddress): void => {
-    // Node throws for port 0, which a datagram may come from.
+    // A datagram can have source port 0, but Node throws when sending to it.
     if (!isOpen || to.port === 0 || bytes.length > maxDatagramBytes) return
     if (socket.getSendQueueSize() <= maxQueuedBytes) socket.send(copyOf(bytes), to.port, to.address)
   }
@@ -48,14 +51,14 @@ export async function bindDatagramSocket(
       receiver.onError(cause)
     }
   })
-  // The lookup above is synchronous, and so is the event.
+  // Subscribe before `bind`: the synchronous lookup above makes it emit `listening` synchronously.
   const isListening = once(socket, 'listening')
   socket.bind({ port, address })
   await isListening.catch((error: unknown) => {
     socket.close()
     throw error
   })
-  // What goes wrong from now on concerns single datagrams, which may be lost anyway.
+  // Later errors affect only single datagrams, which UDP may lose anyway.
   socket.on('error', () => {})
   return {
     close() {

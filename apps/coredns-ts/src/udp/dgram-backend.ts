@@ -1,4 +1,5 @@
-// Plain `dgram` sockets: one system call for each datagram in and one for each out. Always there.
+// The `dgram` UDP backend, which uses Node's own sockets and makes one system call per datagram. It is always
+// available, so `chooseUdpBackend` falls back to it.
 
 import { createSocket } from 'node:dgram'
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
@@ -7,7 +8,7 @@ import { bindDatagramSocket } from './datagram-socket.ts'
 import { reportIcmpErrors } from './report-icmp-errors.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
-/** The back end that needs nothing but Node.js. */
+/** The backend that needs no native module. */
 export const dgramBackend: UdpBackend = {
   name: 'dgram',
   dial,
@@ -15,6 +16,9 @@ export const dgramBackend: UdpBackend = {
   open: bindDatagramSocket,
 }
 
+/**
+ * Opens a connected socket to an upstream. A message that is sent before the socket has connected is held until then.
+ */
 function dial(
   { address, port }: PeerAddress,
   sourceAddress: string | undefined,
@@ -39,10 +43,10 @@ function dial(
     first = undefined
   }
   socket.on('message', onMessage)
-  // A failure to bind is emitted before this function returns.
+  // A bind error is emitted synchronously, so defer it until the caller has received the socket.
   socket.on('error', (error) => process.nextTick(onError, error))
   socket.on('listening', () => socket.connect(port, address, onConnect))
-  // Without `exclusive`, the workers of a cluster would share one socket.
+  // Without `exclusive`, all `node:cluster` workers would share one socket.
   socket.bind({ port: 0, address: sourceAddress, exclusive: true })
   return {
     send(message) {

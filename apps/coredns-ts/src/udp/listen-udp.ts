@@ -1,5 +1,9 @@
-// UDP sockets of a listener. Replies must leave from the address that was asked. Where the backend cannot choose the source
-// address of a datagram, as `dgram` cannot, each address of the machine gets a socket beside the wildcard.
+// Opens the UDP sockets of one address and port for open-listeners.ts, and passes their datagrams to the query
+// handlers.
+//
+// A reply must be sent from the address that the query was sent to. The `dgram` backend cannot set the source address
+// of a datagram, so it gets one socket for each address of the machine in addition to the wildcard socket. The
+// addresses are rescanned periodically.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -12,18 +16,18 @@ import { machineAddresses } from '../server/machine-addresses.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import type { DatagramEnds, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
 
-/** How datagrams come, and from whom. */
+/** The process-wide settings for opening sockets. */
 export interface ListeningWays {
   readonly backend: UdpBackend
-  /** Whether this process sees to it that no stranger has a port. */
+  /** Whether this process checks that no other program uses the port. With `-workers`, only the first worker does. */
   readonly checksPorts: boolean
 }
 
 const scanIntervalMs = 1000
-/** A node with kube-proxy in IPVS mode has an address for every Service. */
+/** The limit on per-address sockets. A node with kube-proxy in IPVS mode has an address for every Service. */
 const maxMachineAddresses = 256
 
-/** Opens the sockets of an endpoint. */
+/** Opens the UDP sockets of an endpoint. Rejects if a required address cannot be bound. */
 export async function listenUdp({ backend, checksPorts }: ListeningWays, first: Endpoint): Promise<OpenEndpoint> {
   let endpoint = first
   const { port } = first
@@ -51,13 +55,13 @@ export async function listenUdp({ backend, checksPorts }: ListeningWays, first: 
     const before = process.cpuUsage()
     try {
       const wanted = [...required(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
-      // An address that cannot be bound yet is served by the wildcard and tried again.
+      // If an address cannot be bound yet, the wildcard socket serves it, and the next scan tries again.
       for (const address of wanted) await open(address).catch(() => {})
       await closeExcept(wanted)
     } catch (cause) {
       endpoint.siteAt('').answering.boundary.report('listing network addresses', cause)
     }
-    // With a large routing table, scans become rarer so that they take at most 1% of a core in the kernel.
+    // Scan less often when the routing table is large, so that scans use at most 1% of a core in system time.
     const delayMs = Math.max(scanIntervalMs, process.cpuUsage(before).system / 10)
     timer = setTimeout(() => {
       scanning = scan()
@@ -71,7 +75,8 @@ export async function listenUdp({ backend, checksPorts }: ListeningWays, first: 
     throw error
   }
   if (isScanning) await scan()
-  // An IPv6 address may be added later. This fails only where the kernel has no IPv6.
+  // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. This fails only if the kernel
+  // has no IPv6.
   else if (isShared) await open('::').catch(() => {})
   return {
     update(next) {
@@ -85,9 +90,12 @@ export async function listenUdp({ backend, checksPorts }: ListeningWays, first: 
   }
 }
 
+/** Returns the handler for the datagrams of one socket. `current` gives the endpoint of the running configuration. */
 function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
   const way = wayOf('udp', family)
-  /** The bound address of the site that a datagram is for. */
+  /**
+   * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
+   */
   const boundOf = (ends: DatagramEnds): string => {
     const { address, sites } = current()
     if (sites.size === 1) return address
@@ -96,7 +104,7 @@ function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): D
   }
   const arrivalOf = (ends: DatagramEnds, bound: string): Arrival => {
     const { address, port } = ends.client()
-    // COMPAT: to a query over UDP the server's address is the one it listens on, also where that is all of them.
+    // COMPAT: over UDP, plugins see the listening address as the server's address, even if that is the wildcard.
     const local = { address: bound === '' ? wildcard : bound, port: current().port }
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
@@ -117,10 +125,14 @@ function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): D
   }
 }
 
-/** Shared binds do not notice another program on the port, so one bind without sharing comes first. */
+/**
+ * Rejects if another program uses the port. A bind with SO_REUSEADDR would not detect that, so this binds once without
+ * it.
+ */
 async function checkFree(port: number): Promise<void> {
   const socket = createSocket({ type: 'udp4' })
-  // In a worker of a cluster as well: the socket is this process's own.
+  // `exclusive` makes a `node:cluster` worker bind the socket itself, instead of sharing one through the primary
+  // process.
   socket.bind({ port, address: '0.0.0.0', exclusive: true })
   try {
     await once(socket, 'listening')

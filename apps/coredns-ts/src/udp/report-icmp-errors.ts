@@ -1,5 +1,6 @@
-// Linux reports "host unreachable" and "network unreachable" to a UDP socket only if IP_RECVERR is set. libuv sets it for
-// a bind flag that `dgram` does not offer, so the flag is added on the socket's internal handle.
+// Makes the upstream sockets of the `dgram` backend report "host unreachable" and "network unreachable". Linux reports
+// these to a UDP socket only if IP_RECVERR is set. libuv has a bind flag for that, which `dgram` does not expose, so
+// this file patches the socket's internal handle.
 
 import type { Socket } from 'node:dgram'
 
@@ -10,7 +11,10 @@ interface SocketState {
   readonly handle?: { bind?(address: string, port: number, flags: number): number }
 }
 
-/** Call before `bind`. If Node's internals differ, it does nothing, and an unreachable upstream times out instead. */
+/**
+ * Enables ICMP errors on a socket, and must be called before `bind`. If Node's internals have changed, this does
+ * nothing, and queries to an unreachable upstream time out instead.
+ */
 export function reportIcmpErrors(socket: Socket): void {
   const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'state symbol')
   if (process.platform !== 'linux' || key === undefined) return

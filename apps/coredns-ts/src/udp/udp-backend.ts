@@ -1,4 +1,5 @@
-// The port behind which datagrams come and go. `dgram-backend.ts` and `batched-backend.ts` stand behind it.
+// The interface through which the listeners and the upstream client use UDP. dgram-backend.ts and batched-backend.ts
+// implement it.
 
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
 import type { ReplyTarget } from '../server/answer-bytes.ts'
@@ -10,39 +11,43 @@ export interface UdpBackend {
   /** Whether a wildcard socket knows the address that each datagram was sent to, and replies from it. */
   readonly knowsLocalAddress: boolean
   open(options: DatagramOptions, receiver: DatagramReceiver): Promise<DatagramSocket>
-  /** A connected socket: the kernel picks a random port, drops datagrams from other senders and reports ICMP errors. */
+  /**
+   * Opens a connected socket to an upstream. The kernel picks a random source port, drops datagrams from other senders
+   * and reports ICMP errors.
+   */
   dial(to: PeerAddress, sourceAddress: string | undefined, events: UpstreamEvents): UpstreamSocket
-  /** Listens for TCP in place of `node:net`. */
+  /** Opens TCP listeners. If it is absent, `node:net` is used. */
   readonly listenStreams?: ListenStreams
 }
 
-/** Where to listen. */
+/** The address, port and IP family to listen on. */
 export interface DatagramOptions extends PeerAddress {
   readonly family: 4 | 6
-  /** It serves the wildcard of a Corefile. */
+  /** Whether the socket belongs to a wildcard listener of the Corefile, which may have several sockets on one port. */
   readonly isShared: boolean
 }
 
-/** Both ends of the datagram that is being handled; valid during the call that it is passed to. */
+/** The source and destination of the current datagram. Only valid during the call that it is passed to. */
 export interface DatagramEnds {
   client(): PeerAddress
   localAddress(): string
 }
 
-/** What is done with each datagram. */
+/** Handles the datagrams that a socket receives. */
 export interface DatagramReceiver {
   /**
-   * Writes the answer into `out` if it lies ready; its length, or 0. The message is the first `length` bytes; it is
-   * `isFollowing` when it came together with the one before. Neither buffer is kept.
+   * The fast path: writes a pre-encoded response into `out` and returns its length, or returns 0 if there is none. The
+   * query is the first `length` bytes of `message`. `isFollowing` is true if the previous datagram of the same batch
+   * was just answered this way. Neither buffer is retained.
    */
   answerNow(message: Buffer, length: number, out: Buffer, isFollowing: boolean, ends: DatagramEnds): number
-  /** Answers in the long way; the reply is sent at once, later, or never. The message is not kept. */
+  /** Answers through the plugin chain. The reply is sent synchronously, later or never. `message` is not retained. */
   answer(message: Buffer, ends: DatagramEnds, target: ReplyTarget): void
-  /** Told about an exception while datagrams were handled. */
+  /** Called with any exception that is thrown while a datagram is handled. */
   onError(cause: unknown): void
 }
 
-/** An open socket. */
+/** A listening UDP socket. */
 export interface DatagramSocket {
   close(): Promise<void>
 }

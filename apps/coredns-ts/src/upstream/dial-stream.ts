@@ -1,10 +1,13 @@
-// Sockets to upstreams over TCP and TLS.
+// Opens TCP and TLS connections to upstream servers, for the connection pools in upstream.ts.
 
 import { connect as connectTcp } from 'node:net'
 import type { ExchangeOptions, Upstream, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
 import type { UpstreamTls } from './upstream-tls.ts'
 
-/** A TCP or TLS connection with length-prefixed messages. */
+/**
+ * Connects to an upstream, and adds and removes the two-byte length prefix of DNS messages. A closed connection is
+ * reported as the error `EOF`.
+ */
 export function dialStream(
   tls: UpstreamTls,
   upstream: Upstream,

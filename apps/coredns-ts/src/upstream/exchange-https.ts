@@ -1,5 +1,5 @@
-// Exchanges with upstreams over HTTPS (RFC 8484): one HTTP/2 connection for many queries, HTTP/1.1 where the upstream
-// speaks nothing newer.
+// The DNS-over-HTTPS client (RFC 8484), which upstream.ts uses for `https://` upstreams. Queries to an upstream share
+// one HTTP/2 connection. If the upstream does not support HTTP/2, they use HTTP/1.1.
 
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { Agent, request as httpsRequest } from 'node:https'
@@ -15,10 +15,10 @@ import {
 } from '@kubewire/dns-core'
 import type { UpstreamTls } from './upstream-tls.ts'
 
-/** Connections to upstreams; `close` ends them. */
+/** Sends queries to HTTPS upstreams. `close` closes the HTTP/2 connections. */
 export interface HttpsExchange {
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
-  /** Cancels the request of a query. */
+  /** Cancels the pending HTTP request for a query. */
   abandon(upstream: Upstream, query: Query): void
   close(): void
 }
@@ -26,9 +26,9 @@ export interface HttpsExchange {
 const contentType = 'application/dns-message'
 const path = '/dns-query'
 
-/** No connections yet. */
+/** Creates a client that connects on first use. `maxSockets` limits the HTTP/1.1 connections to each upstream. */
 export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): HttpsExchange {
-  // An agent tells neither TLS contexts nor their sessions apart, so each upstream has its own.
+  // Each upstream gets its own agent, because an agent does not separate connections or TLS sessions by TLS context.
   const agents = new Map<Upstream, Agent>()
   const agentOf = (upstream: Upstream, options: ExchangeOptions): Agent => {
     const agent =
@@ -58,7 +58,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): Https
       try {
         const session = await opened
         signal.throwIfAborted()
-        // RFC 8484 §4.1: an ID of zero, so that caches of HTTP can work.
+        // RFC 8484 §4.1: use message ID 0, so that HTTP caches can work.
         const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
         const reply =
           session === undefined
@@ -79,7 +79,10 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): Https
   }
 }
 
-/** A session; `undefined` where the upstream did not choose HTTP/2. */
+/**
+ * Opens an HTTP/2 session, or returns `undefined` if the upstream did not negotiate HTTP/2. Calls `forget` when the
+ * session can no longer be used.
+ */
 async function openSession(
   tls: UpstreamTls,
   upstream: Upstream,
@@ -149,7 +152,7 @@ function askHttp2(
     )
     const timer = setTimeout(() => {
       stream.destroy(new TimeoutError())
-      // The connection may be dead; later queries get a new one.
+      // The connection may be dead, so close it and let later queries open a new one.
       session.close()
     }, options.timeoutMs)
     stream.on('response', (headers) => readBody(stream, headers[':status']).then(resolve, reject))
@@ -197,7 +200,8 @@ async function readBody(body: AsyncIterable<Buffer>, status: number | undefined)
   for await (const chunk of body) {
     message = Buffer.concat([message, chunk])
     if (message.length <= 65_535) continue
-    // Leaving the loop resets the stream, which is a use after free in Node while nghttp2 is still parsing its data.
+    // Leaving the loop resets the stream. Wait a turn first, because a reset while nghttp2 is still parsing the
+    // stream's data is a use-after-free in Node.
     await nextTurn()
     throw new Error('response is larger than a DNS message')
   }

@@ -1,26 +1,30 @@
-// Host names → addresses, for forward directives and for plugins. Names are absolute, no search path.
+// Resolves hostnames to IP addresses: those in `forward` directives when a Corefile is loaded, and those that plugins
+// look up at run time. Names are treated as absolute, without a search path.
 
 import { Resolver } from 'node:dns/promises'
 
-/** A name and the servers to ask; none are the system's. */
+/** A hostname and the name servers to query. An empty list means the system's name servers. */
 export interface HostToResolve {
   readonly host: string
   readonly resolvers: readonly string[]
 }
 
 const timeoutMs = 2000
-/** For a plugin, whose query ends after 5 s. */
+/** A shorter timeout for plugins, because the query that a plugin is handling times out after 5 s. */
 const pluginTimeoutMs = 1000
 const maxPendingHosts = 256
 
-/** Addresses by name, IPv4 first; a name that does not resolve has none. */
+/** Returns the addresses of each hostname, IPv4 first. A name that does not resolve gets an empty list. */
 export async function resolveHosts(hosts: readonly HostToResolve[]): Promise<Map<string, readonly string[]>> {
   const found = new Map<string, readonly string[]>()
   for (const { host, resolvers } of hosts) found.set(host, await addressesOf(host, resolvers))
   return found
 }
 
-/** Concurrent calls for a name share one lookup, which also ends a loop through a name server that forwards to this one. */
+/**
+ * Returns the resolver for plugins. Concurrent calls for one name share a lookup, which also breaks a loop through a
+ * name server that forwards back to this server. While 256 names are pending, further names get no addresses.
+ */
 export function createHostResolver(servers: readonly string[] = []): (host: string) => Promise<readonly string[]> {
   const pending = new Map<string, Promise<readonly string[]>>()
   return async (host) => {

@@ -1,4 +1,5 @@
-// TLS towards upstreams. Certificates are read once for each configuration, and each upstream's last session is resumed.
+// Opens TLS connections to upstreams, for DNS over TLS and DNS over HTTPS. Certificates are read once per loaded
+// configuration, and each upstream's latest TLS session is resumed.
 
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
@@ -8,12 +9,15 @@ import { fileErrorOf } from '../config/file-error.ts'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
 
-/** The TLS state of one loaded configuration. */
+/** Caches the TLS contexts and sessions of one loaded configuration. */
 export class UpstreamTls {
   private readonly contexts = new Map<string, SecureContext>()
   private readonly sessions = new WeakMap<Upstream, Buffer>()
 
-  /** The context of a `tls` property. Throws with the words of CoreDNS when a file cannot be used. */
+  /**
+   * Returns the context for the files of a `forward` plugin's `tls` option. Throws with CoreDNS's error message if a
+   * file cannot be used.
+   */
   contextOf(files: TlsFiles = {}): SecureContext {
     const key = JSON.stringify([files.cert, files.key, files.ca])
     const context = this.contexts.get(key) ?? createContext(files)
@@ -21,7 +25,10 @@ export class UpstreamTls {
     return context
   }
 
-  /** Options of a connection, for callers that resume sessions themselves. */
+  /**
+   * Returns the connection options without a cached session, for callers that resume sessions themselves, such as an
+   * HTTPS agent.
+   */
   optionsOf({ address, port, serverName }: Upstream, { tls, sourceAddress }: ExchangeOptions): ConnectionOptions {
     return {
       host: address,
@@ -42,7 +49,8 @@ export class UpstreamTls {
     })
     // Node reports a session only after the certificate was verified.
     socket.on('session', (next: Buffer) => this.sessions.set(upstream, next))
-    // After a reset at the end of the handshake, Node may never finish a write, and so never close the socket by itself.
+    // After a reset at the end of the handshake, a pending write may never finish, and Node would then never close the
+    // socket.
     socket.once('end', () => socket.destroy())
     socket.on('error', () => {
       if (!socket.authorized) this.sessions.delete(upstream)
@@ -57,7 +65,7 @@ function createContext({ cert, key, ca }: TlsFiles): SecureContext {
   const failure = 'could not load TLS cert'
   const pair = cert === undefined || key === undefined ? {} : { cert: read(cert, failure), key: read(key, failure) }
   try {
-    // As in Go, every listed certificate is a trust anchor, also that of an intermediate CA.
+    // As in Go, every listed certificate is a trust anchor, even an intermediate CA.
     return createSecureContext({ ...pair, ca: roots, allowPartialTrustChain: true })
   } catch (cause) {
     throw new Error(`${failure}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })

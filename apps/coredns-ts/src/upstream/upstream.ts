@@ -1,4 +1,5 @@
-// Exchanges with upstream servers: a connection pool for each upstream and transport.
+// The client with which the `forward` plugin queries upstream servers. It keeps a connection pool for each upstream and
+// transport. `startInstance` creates new clients for each loaded configuration.
 
 import { randomInt } from 'node:crypto'
 import {
@@ -20,25 +21,31 @@ import { UpstreamTls } from './upstream-tls.ts'
 
 /** Sends queries to upstreams. After `close`, queries in flight finish and no connection is kept. */
 export interface UpstreamClient extends Required<Pick<Ports, 'exchange' | 'abandonExchange'>> {
-  /** Reads the certificates of a directive ahead of its first query. Throws when they cannot be used. */
+  /** Reads the certificates of a `forward` directive before its first query. Throws if they cannot be used. */
   loadTls(config: ForwardConfig): void
   close(): void
 }
 
-/** What all clients of a process share. */
+/** The process-wide services that all upstream clients share. */
 export interface UpstreamOptions extends Pick<Ports, 'schedule'> {
   readonly boundary: ErrorBoundary
   readonly limits: MemoryLimits
   udpBackend(): UdpBackend
 }
 
-/** With little CPU, a burst of TLS handshakes would finish together, after all their queries had timed out. */
+/**
+ * The limit on concurrent TLS handshakes per upstream. Under a small CPU limit, a larger burst would finish all at
+ * once, after its queries had timed out.
+ */
 const maxHandshakes = 8
 
-/** Half of Linux's ephemeral ports. */
+/** The limit on UDP sockets per upstream: about half of Linux's default ephemeral port range. */
 const maxUdpSockets = 14_000
 
-/** A client with pools of its own. Upstreams are told apart by identity, since each directive has its own TLS settings. */
+/**
+ * Creates a client with its own pools. Pools are keyed by `Upstream` object rather than by address, because each
+ * `forward` directive has its own TLS settings.
+ */
 export function createUpstreamClient(shared: UpstreamOptions, metrics?: MetricsPort): UpstreamClient {
   const pools = { udp: new Map<Upstream, ConnectionPool>(), tcp: new Map<Upstream, ConnectionPool>() }
   const tls = new UpstreamTls()

@@ -1,29 +1,33 @@
-// A worker's side of the group (`run-workers.ts`): what it asks of the others, and what it answers.
+// The worker's side of `-workers N`. Workers exchange metrics, readiness and reload requests through IPC messages to
+// the primary process, whose side is in run-workers.ts.
 
 import type { FromWorker, GroupFact, GroupFacts, ToWorker } from './worker-messages.ts'
 
-/** The workers that serve together with this process. */
+/** A worker's handle on the group of all workers. */
 export interface Group {
-  /** Whether this one tries first what is new. */
+  /** Whether this is the first worker, which tries the startup and each reload before the others. */
   readonly isFirst: boolean
-  /** Every worker's part, this one's included. */
+  /** Collects the metrics or the readiness of every worker, including this one. */
   gather<F extends GroupFact>(fact: F): Promise<readonly GroupFacts[F][]>
-  /** The Corefile changed: all are to load it. */
+  /** Reports that the Corefile has changed, so that all workers reload it. */
   reportChange(): void
-  /** This worker listens; the lines that tell so are written when all do. */
+  /** Reports that this worker is listening. The primary process prints `startText` once all workers are. */
   reportServing(startText: string): void
-  /** Answers from now on. */
+  /** Registers the handler for requests from the primary process. Earlier requests are ignored. */
   answerWith(member: GroupMember): void
 }
 
-/** What this process does when it is asked. */
+/** Handles the requests that the primary process sends to this worker. */
 export interface GroupMember {
   tell(fact: GroupFact): GroupFacts[GroupFact] | Promise<GroupFacts[GroupFact]>
-  /** Whether the new Corefile is served now. */
+  /** Reloads the Corefile, and resolves to whether the new one is being served. */
   reload(): Promise<boolean>
 }
 
-/** Joins by messages to the process that started this one; `end` is called when all are to end. */
+/**
+ * Starts listening for messages from the primary process. Calls `end` when the primary process tells this worker to
+ * shut down.
+ */
 export function joinGroup(isFirst: boolean, end: () => void): Group {
   const waiting = new Map<number, (values: readonly unknown[]) => void>()
   let member: GroupMember | undefined
@@ -58,6 +62,6 @@ async function answer(member: GroupMember, message: Extract<ToWorker, { kind: 't
 }
 
 function send(message: FromWorker): void {
-  // Nobody hears when the first process is gone; this one ends then, too.
+  // The channel is closed once the primary process has exited, and this worker then exits too.
   if (process.connected) process.send?.(message)
 }

@@ -1,40 +1,44 @@
-// Several processes that serve as one (`-workers N`). This one only starts them, passes signals on and asks them for each
-// other; each worker is a whole server with its own watches, and shares every port with the others. What is new is tried
-// by the first worker alone: a start or a reload that fails there reaches no other.
+// The primary process of `-workers N`, started by main.ts. It serves no queries: it forks the workers, forwards reloads
+// and shutdown to them, and relays their requests for each other's metrics and readiness.
+//
+// Each worker is a complete server with its own watches, and shares every port with the others. The first worker tries
+// the startup and each reload alone, so a failure there does not affect the others.
 
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'
 import type { FromWorker, GroupFact, ToWorker } from './worker-messages.ts'
 
-/** The running workers. */
+/** A handle on the running workers. */
 export interface Workers {
-  /** The lines that tell what is served. */
+  /** The startup lines, which list the served zones and the version. */
   readonly startText: string
-  /** Lets every worker load the Corefile again, the first before the others. */
+  /** Reloads the workers one at a time, beginning with the first, and stops at the first failure. */
   reload(): Promise<void>
-  /** Lets all finish; the largest of their exit codes. */
+  /** Shuts all workers down, and resolves to the highest of their exit codes. */
   shutDown(): Promise<number>
 }
 
-/** A worker that does not say its part in this time is left out. */
+/** A worker that does not report its metrics or readiness within this time is omitted from the result. */
 const tellLimitMs = 2000
-/** A reload waits for the clusters of the new configuration. */
+/** The timeout for one worker's reload, which may have to wait for lists from the API server. */
 const reloadLimitMs = 60_000
 
-/** Which worker a process is: set in its environment, from 1. */
+/** The environment variable that holds a worker's number, starting at 1. */
 export const workerNumberVariable = 'KUBEWIRE_WORKER'
 
 /**
- * Starts `count` workers one after the other. Resolves to the exit code when one could not start.
+ * Starts the first worker and, once it is serving, the other `count - 1`. If a worker fails to start, stops the rest
+ * and resolves to its exit code.
  *
- * @param lost - told the number and exit code of a worker that ended by itself; the others are to be ended then, as every
- * thread of a process would
+ * @param lost - called with the number and exit code of a worker that exits unexpectedly. The caller should then stop
+ * the others, as a crash would stop every thread of a single process.
  */
 export async function runWorkers(
   count: number,
   lost: (number: number, exitCode: number) => void,
 ): Promise<Workers | number> {
-  // Connections are taken by whoever is free; the other policy would send each through this process.
+  // Let the workers accept connections themselves. The round-robin policy would pass each connection through this
+  // process.
   cluster.schedulingPolicy = cluster.SCHED_NONE
   const group = new WorkerGroup(lost)
   const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
@@ -61,7 +65,7 @@ class WorkerGroup implements Workers {
     this.lost = lost
   }
 
-  /** Resolves when it serves, or to its exit code when it ended before. */
+  /** Forks a worker. Resolves to `undefined` once it is serving, or to its exit code if it exits first. */
   async start(number: number): Promise<number | undefined> {
     const worker = cluster.fork({ [workerNumberVariable]: String(number) })
     this.workers.set(number, worker)
@@ -120,7 +124,8 @@ class WorkerGroup implements Workers {
   }
 
   private async gather(fact: GroupFact): Promise<readonly unknown[]> {
-    // Before it serves the first has only itself to ask about: the others start after it.
+    // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
+    // `/metrics` before the others exist.
     const [first] = this.workers.values()
     const asked = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
     const parts = asked.map((worker) => this.ask(worker, (id) => ({ kind: 'tell', id, fact }), tellLimitMs))

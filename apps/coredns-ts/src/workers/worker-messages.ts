@@ -1,30 +1,30 @@
-// What the first process and its workers say to each other.
+// The IPC messages between the primary process of `-workers N` (run-workers.ts) and its workers (join-group.ts).
 
-/** What every worker can be asked for. */
+/** The values that can be requested from every worker. */
 export interface GroupFacts {
-  /** Its exposition for `/metrics`. */
+  /** The worker's metrics in the Prometheus text format, for `/metrics`. */
   readonly metrics: string
-  /** Plugins that are not ready, for `/ready`. */
+  /** The names of the worker's plugins that are not ready, for `/ready`. */
   readonly waiting: readonly string[]
 }
 
 export type GroupFact = keyof GroupFacts
 
-/** From a worker. */
+/** A message from a worker to the primary process. */
 export type FromWorker =
-  /** It listens; the lines that tell so. */
+  /** The worker is listening. `startText` holds its startup lines. */
   | { readonly kind: 'serving'; readonly startText: string }
-  /** All workers are to be asked for this. */
+  /** Requests a value from all workers. The primary process replies with `gathered`. */
   | { readonly kind: 'gather'; readonly id: number; readonly fact: GroupFact }
-  /** Its own part. */
+  /** The worker's reply to a `tell` or `reload` request. */
   | { readonly kind: 'told'; readonly id: number; readonly value: unknown }
-  /** The Corefile changed. */
+  /** The Corefile has changed, so all workers should reload. */
   | { readonly kind: 'changed' }
 
-/** To a worker. */
+/** A message from the primary process to a worker. */
 export type ToWorker =
   | { readonly kind: 'tell'; readonly id: number; readonly fact: GroupFact }
   | { readonly kind: 'gathered'; readonly id: number; readonly values: readonly unknown[] }
-  /** Load the Corefile; `told` says whether it is served now. */
+  /** Requests a reload. The worker replies with `told`, whose value is true if the reload succeeded. */
   | { readonly kind: 'reload'; readonly id: number }
   | { readonly kind: 'end' }
