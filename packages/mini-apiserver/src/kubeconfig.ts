@@ -1,10 +1,10 @@
-// The kubeconfig that clients use to reach this server.
+// Prints the administrator's kubeconfig, for `server.kubeconfig()` and `--write-kubeconfig`.
 
-/** Where the server is and how to log in. */
+/** The server URL and the credentials to put in the kubeconfig. */
 export interface KubeconfigOptions {
   readonly url: string
   readonly token: string
-  /** PEM; absent for plain http. */
+  /** The server's certificate as PEM. Omitted for plain HTTP. */
   readonly certificate?: string
 }
 

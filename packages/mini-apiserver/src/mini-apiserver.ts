@@ -1,4 +1,5 @@
-// The server as a program uses it: options in, a running server with direct access to its objects out.
+// `createMiniApiServer`, the main export of the package. It starts the listener and the controllers, and returns a
+// handle with direct access to the stored objects.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { storageKey } from '@kubewire/kube-model/internal/api'
@@ -18,40 +19,53 @@ import { makeUid, type ServerState } from './server-state.ts'
 import { admin, plainUser, type Tokens, type User } from './users.ts'
 import { removeObject } from './verbs/delete.ts'
 
-/** How a server behaves. Everything has a default. */
+/** Options of `createMiniApiServer`. All are optional. */
 export interface MiniApiServerOptions {
-  /** `address:port`; port 0 picks a free one. Default `127.0.0.1:0`. */
+  /** The `address:port` to listen on. Port 0 selects a free port. Defaults to `127.0.0.1:0`. */
   readonly listen?: string
-  /** Plain http, where a request without a token is the administrator's. Default: https, self-signed. */
+  /**
+   * Serves plain HTTP, and treats a request without a token as the administrator's. The default is HTTPS with a
+   * self-signed certificate.
+   */
   readonly isPlainHttp?: boolean
-  /** A certificate to serve instead of a new one. */
+  /** The certificate to serve. By default a new one is generated. */
   readonly certificate?: ServerCertificate
-  /** Further names and addresses in a new certificate. */
+  /** Additional DNS names and IP addresses for the generated certificate. */
   readonly hosts?: readonly string[]
-  /** Token of the administrator; random by default. */
+  /** The administrator's bearer token. Random by default. */
   readonly adminToken?: string
   /** Users without any permission, as a map from bearer token to user name. */
   readonly plainTokens?: { readonly [token: string]: string }
-  /** Ranges of Service addresses, first family first. Default `10.96.0.0/12` and `fd00:10:96::/112`. */
+  /** The CIDRs for cluster IPs, the primary family first. Defaults to `10.96.0.0/12` and `fd00:10:96::/112`. */
   readonly serviceCidrs?: readonly string[]
-  /** Changes kept per resource; a watch from before them is 410. Default 1000. */
+  /**
+   * The minimum number of changes kept for each resource. A watch from before the kept changes gets a 410. Defaults to
+   * 1000.
+   */
   readonly historySize?: number
-  /** First resource version; default 1000. */
+  /** The initial resourceVersion. Defaults to 1000. */
   readonly firstVersion?: number
-  /** Milliseconds between bookmarks; default 60,000. */
+  /** The interval between watch bookmarks. Defaults to 60 seconds. */
   readonly bookmarkIntervalMs?: number
-  /** `false` imitates servers that ignore `sendInitialEvents`; default true. */
+  /**
+   * Set this to false to reject `sendInitialEvents` with 422, like a server without the WatchList feature. Defaults to
+   * true.
+   */
   readonly hasWatchList?: boolean
   /** The maximum number of objects in a page, even without `limit`; default 0, which is unlimited. */
   readonly pageCap?: number
   /** Whether Services with a selector get EndpointSlices for their Pods; default true. */
   readonly runsEndpointSlices?: boolean
+  /** The clock for timestamps and timers. Defaults to the system clock; tests can pass `createManualClock()`. */
   readonly clock?: Clock
-  /** 0 ≤ x < 1; seeds uids, addresses, ports and names. */
+  /**
+   * The random source for uids, addresses, ports and generated names. It must return x with 0 ≤ x < 1. Defaults to
+   * `Math.random`.
+   */
   readonly random?: () => number
   /** Whether `POST /__faults` is served; default false. */
   readonly allowsFaults?: boolean
-  /** A look at every request. */
+  /** Called for each request once its response has started. */
   readonly onRequest?: (seen: RecordedRequest) => void
 }
 
@@ -60,30 +74,35 @@ export interface MiniApiServer extends AsyncDisposable {
   readonly url: string
   readonly port: number
   readonly adminToken: string
-  /** PEM of the certificate; absent on plain http. */
+  /** The server's certificate as PEM, or `undefined` for plain HTTP. */
   readonly certificate: string | undefined
-  /** A kubeconfig for the administrator, as YAML. */
+  /** Returns a kubeconfig for the administrator, as YAML. */
   kubeconfig(): string
-  /** Creates or replaces objects as an administrator would; the namespace is made when it is missing. */
+  /**
+   * Creates or replaces objects as the administrator, including their status. A missing namespace is created. Throws if
+   * an object is invalid.
+   */
   apply<T extends KubeObject>(...objects: readonly T[]): void
   /**
-   * Stores objects exactly as they are, unchecked: what another server or an older release might have let in. Metadata
-   * must be complete (uid, creation time); only the resource version is given here.
+   * Stores objects without validation or defaults, to simulate data that another server or an older release accepted.
+   * Only the resourceVersion is assigned, so supply the uid and creation time yourself.
    */
   put<T extends KubeObject>(...objects: readonly T[]): void
   /** Removes an object immediately, ignoring finalizers and grace periods. */
   delete(kind: string, name: string, namespace?: string): void
   /** Applies a directory of manifests and watches it for changes; resolves after the first load. */
   followManifests(directory: string, options: FollowOptions): Promise<FollowedDirectory>
+  /** Returns a stored object. `kind` is a kind or a plural, such as `Service` or `services`. */
   get<T extends KubeObject>(kind: string, name: string, namespace?: string): T | undefined
+  /** Returns the stored objects of a kind, in one namespace or in all. */
   list<T extends KubeObject>(kind: string, namespace?: string): readonly T[]
-  /** Faults on demand, and those that may still hit something; see `faultKinds` for what each does. */
+  /** Injects faults, and lists or clears the active rules. `faultKinds` describes each fault. */
   readonly faults: { inject(rule: FaultRule): void; clear(): void; list(): readonly FaultRule[] }
-  /** Forgets all history before now: older watches, pages and exact lists are answered 410. */
+  /** Discards all history. Watches, continue tokens and exact lists for older versions then get a 410. */
   compact(): void
   /** Closes every connection. Clients can reconnect immediately. */
   dropConnections(): void
-  /** The newest resource version. */
+  /** Returns the latest resourceVersion. */
   resourceVersion(): string
   close(): Promise<void>
 }
@@ -199,7 +218,7 @@ function tokensOf(adminToken: string, plain: { readonly [token: string]: string 
   return new Map<string, User>([...users, [adminToken, admin]])
 }
 
-/** `address:port`, `[address]:port` or `:port`. Throws when it is none. */
+/** Parses `address:port`, `[address]:port` or `:port`. Throws for anything else. */
 function parseListen(text: string): { readonly address: string; readonly port: number } {
   const match = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(text)
   if (!match) throw new Error(`expected address:port, got ${JSON.stringify(text)}`)

@@ -1,6 +1,6 @@
-// Codes of the problems of this package; a retired code is never used again.
+// The codes of the problems that `followManifests` reports. A retired code is never reused.
 
-/** What each code means, one line each; `docs/errors.md` is generated from it. */
+/** A one-line description of each code. `docs/errors.md` is generated from this table. */
 export const apiProblemCodes = {
   API_MANIFEST_FILE: 'A manifest file cannot be read, is not valid UTF-8, or is too large. It is skipped.',
   API_MANIFEST_DUPLICATE:

@@ -1,4 +1,5 @@
-// What all handlers share: storage, kinds, time, chance and the pools of Service addresses and ports.
+// The state that all handlers and controllers share: the storage, the served kinds, the clock, the random source, and
+// the pools of cluster IPs and node ports.
 
 import type { Clock } from './clock.ts'
 import type { KindRegistry } from './kinds/kind-registry.ts'
@@ -11,19 +12,19 @@ export interface ServerState {
   readonly storage: Storage
   readonly kinds: KindRegistry
   readonly clock: Clock
-  /** 0 ≤ x < 1. */
+  /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
   readonly pools: ServicePools
   readonly tokens: Tokens
-  /** Milliseconds between bookmarks of a watch. */
+  /** The interval between the bookmarks of a watch. */
   readonly bookmarkIntervalMs: number
-  /** Whether `sendInitialEvents` is understood; `false` imitates older servers. */
+  /** If false, `sendInitialEvents` is rejected, as by older servers. */
   readonly hasWatchList: boolean
-  /** Most objects of one page, also without `limit`; 0 is no cap. */
+  /** The maximum number of objects in a page, even without `limit`. 0 means unlimited. */
   readonly pageCap: number
 }
 
-/** The circumstances that rules of kinds see. */
+/** Creates the context that a kind's defaulting and validation rules receive during a write. */
 export function writeContext(
   state: ServerState,
   request: { readonly user: string; readonly isDryRun: boolean; readonly trustsAddresses?: boolean },
@@ -39,7 +40,7 @@ export function writeContext(
   }
 }
 
-/** A version 4 UUID from the server's randomness. */
+/** Returns a version 4 UUID made from `random`. */
 export function makeUid(random: () => number): string {
   const hex = Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16))
   hex[12] = '4'
@@ -50,7 +51,10 @@ export function makeUid(random: () => number): string {
 
 const nameLetters = 'bcdfghjklmnpqrstvwxz2456789'
 
-/** A name from `generateName`: the base cut to 58 characters and five random ones (apiserver `names/generate.go`). */
+/**
+ * Returns a name for `generateName`: the prefix, truncated to 58 characters, plus five random ones (apiserver
+ * `names/generate.go`).
+ */
 export function makeName(base: string, random: () => number): string {
   const tail = Array.from({ length: 5 }, () => nameLetters[Math.floor(random() * nameLetters.length)])
   return base.slice(0, 58) + tail.join('')

@@ -1,21 +1,23 @@
-// Who asks: tokens, the anonymous user, and the little that is not the administrator's alone.
+// Authentication by bearer token, and a fixed authorization policy. The administrator may do everything. Other users
+// may only read health, version and discovery, and create self-reviews. Anonymous users may only read health and
+// version.
 
-/** A user as reviews show it. */
+/** The identity of a requester. */
 export interface User {
   readonly name: string
   readonly groups: readonly string[]
   readonly isAdmin: boolean
 }
 
-/** Tokens by text. */
+/** Maps bearer tokens to their users. */
 export type Tokens = ReadonlyMap<string, User>
 
 const authenticated = 'system:authenticated'
 
-/** The user that everything may do. */
+/** The administrator, who may do everything. */
 export const admin: User = { name: 'admin', groups: ['system:masters', authenticated], isAdmin: true }
 
-/** A known user without rights of its own. */
+/** Returns an authenticated user without any permissions. */
 export function plainUser(name: string): User {
   return { name, groups: [authenticated], isAdmin: false }
 }
@@ -23,9 +25,9 @@ export function plainUser(name: string): User {
 const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthenticated'], isAdmin: false }
 
 /**
- * The user of a request; `undefined` for a token that nobody has.
+ * Returns the user of a request, or `undefined` if its token is unknown.
  *
- * @param trustsAnonymous - whether a request without a token is the administrator's (plain http, where clients send none)
+ * @param trustsAnonymous - treats a request without a token as the administrator's; clients send none over plain HTTP
  */
 export function userOf(authorization: string | undefined, tokens: Tokens, trustsAnonymous: boolean): User | undefined {
   const token = /^Bearer\s+(.*)$/i.exec(authorization ?? '')?.[1]
@@ -37,13 +39,13 @@ const publicPaths = new Set(['/healthz', '/livez', '/readyz', '/version'])
 const discoveryPaths = /^\/(api|apis|openapi)(\/|$)/
 const selfReviews = new Set(['selfsubjectaccessreviews', 'selfsubjectreviews', 'selfsubjectrulesreviews'])
 
-/** Whether a user may read a path outside the resources. */
+/** Reports whether a user may access a non-resource path. */
 export function mayReadPath(user: User, path: string): boolean {
   if (user.isAdmin || publicPaths.has(path.replace(/^(\/(?:healthz|livez|readyz)).*/, '$1'))) return true
   return user.groups.includes(authenticated) && discoveryPaths.test(path)
 }
 
-/** Whether a user may do something with a resource. */
+/** Reports whether a user may use a verb on a resource. */
 export function mayUseResource(user: User, verb: string, plural: string): boolean {
   return user.isAdmin || (user.groups.includes(authenticated) && verb === 'create' && selfReviews.has(plural))
 }

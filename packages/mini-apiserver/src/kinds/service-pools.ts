@@ -1,20 +1,21 @@
-// Service addresses and node ports: which are taken follows from the stored Services, which are free is picked at random.
+// The pools of cluster IPs and node ports that service-allocation.ts draws from. They track the values in use by
+// watching the stored Services, and pick free ones at random.
 
 import { type Cidr, cidrOf, contains, familyBits, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
 import { type ApiObject, numberAt, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import type { Storage } from '../storage/storage.ts'
 import type { ServicePools } from './write-context.ts'
 
-/** Ranges of a server. */
+/** The address and port ranges of a server. */
 export interface PoolOptions {
-  /** One or two CIDRs, the first family first. */
+  /** One or two CIDRs. The first determines the primary IP family. */
   readonly serviceCidrs: readonly string[]
   readonly firstPort: number
   readonly lastPort: number
   readonly random: () => number
 }
 
-/** Pools that follow the stored Services. Throws on a range that is none. */
+/** Creates the pools and subscribes them to the stored Services. Throws if a CIDR is invalid. */
 export function createServicePools(storage: Storage, options: PoolOptions): ServicePools {
   const ranges = options.serviceCidrs.map((text) => {
     const range = parseCidr(text)
@@ -72,7 +73,7 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
 function freeAddress(range: Cidr, random: () => number, isTaken: (text: string) => boolean): string | undefined {
   const hostBits = familyBits(range.family) - range.bits
   const size = hostBits > 30 ? 2 ** 30 : 2 ** hostBits
-  // The first and last address of the range are never given out.
+  // The first and last addresses of the range are never allocated.
   const usable = Math.max(1, size - 2)
   const start = Math.floor(random() * usable)
   for (let i = 0; i < usable; i++) {

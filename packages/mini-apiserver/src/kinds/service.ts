@@ -1,6 +1,6 @@
-// Service and its columns. Checks: kube-model's `api/`; addresses, ports and what a change of type takes away:
-// `service-allocation.ts`.
-// Source: kube-apiserver 1.37 `pkg/registry/core/service`, `pkg/apis/core/validation` (Service).
+// Defines the Service kind and its `kubectl get` columns. Validation comes from kube-model's `api/`, and the allocation
+// of addresses and ports from `service-allocation.ts`. Source: kube-apiserver 1.37 `pkg/registry/core/service`,
+// `pkg/apis/core/validation` (Service).
 
 import {
   type ApiObject,
@@ -18,14 +18,15 @@ import {
 import { type ApiKind, ageColumn, type Column, defineKind, nameColumn } from './define-kind.ts'
 import { allocateService, dropUnneeded } from './service-allocation.ts'
 
-// COMPAT: the mode of an address is filled in when the *body* says that the Service is a load balancer.
+// Defaults `ipMode` in the status. COMPAT: this depends on the Service type in the request body, not in the stored
+// object.
 function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, sent: ApiObject): void {
   const balancer = objectAt(objectAt(service, 'status'), 'loadBalancer')
   if (textAt(objectAt(sent, 'spec'), 'type') !== 'LoadBalancer') return
   for (const entry of objectsAt(balancer, 'ingress')) if (textAt(entry, 'ip') !== '') entry['ipMode'] ??= 'VIP'
 }
 
-/** `EXTERNAL-IP` of kubectl. */
+/** Returns the `EXTERNAL-IP` column of `kubectl get`. */
 function externalAddress(service: ApiObject): string {
   const spec = objectAt(service, 'spec')
   const external = textsAt(spec, 'externalIPs')

@@ -1,4 +1,5 @@
-// Deployments and their company: stored, shown and scaled; nothing runs them.
+// Defines the Deployment, ReplicaSet, StatefulSet and DaemonSet kinds, with their defaults, validation and `kubectl
+// get` columns. No controller creates Pods for them.
 
 import { type LabelSelector, matchesSelector, printSelector, selectorOf } from '@kubewire/kube-model'
 import {
@@ -37,7 +38,7 @@ const count = (name: string, of: (object: ApiObject) => number | undefined): Col
   cell: (object) => of(object) ?? 0,
 })
 
-/** Shown with `-o wide`: containers, images, and how the pods are found. */
+/** The container and image columns, shown with `-o wide`. */
 const podColumns: readonly Column[] = [
   { name: 'Containers', type: 'string', priority: 1, cell: (object) => printContainers(object, 'name') },
   { name: 'Images', type: 'string', priority: 1, cell: (object) => printContainers(object, 'image') },

@@ -1,36 +1,36 @@
-// What the rules of a kind may ask of the server while an object is written.
+// The server state that a kind's `KindRules` (defaulting, validation and allocation) can use during a create or update.
 
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
 
-/** Where Service addresses and node ports come from. */
+/** The pools of cluster IPs and node ports. */
 export interface ServicePools {
-  /** Families of the ranges, first one first. */
+  /** The IP families of the Service CIDRs, the primary one first. */
   readonly families: readonly ('IPv4' | 'IPv6')[]
-  /** Whether the address lies in a range of the server. */
+  /** Reports whether the address is in one of the Service CIDRs. */
   isInRange(address: string): boolean
   isAddressTaken(address: string): boolean
-  /** A free address; the owner is recorded when the Service is stored. */
+  /** Returns an unused address. It is reserved only once the Service is stored. */
   freeAddress(family: 'IPv4' | 'IPv6'): string | undefined
-  /** The range's own first address, shown by rehearsals. */
+  /** Returns the network address of the Service CIDR, which a dry run uses as the cluster IP. */
   rangeAddress(family: 'IPv4' | 'IPv6'): string
   readonly firstPort: number
   readonly lastPort: number
-  /** Whether another Service has the port for that protocol. */
+  /** Reports whether a stored Service uses the node port with that protocol. */
   isPortTaken(port: number, protocol: string): boolean
   freePort(exclude: ReadonlySet<number>): number | undefined
 }
 
-/** The circumstances of one write. */
+/** The context of one create or update. */
 export interface WriteContext {
   readonly nowMs: number
-  /** 0 ≤ x < 1. */
+  /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
   readonly isDryRun: boolean
-  /** Whether Service addresses and ports outside the ranges are taken as they are. */
+  /** Whether cluster IPs and node ports outside the server's ranges are accepted. */
   readonly trustsAddresses: boolean
-  /** The user who writes. */
+  /** The name of the requesting user. */
   readonly user: string
-  /** Stored objects of another resource, by storage name. */
+  /** Returns the stored objects of a collection, such as `ingressclasses.networking.k8s.io`. */
   readonly list: (resource: string) => readonly ApiObject[]
   readonly pools: ServicePools
 }

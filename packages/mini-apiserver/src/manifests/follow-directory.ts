@@ -1,5 +1,6 @@
-// Follows a folder of manifests: what files declare is written, what they no longer declare is deleted. What others wrote
-// over the API stays until the file itself changes.
+// Implements `server.followManifests`, which keeps the server in sync with a directory of manifests. Objects in the
+// files are applied, and objects removed from the files are deleted. A change made through the API persists until the
+// object's manifest changes.
 
 import { watch } from 'node:fs'
 import { readdir } from 'node:fs/promises'
@@ -29,7 +30,7 @@ export interface FollowedDirectory {
   close(): void
 }
 
-/** Loads the folder and keeps following it. Resolves after the first load. */
+/** Applies the manifests in a directory and watches it for changes. Resolves after the first load. */
 export async function followDirectory(
   state: ServerState,
   directory: string,
@@ -56,7 +57,9 @@ export async function followDirectory(
 
 type ReadFile = ReturnType<typeof readManifestFile>
 
-/** Reads the files of one look after the other; a text that is as it was is not parsed again. */
+/**
+ * Returns a function that parses the files of each scan. It reuses the previous result for files that have not changed.
+ */
 export function createFileReader(): (files: readonly ManifestFile[]) => ReadonlyMap<string, ReadFile> {
   let before = new Map<string, { readonly text: string; readonly read: ReadFile }>()
   return (files) => {
@@ -74,7 +77,10 @@ export function createFileReader(): (files: readonly ManifestFile[]) => Readonly
   }
 }
 
-/** The part without files: takes what was read and writes the difference. */
+/**
+ * Creates the part of `followDirectory` that does no file I/O. `update` takes the parsed files and applies the changes
+ * since its last call.
+ */
 export function createFollower(
   state: ServerState,
   onProblem: (problem: Problem) => void,
@@ -84,7 +90,8 @@ export function createFollower(
   let known = new Set<string>()
   return {
     update: (files) => {
-      // A half-written file keeps what it said before; its problems are told all the same.
+      // A file that fails to parse may be half-written, so it keeps its previous objects. Its problems are still
+      // reported.
       contents = new Map(
         [...files].map(([name, file]) => {
           const before = contents.get(name)

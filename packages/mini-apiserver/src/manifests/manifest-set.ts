@@ -1,27 +1,31 @@
-// The objects that a folder of manifests declares: files in order of their names, the first declaration counts. Pure.
+// Parses manifest files and merges them into one list of objects, for follow-directory.ts. It does no I/O. If an object
+// is declared twice, the first declaration in file name order wins.
 
 import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
 import { firstDeclarations, isWholeManifest, parseManifests } from '@kubewire/kube-model/manifest'
 
-/** A file as it was read. */
+/** The text of a manifest file, or the reason why it could not be read. */
 export type ManifestFile =
   | { readonly name: string; readonly kind: 'text'; readonly text: string }
   | { readonly name: string; readonly kind: 'unreadable'; readonly reason: string }
 
-/** One declared object. */
+/** An object from a manifest, with its identity key and its position in the file. */
 export interface Declared {
   readonly key: string
   readonly object: KubeObject
   readonly position: Position
 }
 
-/** What one file says; kept when a later version of the file does not parse. */
+/** The objects and problems found in one or more files. */
 export interface FileContent {
   readonly declared: readonly Declared[]
   readonly problems: readonly Problem[]
 }
 
-/** Reads one file. A file with any document that does not parse counts as half-written. */
+/**
+ * Parses one file. `isWhole` is false if the file is unreadable or any document in it fails to parse, as when it is
+ * half-written.
+ */
 export function readManifestFile(file: ManifestFile): FileContent & { readonly isWhole: boolean } {
   if (file.kind === 'unreadable') {
     return { declared: [], problems: [fileProblem(file.name, file.reason)], isWhole: false }
@@ -31,7 +35,7 @@ export function readManifestFile(file: ManifestFile): FileContent & { readonly i
   return { declared, problems, isWhole: isWholeManifest(problems) }
 }
 
-/** All objects of all files in the order in which they are to be written, and what was declared twice. */
+/** Merges the objects of all files, in the order in which they must be applied, and reports duplicates as problems. */
 export function joinManifests(files: readonly FileContent[]): FileContent {
   const { byKey, repeated } = firstDeclarations(
     files.map(({ declared }) => declared),
@@ -44,20 +48,23 @@ export function joinManifests(files: readonly FileContent[]): FileContent {
   return { declared: [...byKey.values()].sort((a, b) => rank(a) - rank(b)), problems }
 }
 
-/** What a group, kind, namespace and name are called as one text; versions of one kind are the same object. */
+/**
+ * Returns a key made of the group, kind, namespace and name. It omits the version, because all versions of a kind refer
+ * to the same object.
+ */
 function keyOfDeclared({ apiVersion = '', kind = '', metadata }: KubeObject): string {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : ''
   return [group, kind, metadata?.namespace ?? '', metadata?.name ?? ''].join('\u0000')
 }
 
-// Namespaces and kinds first: the others need them.
+// Returns the sort rank of an object. The kinds that others depend on, such as Namespaces and CRDs, come first.
 function rank({ object }: Declared): number {
   const order = ['Namespace', 'CustomResourceDefinition', 'Node', 'IngressClass']
   const at = order.indexOf(object.kind ?? '')
   return at < 0 ? order.length : at
 }
 
-/** A problem of a whole file. */
+/** Creates the problem for an unreadable file. */
 function fileProblem(name: string, message: string): Problem {
   const object = { kind: 'File', name }
   const position = { file: name, line: 1 }

@@ -1,17 +1,17 @@
-// The manifest files below a folder. Hidden names are left out, and so is everything that only looks like a manifest to
-// other tools (`kustomization.yaml`).
+// Reads the manifest files below a directory, for follow-directory.ts. It skips hidden names, and YAML files that are
+// not manifests, such as `kustomization.yaml`.
 
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { decodeText, isManifestName } from '@kubewire/kube-model/manifest'
 import type { ManifestFile } from './manifest-set.ts'
 
-/** Files larger than this many bytes are left out. */
+/** Larger files are reported as unreadable. */
 const maxFileBytes: number = 64 * 1024 * 1024
 
 /**
- * Reads every `*.yaml`, `*.yml` and `*.json`, in order of their paths. A folder that cannot be read is one unreadable
- * file of its own name, so that a mistyped path is told instead of served as an empty cluster.
+ * Reads every `*.yaml`, `*.yml` and `*.json` file, sorted by path. An unreadable directory is returned as one
+ * unreadable file, so that a mistyped path is reported instead of yielding an empty cluster.
  */
 export async function readManifestDirectory(directory: string): Promise<ManifestFile[]> {
   try {

@@ -1,4 +1,5 @@
-// The object side of an apply: merging a configuration into the live object and taking out what nobody wants any more.
+// The object transformations of server-side apply, for verbs/apply.ts: merging the applied configuration into the live
+// object, and removing the fields that no manager owns any more.
 
 import {
   copyJson,
@@ -20,7 +21,10 @@ import {
   untyped,
 } from './field-paths.ts'
 
-/** The live object with a configuration merged in; lists with keys per element, sets as unions, the rest replaced. */
+/**
+ * Returns the live object with `config` merged in. Objects are merged by field, keyed lists by element, and sets as a
+ * union. Other values are replaced.
+ */
 export function mergeConfiguration(live: JsonObject, config: JsonObject, type: FieldType): JsonObject {
   const result: JsonObject = { ...live }
   for (const [key, value] of Object.entries(config)) {
@@ -42,7 +46,7 @@ function mergeValue(live: Json | undefined, value: Json, type: FieldType, field:
       return [...items, ...(value as Json[]).filter((item) => !items.includes(item))]
     }
     default:
-      // An empty object claims the field, it does not empty it.
+      // Applying an empty object takes ownership of the field but does not clear it.
       return isObject(value) && isObject(live) && Object.keys(value).length === 0 ? live : copyJson(value)
   }
 }
@@ -59,11 +63,12 @@ function mergeKeyed(live: readonly Json[], config: readonly Json[], type: FieldT
   return result
 }
 
-/** The object without these paths; what holds others goes as a whole. */
+/** Returns a copy of the object without the given fields and everything below them. */
 export function withoutPaths(object: JsonObject, paths: Iterable<FieldPath>, type: FieldType): JsonObject {
   const result = copyJson(object)
   const all = [...paths].sort()
-  // An element whose key field went first could not be found any more.
+  // Remove only the outermost paths. If a list element's key field were removed first, the element could no longer be
+  // found.
   const outermost = all.filter((path) => !all.some((other) => isBelow(path, other)))
   for (const path of outermost.reverse()) removePath(result, pathElements(path), type, undefined)
   return result

@@ -1,5 +1,6 @@
-// The fields of an object as paths, in the terms of managed fields: `f:name` of a field or map key, `k:{…}` of a list
-// element with keys, `v:…` of a set's value. Which lists have keys comes from the field tables.
+// Lists the fields of an object as paths, for managed fields and server-side apply. The path elements are those of
+// `fieldsV1`: `f:name` for a field or map key, `k:{…}` for an element of a keyed list, and `v:…` for a value in a set.
+// kube-model's field tables, which describe the built-in types, say which lists have keys.
 
 import {
   type Field,
@@ -10,21 +11,24 @@ import {
   messageOf,
 } from '@kubewire/kube-model/internal/api'
 
-/** Path elements joined by a character that no element holds. */
+/** Path elements joined by NUL, which cannot occur in an element. */
 export type FieldPath = string
 
-/** Paths with the text of their value; containers have the text `''`. */
+/** Maps each path to the JSON of its value, or to `''` for an object or list that has paths below it. */
 export type FieldPaths = ReadonlyMap<FieldPath, string>
 
 const separator = '\u0000'
 
-/** The type of an object whose shape is not known: objects are maps, lists are one value. */
+/**
+ * The type for objects without a field table, such as custom resources. Objects are treated as maps, and lists as
+ * atomic values.
+ */
 export const untyped: FieldType = { kind: 'map', of: { kind: 'Raw' } }
 
 /**
- * Every field of an object.
+ * Returns the paths of all fields that a manager can own.
  *
- * @param withContainers - also name the objects and lists that hold others (a plain write owns them, an apply does not)
+ * @param withContainers - also include the enclosing objects and lists, which an update owns but an apply does not
  */
 export function fieldPaths(object: JsonObject, type: FieldType, withContainers: boolean): FieldPaths {
   const paths = new Map<FieldPath, string>()
@@ -34,27 +38,27 @@ export function fieldPaths(object: JsonObject, type: FieldType, withContainers: 
   return paths
 }
 
-/** The elements of a path. */
+/** Splits a path into its elements. */
 export function pathElements(path: FieldPath): readonly string[] {
   return path.split(separator)
 }
 
-/** Joins a path and an element. */
+/** Appends an element to a path. */
 export function childPath(path: FieldPath, element: string): FieldPath {
   return path === '' ? element : `${path}${separator}${element}`
 }
 
-/** Whether a path lies below another. */
+/** Reports whether `path` is a descendant of `above`. */
 export function isBelow(path: FieldPath, above: FieldPath): boolean {
   return path.startsWith(`${above}${separator}`)
 }
 
-/** The field table entry behind an object's key. */
+/** Returns the field table entry for a key, if `type` is a struct that has this field. */
 export function fieldOf(type: FieldType, key: string): Field | undefined {
   return type.kind === 'message' ? messageOf(type.name).byName.get(key) : undefined
 }
 
-/** The type of what a key of an object holds. */
+/** Returns the type of the value under a key of a struct or map. */
 export function typeOfKey(type: FieldType, key: string): FieldType {
   if (type.kind === 'message') return fieldOf(type, key)?.type ?? untyped
   return type.kind === 'map' ? type.of : untyped
@@ -87,7 +91,9 @@ const atomicTypes: ReadonlySet<string> = new Set([
   'rbac.Subject',
 ])
 
-/** How a value is owned: as a whole, or by its parts. */
+/**
+ * Returns how a value is owned: as a whole (`leaf`), by field (`object`), by list key (`keyed`) or by value (`set`).
+ */
 export function ownership(value: Json, type: FieldType, field: Field | undefined): 'leaf' | 'object' | 'keyed' | 'set' {
   if (isObject(value)) {
     const isAtomic =
@@ -98,9 +104,9 @@ export function ownership(value: Json, type: FieldType, field: Field | undefined
   return field.listKeys.length === 0 ? 'set' : 'keyed'
 }
 
-/** The element of a list item with keys: `k:{"port":80,"protocol":"TCP"}`. */
+/** Returns the path element for an item of a keyed list, such as `k:{"port":80,"protocol":"TCP"}`. */
 export function keyElement(item: JsonObject, keys: readonly string[]): string {
-  // The schema's default counts where the key is left out; ports are the only such lists we know.
+  // An omitted key takes its default from the schema. The only known case is the `protocol` of a port.
   const pairs = [...keys].sort().map((key) => [key, item[key] ?? (key === 'protocol' ? 'TCP' : undefined)])
   return `k:${JSON.stringify(Object.fromEntries(pairs.filter(([, value]) => value !== undefined)))}`
 }
@@ -113,7 +119,8 @@ function walkChildren(
   paths: Map<FieldPath, string>,
 ): void {
   for (const [key, value] of Object.entries(object)) {
-    // What Go writes as `null` is an empty list or time: there, but nobody's until something is in it.
+    // Go writes an empty list or time as `null`. Record it like an empty container, so that only content counts as a
+    // change.
     if (value === null && withContainers) paths.set(childPath(path, `f:${key}`), '')
     if (value === undefined || value === null) continue
     walk(value, typeOfKey(type, key), fieldOf(type, key), childPath(path, `f:${key}`), withContainers, paths)
@@ -130,7 +137,7 @@ function walk(
 ): void {
   const owned = ownership(value, type, field)
   if (owned === 'leaf') {
-    // An empty object reads like one that holds something: only what is in it makes a difference.
+    // An empty object gets the same value as a non-empty one, so that only its fields count as changes.
     paths.set(path, isObject(value) && Object.keys(value).length === 0 ? '' : JSON.stringify(value))
     return
   }
@@ -156,7 +163,7 @@ const nobodys: ReadonlySet<string> = new Set(
 )
 const nobodysLists = `f:metadata${separator}f:managedFields${separator}`
 
-// Identity belongs to no manager.
+// Reports whether a path is identity or bookkeeping metadata, which no manager owns.
 function isNobodys(path: FieldPath): boolean {
   return path === 'f:metadata' || nobodys.has(path) || path.startsWith(nobodysLists)
 }

@@ -1,9 +1,10 @@
-// Sets of field paths and their JSON form, `fieldsV1`: nested objects in which `.` marks a node that is a member itself.
+// Converts between a set of field paths and the `fieldsV1` JSON of `metadata.managedFields`, for managed-fields.ts.
+// `fieldsV1` is a tree of objects, in which a `.` key means that the node itself is in the set.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { childPath, type FieldPath, pathElements } from './field-paths.ts'
 
-/** The JSON form of a set, keys sorted. */
+/** Returns the `fieldsV1` form of a set of paths, with sorted keys. */
 export function printFieldSet(paths: Iterable<FieldPath>): JsonObject {
   const root: JsonObject = {}
   for (const path of [...paths].sort()) {
@@ -23,7 +24,7 @@ export function printFieldSet(paths: Iterable<FieldPath>): JsonObject {
   return simplify(root)
 }
 
-/** Reads the JSON form. */
+/** Returns the paths in a `fieldsV1` value. */
 export function parseFieldSet(fields: JsonObject | undefined): Set<FieldPath> {
   const paths = new Set<FieldPath>()
   const walk = (node: JsonObject, path: FieldPath): void => {
@@ -38,7 +39,7 @@ export function parseFieldSet(fields: JsonObject | undefined): Set<FieldPath> {
   return paths
 }
 
-// A member without children is `{}`, not `{".": {}}`.
+// Writes a leaf as `{}` instead of `{".": {}}`.
 function simplify(node: JsonObject): JsonObject {
   const keys = Object.keys(node)
   if (keys.length === 1 && keys[0] === '.') return {}

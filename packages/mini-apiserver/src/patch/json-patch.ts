@@ -1,17 +1,17 @@
-// RFC 6902 JSON patch. The input is never changed.
+// Implements JSON Patch (RFC 6902) for PATCH requests. The input document is not modified.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { copyJson, isObject, type Json, setKey } from '@kubewire/kube-model/internal/api'
 
-/** An operation that cannot be applied; the API answers 422 for all of them. */
+/** Thrown for an operation that cannot be applied. The API responds with 422. */
 export class JsonPatchError extends Error {
   override readonly name = 'JsonPatchError'
 }
 
-/** Most operations of one patch (apiserver `JSONPatchMaxCopyBytes` companion limit). */
+/** The maximum number of operations in one patch, as in kube-apiserver. */
 export const maxOperations = 10_000
 
-/** Applies a list of operations; throws `JsonPatchError` at the first that fails. */
+/** Returns a copy of the document with the operations applied. Throws `JsonPatchError` at the first that fails. */
 export function applyJsonPatch(document: Json, operations: readonly Json[]): Json {
   const root = { value: copyJson(document) }
   for (const operation of operations) {

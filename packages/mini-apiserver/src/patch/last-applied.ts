@@ -1,11 +1,12 @@
-// The annotation that client-side `kubectl apply` compares with. Who goes over to server-side apply may come back: kubectl's
-// own applies keep it up to date, where it is. Source: apimachinery 0.37 `managedfields/lastappliedupdater.go`.
+// Maintains the last-applied-configuration annotation of client-side `kubectl apply`. A server-side apply by kubectl
+// updates the annotation if it exists, so that the user can switch back to client-side apply. Source: apimachinery 0.37
+// `managedfields/lastappliedupdater.go`.
 
 import { isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** The object with the annotation brought up to date, or as it is where there is none. */
+/** Returns the object with the annotation set to `config`. An object without the annotation is returned unchanged. */
 export function withLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   const metadata = isObject(object['metadata']) ? object['metadata'] : {}
   const annotations = isObject(metadata['annotations']) ? metadata['annotations'] : {}

@@ -1,5 +1,5 @@
-// Who owns which field (`metadata.managedFields`): what a plain write and what an apply do to it.
-// Rules: structured-merge-diff `merge/update.go`, apiserver `managedfields`.
+// Parses, prints and updates `metadata.managedFields`, which records the manager that owns each field. The create,
+// update and apply handlers use it. Source: structured-merge-diff `merge/update.go`, apiserver `managedfields`.
 
 import {
   type ApiObject,
@@ -14,7 +14,7 @@ import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { type FieldPath, type FieldPaths, fieldPaths, isBelow, untyped } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
 
-/** One manager and its fields. */
+/** One parsed entry of `metadata.managedFields`. */
 export interface FieldOwner {
   readonly manager: string
   readonly operation: 'Apply' | 'Update'
@@ -24,16 +24,16 @@ export interface FieldOwner {
   readonly fields: ReadonlySet<FieldPath>
 }
 
-/** The type that says how a kind's fields are owned. */
+/** Returns the type from which the ownership rules of a kind's fields are read. */
 export function ownedType({ typeName }: ApiKind): FieldType {
   return typeName === undefined ? untyped : { kind: 'message', name: typeName }
 }
 
-/** The entries of a new object: everything beyond the empty object belongs to its creator. */
+/** Returns the managed fields of a new object. Its creator owns every field that differs from an empty object. */
 export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, nowMs: number): JsonObject[] {
   const type = ownedType(kind)
   const empty = fieldPaths({ metadata: {}, ...kind.emptyBody }, type, true)
-  // The status of a new object is the server's.
+  // The server resets the status of a new object, so the creator does not own it.
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')
   const isOwn = (path: FieldPath) => !(hasStatus && isWithin(path, 'f:status'))
   const fields = new Set([...compareFields(empty, fieldPaths(object, type, true)).changed].filter(isOwn))
@@ -46,7 +46,10 @@ function isWithin(path: FieldPath, above: FieldPath): boolean {
   return path === above || isBelow(path, above)
 }
 
-/** The entries after an update: what was added or changed belongs to the writer, what went away to nobody. */
+/**
+ * Returns the managed fields after an update. The writer takes over the added and changed fields, and removed fields
+ * lose their owners.
+ */
 export function ownChangedFields(
   next: ApiObject,
   old: ApiObject,
@@ -75,33 +78,31 @@ export function ownChangedFields(
   return printOwners([...others, mine])
 }
 
-/** Paths that differ between two states. */
+/** The paths that differ between two versions of an object. */
 export interface FieldDifference {
-  /** Added, or present in both with another value. */
+  /** The paths that were added or whose value changed. */
   readonly changed: ReadonlySet<FieldPath>
   readonly removed: ReadonlySet<FieldPath>
 }
 
-/** Compares two states of an object. */
 export function compareFields(before: FieldPaths, after: FieldPaths): FieldDifference {
   const changed = new Set([...after].filter(([path, text]) => before.get(path) !== text).map(([path]) => path))
   const removed = new Set([...before.keys()].filter((path) => !after.has(path)))
   return { changed, removed }
 }
 
-/** An owner without some of its fields. */
+/** Returns a copy of the entry without the given paths. */
 export function without(owner: FieldOwner, paths: Iterable<FieldPath>): FieldOwner {
   const fields = new Set(owner.fields)
   for (const path of paths) fields.delete(path)
   return { ...owner, fields }
 }
 
-/** Whether two sets hold the same paths. */
 export function sameSet(a: ReadonlySet<FieldPath>, b: ReadonlySet<FieldPath>): boolean {
   return a.size === b.size && [...a].every((path) => b.has(path))
 }
 
-/** Reads `metadata.managedFields`. */
+/** Parses `metadata.managedFields`, skipping empty entries. */
 export function parseOwners(entries: readonly JsonObject[] | undefined): FieldOwner[] {
   return (entries ?? [])
     .filter((entry) => textAt(entry, 'manager') !== '' || isObject(entry['fieldsV1']))
@@ -115,7 +116,10 @@ export function parseOwners(entries: readonly JsonObject[] | undefined): FieldOw
     }))
 }
 
-/** Prints owners that own something: applies first, then by time and name. */
+/**
+ * Returns the value of `metadata.managedFields`. Entries without fields are dropped. Apply entries come first, and ties
+ * are sorted by time and manager.
+ */
 export function printOwners(owners: readonly FieldOwner[]): JsonObject[] {
   const order = ({ operation, time, manager }: FieldOwner) => `${operation}\u0000${time}\u0000${manager}`
   return owners

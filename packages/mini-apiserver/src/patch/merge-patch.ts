@@ -1,8 +1,9 @@
-// RFC 7386 JSON merge patch: objects are merged, `null` removes, everything else replaces.
+// Implements JSON Merge Patch (RFC 7386) for PATCH requests. Objects are merged, `null` deletes a field, and any other
+// value replaces it.
 
 import { copyJson, isObject, type Json, type JsonObject, setKey } from '@kubewire/kube-model/internal/api'
 
-/** The target with the patch merged in; neither is changed. */
+/** Returns the patched value without modifying either argument. */
 export function mergePatch(target: Json | undefined, patch: Json): Json {
   if (!isObject(patch)) return copyJson(patch)
   const result: JsonObject = isObject(target) ? { ...target } : {}

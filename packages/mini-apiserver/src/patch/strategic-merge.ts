@@ -1,5 +1,6 @@
-// Strategic merge patch: a merge patch that knows, from the field tables, which lists are merged by a key.
-// Rules: apimachinery `pkg/util/strategicpatch` and the design text it names.
+// Implements strategic merge patch for PATCH requests. It is like a merge patch, but merges some lists by key, as
+// kube-model's field tables of the built-in types specify. Source: apimachinery `pkg/util/strategicpatch` and its
+// design document.
 
 import { deepEqual } from '@kubewire/kube-model'
 import {
@@ -13,15 +14,15 @@ import {
   setKey,
 } from '@kubewire/kube-model/internal/api'
 
-/** A patch that the rules do not allow. */
+/** Thrown for an invalid patch, such as one with a list element that lacks its merge key. */
 export class StrategicPatchError extends Error {
   override readonly name = 'StrategicPatchError'
 }
 
 /**
- * Merges a patch into an object of a type.
+ * Returns `target` with the patch applied.
  *
- * @param typeName - type in the field tables
+ * @param typeName - the object's type in the field tables, such as `core.Service`
  */
 export function strategicMerge(target: JsonObject, patch: JsonObject, typeName: string): JsonObject {
   return mergeObject(target, patch, { kind: 'message', name: typeName })
@@ -75,7 +76,7 @@ function mergeSet(old: readonly Json[], added: readonly Json[]): Json[] {
   return [...old, ...added.filter((item) => !old.some((known) => deepEqual(known, item)))]
 }
 
-// COMPAT: without an asked order, new elements come in front of the old ones.
+// Merges a list by its merge key. COMPAT: without `$setElementOrder`, new elements come before the existing ones.
 function mergeKeyed(
   old: readonly Json[],
   patches: readonly Json[],
@@ -102,7 +103,8 @@ function mergeKeyed(
   return hasOrder ? [...result, ...added] : [...added, ...result]
 }
 
-// Elements named in the order come in that order; the others stay relative to where the server had them.
+// Applies `$setElementOrder`. The elements that it names are put in that order, and the others keep their position
+// relative to the live list.
 function setOrder(list: readonly Json[], order: readonly Json[], mergeKey: string, live: Json | undefined): Json[] {
   const keyOf = (item: Json): Json | undefined => (mergeKey === '' || !isObject(item) ? item : item[mergeKey])
   const rank = (item: Json) => order.findIndex((wanted) => deepEqual(keyOf(wanted), keyOf(item)))
@@ -136,7 +138,7 @@ function asList(value: Json | undefined): Json[] {
   return Array.isArray(value) ? value : []
 }
 
-/** A value as Go's `%v` prints it: `map[a:1 b:[x y]]`, keys sorted. */
+/** Formats a value as Go's `%v` does, with sorted keys: `map[a:1 b:[x y]]`. */
 export function printGoValue(value: Json | undefined): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(printGoValue).join(' ')}]`

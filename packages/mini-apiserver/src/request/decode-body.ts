@@ -1,4 +1,5 @@
-// Request body → an object of a kind: media type, JSON, YAML or protobuf, unknown and repeated fields.
+// Decodes the JSON, YAML or protobuf body of a write request into an object of the expected kind. Unknown and duplicate
+// fields are handled as the `fieldValidation` parameter specifies.
 
 import { isObject, type JsonObject, textAt } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
@@ -8,14 +9,14 @@ import { type Decoded, DecodeError } from '../schema/decode-json.ts'
 import { duplicateFields } from '../schema/duplicate-fields.ts'
 import { decodeProtobuf } from './protobuf.ts'
 
-/** A body that was read. */
+/** A decoded object and its warnings. */
 export interface DecodedBody {
   readonly object: JsonObject
-  /** Words for `Warning` headers. */
+  /** The messages for the `Warning` headers. */
   readonly warnings: readonly string[]
 }
 
-/** Largest body of a request in bytes. */
+/** The maximum size of a request body. */
 export const maxBodyBytes: number = 3 * 1024 * 1024
 
 const bodyTypes = 'application/json, application/yaml, application/vnd.kubernetes.protobuf'
@@ -23,7 +24,7 @@ const bodyTypes = 'application/json, application/yaml, application/vnd.kubernete
 /**
  * Decodes the body of a create or update.
  *
- * @throws ApiStatusError 400 (not JSON, wrong kind or type, strict mode) or 415
+ * @throws ApiStatusError 400 (invalid syntax, wrong kind or field type, or a strict validation error) or 415
  */
 export function decodeBody(
   body: Uint8Array,
@@ -46,7 +47,10 @@ export function decodeBody(
   return decodeRaw(parseJsonBody(text, kind), duplicates, kind, validation)
 }
 
-/** Checks kind and version of a raw object and brings it into the kind's shape. */
+/**
+ * Checks the `kind` and `apiVersion` of a parsed object, and decodes it as `kind`. `duplicates` lists the paths of its
+ * duplicate fields.
+ */
 export function decodeRaw(
   raw: JsonObject,
   duplicates: readonly string[],
@@ -77,12 +81,12 @@ export function decodeRaw(
   return { object, warnings: validation === 'Warn' ? words : [] }
 }
 
-/** Media type without parameters, in lower case. */
+/** Returns the media type of a Content-Type header, in lower case and without parameters. */
 export function mediaTypeOf(contentType: string): string {
   return (contentType.split(';', 1)[0] ?? '').trim().toLowerCase()
 }
 
-/** UTF-8 text of a body; 400 when it is none. */
+/** Decodes a body as UTF-8, or throws a 400 error. */
 export function decodeText(body: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(body)

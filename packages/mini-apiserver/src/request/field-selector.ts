@@ -1,17 +1,21 @@
-// Field selectors: a few fields per kind, compared with `=`, `==` and `!=` (apimachinery `fields.ParseSelector`).
+// Parses and evaluates the field selectors of lists and watches. Each kind supports a few fields, with the operators
+// `=`, `==` and `!=` (apimachinery `fields.ParseSelector`).
 
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 
-/** One comparison. */
+/** One term of a field selector, such as `spec.nodeName=a`. */
 export interface FieldRequirement {
   readonly field: string
   readonly isEqual: boolean
   readonly value: string
 }
 
-/** Parses the text and checks the fields against the kind; throws the 400 of the original. */
+/**
+ * Parses a field selector. Throws kube-apiserver's 400 error for invalid syntax or a field that the kind does not
+ * support.
+ */
 export function parseFieldSelector(text: string, kind: ApiKind): FieldRequirement[] {
   const requirements: FieldRequirement[] = []
   for (const part of splitUnescaped(text)) {
@@ -25,7 +29,7 @@ export function parseFieldSelector(text: string, kind: ApiKind): FieldRequiremen
   return requirements
 }
 
-/** Whether an object fits every comparison. */
+/** Reports whether an object matches all requirements. */
 export function matchesFields(requirements: readonly FieldRequirement[], object: ApiObject, kind: ApiKind): boolean {
   return requirements.every(({ field, isEqual, value }) => (readField(field, object, kind) === value) === isEqual)
 }

@@ -1,9 +1,10 @@
-// Label selectors of a request: kube-model parses them, this file words the refusal as the original does.
+// Parses the label selectors of lists and watches. kube-model does the parsing, and this file produces kube-apiserver's
+// error messages.
 
 import { isLabelKey, isLabelValue, parseSelector, type Selector } from '@kubewire/kube-model'
 import { badRequest } from '../api-status.ts'
 
-/** Parses the text; throws the 400 of the original. */
+/** Parses a label selector, or throws a 400 error. */
 export function parseLabelSelector(text: string): Selector {
   const selector = parseSelector(text)
   if (selector) return selector

@@ -1,13 +1,13 @@
-// Query parameters of lists and watches, and which of them may stand together (apimachinery `ListOptions`).
+// Parses and validates the query parameters of list and watch requests (apimachinery `ListOptions`).
 
 import { forbiddenField, notSupported } from '@kubewire/kube-model/internal/api'
 import { badRequest, type Cause, internalError, invalid } from '../api-status.ts'
 
-/** What a list or watch asks for. */
+/** The parsed parameters of a list or watch request. */
 export interface ListOptions {
   readonly labelSelector: string
   readonly fieldSelector: string
-  /** 0 is no limit. */
+  /** 0 means no limit. */
   readonly limit: number
   readonly continueToken: string
   /** As sent: `''`, `'0'` or a version. */
@@ -19,7 +19,7 @@ export interface ListOptions {
   readonly timeoutSeconds: number | undefined
 }
 
-/** Reads and checks the parameters; throws the 400 or 422 that the original answers. */
+/** Parses the parameters. Throws kube-apiserver's error for an invalid value or combination. */
 export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ListOptions {
   const initial = query.get('sendInitialEvents')
   const timeout = query.get('timeoutSeconds')
@@ -41,7 +41,10 @@ export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean)
   return options
 }
 
-/** Whether a query value means yes; anything but `false` and `0` does (Go `runtime.Convert_Slice_string_To_bool`). */
+/**
+ * Parses a boolean query parameter. Any value other than `false` and `0` is true (Go
+ * `runtime.Convert_Slice_string_To_bool`).
+ */
 export function isTrue(value: string | null): boolean {
   return value !== null && value !== 'false' && value !== '0'
 }
@@ -101,6 +104,6 @@ function checkVersion({ resourceVersion, continueToken, isWatch }: ListOptions):
   }
   if (/^[0-9]*$/.test(resourceVersion)) return
   const problem = `resourceVersion: Invalid value: ${JSON.stringify(resourceVersion)}: strconv.ParseUint: parsing ${JSON.stringify(resourceVersion)}: invalid syntax`
-  // COMPAT: a watch answers 500 without a reason, a list 400.
+  // COMPAT: a watch gets a 500 without a reason, whereas a list gets a 400.
   throw isWatch ? internalError(problem) : badRequest(`invalid resource version: ${problem}`)
 }

@@ -1,12 +1,13 @@
-// The `Accept` header: which of the forms we can write a client wants (apiserver `endpoints/handlers/negotiation`).
+// Selects the response format from the `Accept` header, for `serveRequest` (apiserver
+// `endpoints/handlers/negotiation`).
 
 import { notAcceptable } from '../api-status.ts'
 
-/** The form of an answer. */
+/** The format of a response: its media type, and whether objects are converted to a Table or to metadata. */
 export interface AnswerForm {
   readonly mediaType: 'application/json' | 'application/yaml'
   readonly as: 'object' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'
-  /** Version of the transformed document (`v1`, `v1beta1`). */
+  /** The meta.k8s.io version of the Table or metadata document, `v1` or `v1beta1`. */
   readonly version: string
 }
 
@@ -20,9 +21,9 @@ const plain: AnswerForm = { mediaType: 'application/json', as: 'object', version
 const available = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
 /**
- * Picks the first acceptable form.
+ * Returns the first format in the `Accept` header that the server supports.
  *
- * @param isWatch - watches are never YAML
+ * @param isWatch - excludes YAML, which watches do not support
  * @throws ApiStatusError 406
  */
 export function negotiate(accept: string | undefined, isWatch: boolean): AnswerForm {
@@ -38,7 +39,7 @@ export function negotiate(accept: string | undefined, isWatch: boolean): AnswerF
   throw notAcceptable(`406: Not Acceptable\n\nAvailable representations: ${available.join(', ')}`)
 }
 
-/** The clauses of an `Accept` header in order of preference. */
+/** Parses one clause of an `Accept` header into its media type and parameters. */
 export function parseClause(text: string): Accepted {
   const [type = '', ...rest] = text.split(';').map((part) => part.trim())
   const parameters = new Map(

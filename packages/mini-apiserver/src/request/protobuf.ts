@@ -1,5 +1,5 @@
-// Protobuf bodies as client-go writes them: four magic bytes, an envelope (`runtime.Unknown`), then the object by the
-// field numbers of the tables. Decoding only: answers are always JSON.
+// Decodes the protobuf request bodies that client-go sends: four magic bytes, then a `runtime.Unknown` envelope that
+// contains the object. The field numbers come from kube-model's field tables. Responses are never encoded as protobuf.
 
 import {
   type Field,
@@ -17,12 +17,12 @@ type Reader = protobuf.Reader
 
 const magic = [0x6b, 0x38, 0x73, 0x00] // "k8s\0"
 
-/** The object in JSON form; `undefined` when the body is no protobuf or the kind has no field table. */
+/** Decodes a body to its JSON form. Returns `undefined` if it is not valid protobuf or the kind has no field table. */
 export function decodeProtobuf(body: Uint8Array, kind: ApiKind): JsonObject | undefined {
   return kind.typeName === undefined ? undefined : decodeProtobufType(body, kind.typeName)
 }
 
-/** The same for a type by its name in the field tables. */
+/** Like `decodeProtobuf`, for a type name such as `meta.DeleteOptions`. */
 export function decodeProtobufType(body: Uint8Array, typeName: string): JsonObject | undefined {
   if (magic.some((byte, i) => body[i] !== byte)) return undefined
   try {

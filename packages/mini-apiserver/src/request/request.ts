@@ -1,11 +1,11 @@
-// One request as handlers see it.
+// `ApiRequest`, the authenticated request that `serveRequest` passes to the handlers.
 
 import type { IncomingMessage } from 'node:http'
 import { ApiStatusError } from '../api-status.ts'
 import type { User } from '../users.ts'
 import { maxBodyBytes } from './decode-body.ts'
 
-/** A request without its connection. */
+/** A request, independent of the connection that it arrived on. */
 export interface ApiRequest {
   readonly method: string
   readonly path: string
@@ -15,11 +15,11 @@ export interface ApiRequest {
   readonly contentType: string
   readonly accept: string | undefined
   readonly headers: { readonly [name: string]: string | readonly string[] | undefined }
-  /** The whole body; throws 413 when it is too large. */
+  /** Reads the whole body. Rejects with a 413 error if it is too large. */
   body(): Promise<Uint8Array>
 }
 
-/** Wraps an incoming message. */
+/** Creates an `ApiRequest` from Node's request. The body is read only on demand. */
 export function apiRequest(message: IncomingMessage, url: URL, query: URLSearchParams, user: User): ApiRequest {
   const { headers } = message
   return {

@@ -1,6 +1,6 @@
-// Request path → what it asks for. Paths outside `/api` and `/apis` are routes of their own.
+// Parses a request path into the group, version, namespace, resource and name that `handleRequest` dispatches on.
 
-/** A request for objects of a resource. */
+/** A request for a collection, an object or a subresource. Absent parts are empty strings. */
 export interface ResourceRoute {
   readonly kind: 'resource'
   readonly group: string
@@ -9,17 +9,17 @@ export interface ResourceRoute {
   readonly plural: string
   readonly name: string
   readonly subresource: string
-  /** The path had `/watch/` in it (the old way to ask for a watch). */
+  /** True for the deprecated form of a watch, with `/watch/` in the path. */
   readonly isLegacyWatch: boolean
 }
 
-/** A request for anything else: discovery, health, OpenAPI. `path` has no trailing slash. */
+/** A non-resource request, such as discovery, health or OpenAPI. `path` has no trailing slash. */
 export interface PlainRoute {
   readonly kind: 'plain'
   readonly path: string
 }
 
-/** Takes a path apart; segments are percent-decoded once. */
+/** Parses a URL path. Each segment is percent-decoded once. */
 export function parseRoute(pathname: string): ResourceRoute | PlainRoute {
   const segments = pathname
     .split('/')
@@ -35,7 +35,8 @@ export function parseRoute(pathname: string): ResourceRoute | PlainRoute {
   const isLegacyWatch = rest[0] === 'watch' && rest.length > 1
   if (isLegacyWatch) rest = rest.slice(1)
   let namespace = ''
-  // `/namespaces/x` is a Namespace, `/namespaces/x/status` its subresource, `/namespaces/x/services` something in it.
+  // `/namespaces/x` is a Namespace and `/namespaces/x/status` its subresource, but `/namespaces/x/services` is a
+  // collection in that namespace.
   if (rest[0] === 'namespaces' && rest.length > 2 && !namespaceSubresources.has(rest[2] ?? '')) {
     namespace = rest[1] ?? ''
     rest = rest.slice(2)

@@ -1,19 +1,19 @@
-// Query parameters (and, for deletions, the body) that steer a write.
+// Parses the options of create, update, patch and delete requests from the query and, for a delete, from the body.
 
 import { forbiddenField, type JsonObject, notSupported, required } from '@kubewire/kube-model/internal/api'
 import { badRequest, type Cause, invalid } from '../api-status.ts'
 import { isTrue } from './list-options.ts'
 
-/** How a write is to be done. */
+/** The options of a create, update or patch. */
 export interface WriteOptions {
   readonly isDryRun: boolean
-  /** Name under which fields are owned: the parameter, else the first word of the user agent. */
+  /** The field manager: the `fieldManager` parameter, or else the user agent up to its first slash. */
   readonly manager: string
   readonly fieldValidation: 'Ignore' | 'Warn' | 'Strict'
   readonly isForced: boolean
 }
 
-/** Reads the parameters; throws the 422 on a kind called `CreateOptions` and the like. */
+/** Parses the query parameters. Throws a 422 error that names `kind` if one is invalid. */
 export function parseWriteOptions(
   query: URLSearchParams,
   kind: 'CreateOptions' | 'UpdateOptions' | 'PatchOptions' | 'DeleteOptions',
@@ -45,7 +45,7 @@ export function parseWriteOptions(
   }
 }
 
-/** What a deletion asks for, from body and query. */
+/** The options of a delete. `uid` and `resourceVersion` are its preconditions. */
 export interface DeleteOptions {
   readonly isDryRun: boolean
   readonly gracePeriodSeconds: number | undefined
@@ -54,7 +54,7 @@ export interface DeleteOptions {
   readonly propagationPolicy: string | undefined
 }
 
-/** Joins the body of a DELETE with its query; throws the 422 of the original. */
+/** Combines the options in the body and the query of a DELETE. Throws a 400 or 422 error if one is invalid. */
 export function parseDeleteOptions(query: URLSearchParams, body: JsonObject): DeleteOptions {
   const preconditions = (body['preconditions'] ?? {}) as JsonObject
   const bodyDryRun = (body['dryRun'] ?? []) as readonly unknown[]

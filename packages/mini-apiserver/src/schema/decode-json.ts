@@ -1,5 +1,7 @@
-// JSON → an object in the shape of its type, as Go's decoder and encoder would leave it: known fields only, in table
-// order, empty optional ones left out, always-written ones filled in. What does not fit is an error or a warning.
+// Decodes the JSON of a built-in kind, with the same result as unmarshalling and marshalling it in Go. kube-model's
+// field tables describe the Go types. Fields are put in declaration order, empty `omitempty` fields are dropped, and
+// other missing fields get their zero value. Unknown fields are dropped and reported, and a value of the wrong type is
+// an error.
 
 import {
   type Field,
@@ -12,22 +14,25 @@ import {
   setKey,
 } from '@kubewire/kube-model/internal/api'
 
-/** Raised where a value has the wrong type; the caller words it as a 400. */
+/** Thrown for a value of the wrong type. The caller converts it to an API error. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
 
-/** An object decoded by its type. */
+/** The result of `decodeJson`. */
 export interface Decoded {
   readonly object: JsonObject
-  /** Paths of fields that the type does not have (`spec.foo`, `spec.ports[0].bar`), deepest first. */
+  /**
+   * The paths of the fields that the type does not have, such as `spec.ports[0].bar`. Nested fields come before their
+   * parent's.
+   */
   readonly unknownFields: readonly string[]
 }
 
 /**
- * Decodes the fields of a type (without `kind` and `apiVersion`).
+ * Decodes an object as the given type. The result has no `kind` or `apiVersion`.
  *
- * @param typeName - as in the field tables, `core.Service`
+ * @param typeName - the type's name in the field tables, such as `core.Service`
  * @throws DecodeError when a value has the wrong JSON type
  */
 export function decodeJson(value: JsonObject, typeName: string): Decoded {
@@ -147,7 +152,7 @@ function decodeBase64(text: string): string {
   return text.replaceAll(/[\r\n]/g, '')
 }
 
-// Times lose their fraction and are printed in UTC (apimachinery `metav1.Time`).
+// Truncates a timestamp to seconds and converts it to UTC (apimachinery `metav1.Time`).
 function decodeTime(text: string): string | null {
   if (text === 'null') return null
   const ms = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN
@@ -160,7 +165,7 @@ function decodeTime(text: string): string | null {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`
 }
 
-// COMPAT: exactly six digits, nothing else (apimachinery `metav1.MicroTime`, layout RFC3339Micro).
+// COMPAT: exactly six fractional digits are required (apimachinery `metav1.MicroTime`, layout RFC3339Micro).
 function decodeMicroTime(text: string): string {
   const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\.(\d{6})(Z|[+-]\d\d:\d\d)$/.exec(text)
   const ms = match ? Date.parse(`${match[1]}${match[3]}`) : Number.NaN
@@ -174,7 +179,7 @@ function decodeMicroTime(text: string): string {
   return `${new Date(ms).toISOString().slice(0, 19)}.${match[2]}Z`
 }
 
-/** What Go writes for a field that was never set. */
+/** Returns the JSON of a type's zero value in Go. */
 function zeroOf(type: FieldType, place: Place): Json {
   switch (type.kind) {
     case 'message':

@@ -1,4 +1,4 @@
-// Finds keys that a JSON text repeats in one object; `JSON.parse` keeps the last one without a word.
+// Finds duplicate keys in the JSON of a request, for field validation. `JSON.parse` silently keeps the last one.
 
 const token = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g
 
@@ -9,7 +9,7 @@ interface Level {
   key: string
 }
 
-/** Paths of repeated keys (`data.a`, `spec.ports[1].name`) in a text that `JSON.parse` accepts. */
+/** Returns the paths of the duplicate keys, such as `spec.ports[1].name`. `text` must be valid JSON. */
 export function duplicateFields(text: string): string[] {
   const found: string[] = []
   const levels: Level[] = []

@@ -1,4 +1,5 @@
-// The objects of one resource and their recent history. One writer (the verbs); readers get frozen objects.
+// Stores the objects of one resource and their recent changes, from which watches and paged lists are served. Only
+// storage.ts writes to a collection. Stored objects are frozen.
 
 import { type ApiObject, freezeJson, keyOfObject } from '@kubewire/kube-model/internal/api'
 import { createSortedObjects } from './sorted-objects.ts'
@@ -11,37 +12,40 @@ export interface Change {
   readonly after?: ApiObject
 }
 
-/** Objects by key, and what changed since `oldest`. */
+/** The read-only view of a resource's objects and history. */
 export interface Collection {
-  /** Versions up to this one cannot be asked for any more (`compact`, a full history, a young resource). */
+  /**
+   * The oldest version that can be listed or watched from. It starts at the creation of the collection, and advances
+   * when history is compacted or trimmed.
+   */
   readonly oldest: number
   readonly size: number
   get(key: string): ApiObject | undefined
-  /** All objects in key order; the list is good until the next write. */
+  /** Returns all objects in key order. The next write modifies the returned array. */
   list(): readonly ApiObject[]
-  /** A copy of the objects of one namespace, in key order. */
+  /** Returns a new array with the objects of one namespace, in key order. */
   listIn(namespace: string): readonly ApiObject[]
-  /** The objects as they were at a version, in key order; `undefined` when that is no longer known. */
+  /** Returns the objects at a past version in key order, or `undefined` if that version has expired. */
   listAt(version: number): readonly ApiObject[] | undefined
-  /** Changes after a version, oldest first; `undefined` when some of them are no longer known. */
+  /** Returns the changes after a version, oldest first, or `undefined` if that version has expired. */
   changesAfter(version: number): readonly Change[] | undefined
-  /** Calls `listener` for every later change, in order; the result ends it. */
+  /** Calls `listener` for each later change, in order. Returns a function that unsubscribes. */
   subscribe(listener: (change: Change) => void): () => void
 }
 
-/** A collection with its write side; only `storage.ts` makes changes. */
+/** A collection with the write methods that storage.ts uses. */
 export interface WritableCollection extends Collection {
   commit(change: Change): void
   compact(version: number): void
-  /** Puts other objects in place of all, without a change that anybody is told; history begins at `version`. */
+  /** Replaces all objects without notifying listeners, and restarts the history at `version`. */
   reset(objects: readonly ApiObject[], version: number): void
 }
 
 /**
- * An empty collection.
+ * Creates an empty collection.
  *
- * @param startVersion - the version at which it came into being; older ones are expired
- * @param historySize - changes kept
+ * @param startVersion - the current version; older ones count as expired
+ * @param historySize - the number of changes to keep; the history is trimmed to this when it exceeds twice as many
  */
 export function createCollection(startVersion: number, historySize: number): WritableCollection {
   const objects = new Map<string, ApiObject>()

@@ -1,19 +1,22 @@
-// Objects in key order, kept so while they come and go: lists of a large cluster must not sort it each time.
+// Keeps the objects of a collection sorted by key as they are added and removed, so that a list request does not have
+// to sort them.
 
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
 
-/** A list that stays in order. Keys compare by code units, as etcd's do by bytes for the letters that names may have. */
+/**
+ * A list sorted by key. Keys are compared by code unit, which for the characters allowed in names matches etcd's byte
+ * order.
+ */
 export interface SortedObjects {
   set(key: string, object: ApiObject): void
   delete(key: string): void
   clear(): void
-  /** The live list; the next write changes it. */
+  /** Returns the internal array, which the next write modifies. */
   readonly all: () => readonly ApiObject[]
-  /** A copy of the part whose keys begin with a text. */
+  /** Returns a new array of the objects whose keys start with `prefix`. */
   startingWith(prefix: string): readonly ApiObject[]
 }
 
-/** An empty list. */
 export function createSortedObjects(): SortedObjects {
   const keys: string[] = []
   const objects: ApiObject[] = []
@@ -46,7 +49,7 @@ export function createSortedObjects(): SortedObjects {
   }
 }
 
-// Where the key is, or where it belongs.
+// Returns the index of the key, or the index at which to insert it.
 function positionOf(keys: readonly string[], key: string): number {
   let low = 0
   let high = keys.length

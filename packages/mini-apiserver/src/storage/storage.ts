@@ -1,42 +1,46 @@
-// All collections and the one counter of resource versions. Knows nothing of kinds: what may be written is decided by
-// the verbs before they come here.
+// The in-memory replacement for etcd: one collection per resource, and a single resourceVersion counter. It does not
+// validate objects; the handlers in verbs/ do that before they write.
 
 import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
 import { type Change, type Collection, createCollection, type WritableCollection } from './collection.ts'
 
-/** The server's objects. Versions are numbers here and decimal text on the wire. */
+/** The server's objects. resourceVersions are numbers here, and decimal strings in the API. */
 export interface Storage {
-  /** The newest version given out. */
+  /** Returns the latest resourceVersion. */
   version(): number
-  /** The collection of a resource (`services`, `ingresses.networking.k8s.io`), made when first asked for. */
+  /**
+   * Returns the collection of a resource, such as `services` or `ingresses.networking.k8s.io`, creating it on first
+   * use.
+   */
   collection(resource: string): Collection
   /** Stores an object under a new version and returns it as stored. */
   put(resource: string, object: ApiObject): ApiObject
-  /** Removes an object; returns it at the version of the deletion, or `undefined` when it was not there. */
+  /** Removes an object and returns it with the version of the deletion, or `undefined` if it did not exist. */
   remove(resource: string, key: string): ApiObject | undefined
-  /** Forgets a resource with all its objects. */
+  /** Deletes all objects of a resource, and then its collection. */
   drop(resource: string): void
-  /** Forgets every version before now. */
+  /** Discards all history before the current version. */
   compact(): void
-  /** Goes back to the state and the counter of an earlier version (as a restored backup does); history is gone. */
+  /** Restores the objects and the counter of an earlier version and discards the history, like an etcd restore. */
   rollBack(version: number): void
-  /** Calls `listener` for every later change of any resource; the result ends it. */
+  /** Calls `listener` for each later change of any resource. Returns a function that unsubscribes. */
   subscribe(listener: (resource: string, change: Change) => void): () => void
-  /** Calls `listener` after every `rollBack`: what was remembered of the objects is worth nothing then. */
+  /** Calls `listener` after each `rollBack`, so that it can rebuild state derived from the objects. */
   onRollBack(listener: () => void): () => void
-  /** Raises the counter without a write, as the original's own leases do. */
+  /** Increments the counter without a write, as kube-apiserver's own Lease renewals appear to do. */
   tick(): void
 }
 
-/** What a storage starts with. */
+/** Options of `createStorage`. */
 export interface StorageOptions {
-  /** First version; larger than any number that clients use with a meaning of its own. Default 1000. */
+  /**
+   * The initial version. It must exceed the values that have a special meaning to clients, such as 0. Defaults to 1000.
+   */
   readonly firstVersion?: number
-  /** Changes kept per resource; default 1000. */
+  /** The number of changes kept for each resource. Defaults to 1000. */
   readonly historySize?: number
 }
 
-/** An empty storage. */
 export function createStorage({ firstVersion = 1000, historySize = 1000 }: StorageOptions = {}): Storage {
   const collections = new Map<string, WritableCollection>()
   const rollBackListeners = new Set<() => void>()
@@ -102,7 +106,7 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
   }
 }
 
-/** The object with another resource version, its `metadata` keys in their usual order. */
+/** Returns a copy of the object with the given resourceVersion, keeping the `metadata` keys in their usual order. */
 export function atVersion(object: ApiObject, version: number): ApiObject {
   const { metadata } = object
   const result: ApiObject = { ...object, metadata: { ...metadata, resourceVersion: String(version) } }

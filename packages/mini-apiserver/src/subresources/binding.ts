@@ -1,4 +1,4 @@
-// `pods/x/binding` and `bindings`: puts a pod on a node.
+// The `binding` subresource of a Pod, with which a scheduler assigns the Pod to a node.
 
 import {
   copyJson,
@@ -14,7 +14,7 @@ import { requireObject } from '../verbs/require-object.ts'
 import { readJsonBody } from './read-json-body.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** POST: sets `spec.nodeName` and the condition `PodScheduled`. */
+/** Handles the POST by setting `spec.nodeName` and the `PodScheduled` condition. */
 export const bindPod: SubresourceHandler = async (state, request, route, kind) => {
   const body = await readJsonBody(request, 'core.Binding')
   if (textAt(objectAt(body, 'metadata'), 'name') !== route.name) {

@@ -1,4 +1,4 @@
-// `pods/x/eviction`: a deletion that asks first; nobody objects here.
+// The `eviction` subresource of a Pod. PodDisruptionBudgets are not checked, so an eviction is simply a delete.
 
 import { objectAt } from '@kubewire/kube-model/internal/api'
 import { parseDeleteOptions } from '../request/write-options.ts'
@@ -7,7 +7,7 @@ import { requireObject } from '../verbs/require-object.ts'
 import { readJsonBody } from './read-json-body.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** POST: deletes the pod with the options in the body. */
+/** Handles the POST by deleting the Pod with the options in the body. */
 export const evictPod: SubresourceHandler = async (state, request, route, kind) => {
   const body = await readJsonBody(request, 'policy.Eviction')
   const pod = requireObject(state, kind, route)

@@ -1,4 +1,4 @@
-// `namespaces/x/finalize`: the last step of a namespace's life.
+// The `finalize` subresource of a Namespace, through which a client changes `spec.finalizers`.
 
 import { copyJson, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import { decodeBody } from '../request/decode-body.ts'
@@ -6,7 +6,7 @@ import { requireName } from '../verbs/create.ts'
 import { requireObject } from '../verbs/require-object.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** PUT: writes `spec.finalizers`; without any, a namespace that is ending is gone. */
+/** Handles the PUT by replacing `spec.finalizers`. If none remain, a terminating Namespace is removed. */
 export const finalizeNamespace: SubresourceHandler = async (state, request, route, kind) => {
   const { object } = decodeBody(await request.body(), request.contentType, kind, 'Warn')
   requireName(object, route.name)

@@ -1,4 +1,5 @@
-// The body of a subresource that is no kind of its own.
+// Reads the Binding, Eviction or Scale in the body of a subresource request. These are not served kinds, so
+// `decodeBody` does not apply.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, unsupportedMediaType } from '../api-status.ts'
@@ -6,7 +7,7 @@ import { decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import { decodeProtobufType } from '../request/protobuf.ts'
 import type { ApiRequest } from '../request/request.ts'
 
-/** Reads JSON, or protobuf of the given type; an empty body is an empty object. */
+/** Parses the body as JSON, or as protobuf of the given type. An empty body gives an empty object. */
 export async function readJsonBody(request: ApiRequest, typeName: string): Promise<JsonObject> {
   const body = await request.body()
   if (body.length === 0) return {}

@@ -1,4 +1,4 @@
-// Subresources that are no part of their object: a function per name.
+// The table in which `handleResource` looks up the subresources that need their own handler.
 
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { bindPod } from './binding.ts'
@@ -16,7 +16,9 @@ const handlers: { readonly [place: string]: SubresourceHandler } = {
   '*/scale': scaleWorkload,
 }
 
-/** The handler of a subresource; `undefined` for those that are parts of the object. */
+/**
+ * Returns the handler of a subresource, or `undefined` for one such as `status` that is handled like the object itself.
+ */
 export function findSubresource(kind: ApiKind, name: string): SubresourceHandler | undefined {
   return handlers[`${kind.storage}/${name}`] ?? handlers[`*/${name}`]
 }

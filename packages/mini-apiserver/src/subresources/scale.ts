@@ -1,4 +1,4 @@
-// `scale`: the replicas of a workload as a document of its own (autoscaling/v1 Scale).
+// The `scale` subresource, which presents the replica count of a workload as an autoscaling/v1 Scale.
 
 import { type LabelSelector, printSelector, selectorOf } from '@kubewire/kube-model'
 import {
@@ -20,7 +20,7 @@ import { updateObject } from '../verbs/update.ts'
 import { readJsonBody } from './read-json-body.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** GET, PUT and PATCH of a workload's replicas. */
+/** Handles GET, PUT and PATCH. A write updates the workload's `spec.replicas`. */
 export const scaleWorkload: SubresourceHandler = async (state, request, route, kind) => {
   const object = requireObject(state, kind, route)
   if (request.method === 'GET') return { kind: 'document', status: 200, document: scaleOf(object) }

@@ -1,4 +1,4 @@
-// The contract of a subresource: one function per name, listed in `registry.ts`.
+// The signature of the subresource handlers, which are listed in `registry.ts`.
 
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ApiRequest } from '../request/request.ts'
@@ -6,7 +6,7 @@ import type { ResourceRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import type { Answer } from '../verbs/answer.ts'
 
-/** Answers a request for a subresource. */
+/** Handles a request for a subresource. `kind` is the kind of the parent object. */
 export type SubresourceHandler = (
   state: ServerState,
   request: ApiRequest,

@@ -1,4 +1,4 @@
-// A server without sockets for this package's tests: requests in, answers and frames out, on a clock that stands still.
+// A server for this package's tests. It calls the handlers directly, without sockets, and uses a manual clock.
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { createManualClock, type ManualClock } from '../clock.ts'
@@ -14,17 +14,20 @@ import type { WatchFrame } from '../verbs/watch.ts'
 export interface TestServer {
   readonly state: ServerState
   readonly clock: ManualClock
-  /** Asks as the administrator; the body is sent as JSON, a text as it stands. */
+  /**
+   * Sends a request such as `GET /api/v1/pods` as the administrator. A string body is sent unchanged, and any other as
+   * JSON.
+   */
   ask(
     request: string,
     body?: unknown,
     contentType?: string,
   ): Promise<{ readonly status: number; readonly body: JsonObject }>
-  /** Opens a watch and collects its frames; `null` at the end when the server ended it. */
+  /** Opens a watch and collects its events in `frames`. A final `null` means that the server ended the watch. */
   watch(path: string): Promise<{ readonly frames: (WatchFrame | null)[]; stop(): void }>
 }
 
-/** Makes a server with reproducible randomness. */
+/** Creates a test server with a fixed random seed. */
 export function createTestServer(options: StateOptions = {}): TestServer {
   const clock = createManualClock()
   let seed = 1

@@ -1,16 +1,19 @@
-// What a handler answers, before it is written to a connection.
+// The result that a handler returns, which the code in http/ renders as an HTTP response.
 
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ObjectList } from './list.ts'
 import type { WatchSink } from './watch.ts'
 
-/** Response headers by lower-case name; several values of one name are a list. */
+/** Response headers by lower-case name. An array gives several values. */
 export interface AnswerHeaders {
   readonly [name: string]: string | readonly string[]
 }
 
-/** An answer of a handler. */
+/**
+ * A handler's result. An `object`, `list` or `watch` is converted to the format that the client accepts, whereas a
+ * `document`, such as a `Status`, is always JSON.
+ */
 export type Answer =
   | {
       readonly kind: 'object'
@@ -30,7 +33,7 @@ export type Answer =
   | { readonly kind: 'empty'; readonly status: number; readonly headers?: AnswerHeaders }
   | { readonly kind: 'watch'; readonly of: ApiKind; readonly start: (sink: WatchSink) => () => void }
 
-/** `Warning` headers for what was dropped from a body. */
+/** Returns a `Warning` header for each message. */
 export function warningHeaders(warnings: readonly string[]): AnswerHeaders {
   if (warnings.length === 0) return {}
   return { warning: warnings.map((text) => `299 - ${JSON.stringify(text)}`) }

@@ -1,5 +1,6 @@
-// Server-side apply: what the configuration says, minus what its manager said before and says no more, unless someone
-// else owns it; a conflict when it would change what another manager owns (structured-merge-diff `Updater.Apply`).
+// Implements server-side apply (structured-merge-diff `Updater.Apply`). The configuration is merged into the live
+// object. Fields that the manager applied before but now omits are removed, unless another manager owns them. Changing
+// a field that another manager owns is a conflict, unless the apply is forced.
 
 import {
   type ApiObject,
@@ -39,7 +40,7 @@ export interface Applied {
   readonly warnings: readonly string[]
 }
 
-/** Applies a configuration; throws the 400, 409, 422 or 500 of the original. */
+/** Applies a configuration, creating the object if necessary. Throws kube-apiserver's 400, 409, 422 or 500 error. */
 export function applyObject(
   state: ServerState,
   kind: ApiKind,
@@ -92,7 +93,7 @@ function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteReq
     throw badRequest(`invalid object type: ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kindName}`)
   }
   requireName(config, request.name)
-  // COMPAT: what does not fit the schema is a server error here, whatever validation was asked for.
+  // COMPAT: an apply that violates the schema gets a 500, regardless of `fieldValidation`.
   const problems = schemaProblems(kind, config)
   if (problems.length === 0) return
   const of = `${place}; ${kind.group}/${kind.version}, Kind=${kind.kind}`
@@ -109,6 +110,7 @@ function schemaProblems(kind: ApiKind, config: JsonObject): string[] {
   }
 }
 
+/** Removes the fields that this manager applied before and that no manager owns now. */
 function prune(
   merged: JsonObject,
   kind: ApiKind,
@@ -118,7 +120,7 @@ function prune(
 ): JsonObject {
   if (!own) return merged
   const kept = [...fields, ...others.flatMap((owner) => [...owner.fields])]
-  // What holds something that stays is kept with it.
+  // A parent of a field that is kept must be kept too.
   const dropped = [...own.fields].filter((path) => !kept.some((each) => each === path || isBelow(each, path)))
   return withoutPaths(merged, dropped, ownedType(kind))
 }
@@ -170,7 +172,7 @@ function printOwner({ manager, operation, apiVersion, subresource }: FieldOwner)
   return `${name}${sub} using ${apiVersion}`
 }
 
-/** `.spec.ports[port=80,protocol="TCP"].name`. */
+/** Formats a path as in conflict messages, such as `.spec.ports[port=80,protocol="TCP"].name`. */
 export function printPath(path: FieldPath): string {
   return pathElements(path)
     .map((element) => {

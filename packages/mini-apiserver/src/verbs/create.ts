@@ -1,5 +1,5 @@
-// Creating an object: identity, preparation, defaults, checks, addresses, storing. Every other way in (PUT of an absent
-// Service, apply, manifests) ends here.
+// Implements create: assigns the metadata, fills in defaults, validates, allocates addresses and stores the object. A
+// POST, a PUT or apply of a missing object, the controllers and the manifest loader all create objects through it.
 
 import {
   type ApiObject,
@@ -24,24 +24,24 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 import { ownAllFields } from '../patch/managed-fields.ts'
 import { makeName, makeUid, type ServerState, writeContext } from '../server-state.ts'
 
-/** One write: who, where, and how. */
+/** The target, user and options of a write. */
 export interface WriteRequest {
   readonly namespace: string
-  /** Name in the URL; `''` for a POST to a collection. */
+  /** The name in the URL, or `''` for a POST to a collection. */
   readonly name: string
   readonly user: string
   readonly manager: string
   readonly isDryRun: boolean
-  /** Service addresses and ports outside the ranges are taken as they are (manifests made for another cluster). */
+  /** Accepts cluster IPs and node ports outside the server's ranges, for manifests written for another cluster. */
   readonly trustsAddresses?: boolean
-  /** Owners that an apply has worked out; other writes own what they set. */
+  /** The managed fields that an apply has computed. Without them, `manager` owns all the fields that it sent. */
   readonly managedFields?: readonly JsonObject[]
 }
 
 /**
  * Creates an object from a decoded body.
  *
- * @returns the object as this kind shows it; without version when rehearsed
+ * @returns the created object in the kind's API version; it has no resourceVersion after a dry run
  * @throws ApiStatusError
  */
 export function createObject(state: ServerState, kind: ApiKind, body: JsonObject, request: WriteRequest): ApiObject {
@@ -57,7 +57,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   object.metadata = newMetadata(state, kind, object, request)
   const context = writeContext(state, request)
   kind.rules.setDefaults?.(object, context)
-  // Ownership is that of what was sent; what the next steps add belongs to nobody.
+  // Compute the managed fields now, so that the fields that later steps add have no owner.
   const managedFields = request.managedFields ?? ownAllFields(object, kind, request.manager, context.nowMs)
   if (kind.rules.prepareCreate) kind.rules.prepareCreate(object, context)
   else if (kind.subresources.some(({ name }) => name === 'status')) resetStatus(object, kind)
@@ -76,14 +76,14 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   return written
 }
 
-/** The object with its fields in the order of its type, without those that are empty. */
+/** Returns the object with its fields in the order of its Go type, and without empty optional fields. */
 export function inOrder(object: ApiObject, kind: ApiKind): ApiObject {
   if (kind.typeName === undefined) return object
   const { kind: kindName, apiVersion } = object
   return { kind: kindName, apiVersion, ...kind.decode(object).object } as ApiObject
 }
 
-/** The status a kind starts with: what its type writes for an empty one. */
+/** Replaces the status that the client sent with the kind's empty status. */
 function resetStatus(object: ApiObject, kind: ApiKind): void {
   const status = kind.emptyBody['status']
   if (status === undefined) delete object['status']
@@ -103,12 +103,12 @@ function checkUrl(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRe
   metadata.namespace = namespace
 }
 
-/** 400: body and URL name different objects. */
+/** Creates the 400 error for different names in the body and the URL. */
 function nameMismatch(inBody: string, inUrl: string): ApiStatusError {
   return badRequest(`the name of the object (${inBody}) does not match the name on the URL (${inUrl})`)
 }
 
-/** 400: body and URL name different namespaces. */
+/** Creates the 400 error for different namespaces in the body and the URL. */
 export function namespaceMismatch(): ApiStatusError {
   return badRequest('the namespace of the provided object does not match the namespace sent on the request')
 }
@@ -148,7 +148,7 @@ function newMetadata(
   }
 }
 
-/** Name in a body, checked against the one in the URL. */
+/** Throws a 400 error unless the body has the same name as the URL. */
 export function requireName(body: JsonObject, inUrl: string): void {
   const name = textAt(body['metadata'] as JsonObject | undefined, 'name')
   if (name === '') {

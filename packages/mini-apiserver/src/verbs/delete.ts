@@ -1,4 +1,5 @@
-// Deleting objects: preconditions, grace, finalizers, namespaces.
+// Implements delete for the request handlers and the controllers, with preconditions, grace periods, finalizers and the
+// Terminating phase of Namespaces.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { type ApiObject, copyJson, type JsonObject, keyOfObject, printTime } from '@kubewire/kube-model/internal/api'
@@ -9,9 +10,9 @@ import type { DeleteOptions } from '../request/write-options.ts'
 import type { ServerState } from '../server-state.ts'
 
 /**
- * Deletes an object, or marks it when something still holds it.
+ * Deletes an object. If it has finalizers or a grace period, only sets its `deletionTimestamp`.
  *
- * @returns the answer: the object (held, or of a kind that answers so) or a `Status`
+ * @returns the response body: the object if it still exists or its kind responds with it, and otherwise a `Status`
  */
 export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   checkPreconditions(kind, object, options)
@@ -27,25 +28,26 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
     return isMarked ? object : mark(state, kind, held, graceSeconds, options.isDryRun)
   }
   if (options.isDryRun) return answer(kind, object)
-  // COMPAT: a pod on a node that ends at once is first shown with grace 0.
+  // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
   const last = isOnNode(kind, object) ? mark(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
   return answer(kind, kind.answersDeleteWithObject && last === object ? removed : last)
 }
 
-/** Removes an object from storage whatever holds it. */
+/** Removes an object from storage, ignoring finalizers and grace periods. */
 export function removeObject(state: ServerState, kind: ApiKind, object: ApiObject): ApiObject | undefined {
   const removed = state.storage.remove(kind.storage, keyOfObject(kind.toStorage(object)))
   removeCustomKinds(state, object)
   return removed && kind.fromStorage(removed)
 }
 
-/** Held until the objects that name this one as their owner are let go. */
+/** The finalizer that keeps an owner until the garbage collector has orphaned its dependents. */
 export const orphanFinalizer = 'orphan'
-/** Held until the objects that name this one as their owner are gone. */
+/** The finalizer that keeps an owner until its dependents are deleted. */
 export const foregroundFinalizer = 'foregroundDeletion'
 
-// apiserver 0.37 `registry/generic/registry/store.go`, deletionFinalizersForGarbageCollection.
+// Returns the object's finalizers, adjusted for the propagation policy. Source: apiserver 0.37
+// `registry/generic/registry/store.go`, deletionFinalizersForGarbageCollection.
 function finalizersFor({ metadata }: ApiObject, policy: string | undefined): string[] {
   const present = metadata.finalizers ?? []
   if (policy === undefined) return present

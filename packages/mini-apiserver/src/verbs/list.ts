@@ -1,4 +1,5 @@
-// Lists: which version they show, pages, tokens (reference of the wire: lists, history and compaction).
+// Implements list requests for `handleResource`: selects the resourceVersion to serve, filters the objects and splits
+// them into pages.
 
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, expired } from '../api-status.ts'
@@ -16,13 +17,15 @@ export interface ObjectList {
   readonly items: readonly ApiObject[]
 }
 
-/** How long a list waits for a version from the future, milliseconds (apiserver watch cache). */
+/**
+ * How long a request waits for a resourceVersion that the server has not reached, as in the apiserver's watch cache.
+ */
 export const futureWaitMs = 3000
 
 /**
- * Lists objects.
+ * Returns one page of the selected objects.
  *
- * @throws ApiStatusError 410 (version or token forgotten), 504 (version from the future), 400 (bad token)
+ * @throws ApiStatusError 410 (expired version or token), 504 (version not reached), 400 (invalid token)
  */
 export async function listObjects(
   state: ServerState,
@@ -100,7 +103,7 @@ function page(
     const object = kind.fromStorage(stored)
     if (!isSelected(selection, object, kind)) continue
     if (limit > 0 && found.length === limit) {
-      // One more is enough to know that there is another page; without a selector the rest can be counted.
+      // One more match proves that there is another page. The remaining items are counted only if there is no selector.
       remaining = selection.isNarrowed ? 1 : scope.length - i
       break
     }
@@ -115,12 +118,12 @@ function page(
   return { kind, metadata, items: found }
 }
 
-// Keys in tokens are relative to the collection that is listed, so that a token serves any of them.
+// Returns an object's key in a continue token, which omits the namespace if the list is limited to one.
 function pageKey({ metadata: { name = '', namespace } }: ApiObject, selection: Selection): string {
   return namespace && selection.namespace === '' ? `${namespace}/${name}` : name
 }
 
-/** Waits for the counter; throws 504 when it does not come that far. */
+/** Waits until the server has reached `version`, and throws a 504 error after `futureWaitMs`. */
 export async function waitForVersion(state: ServerState, version: number): Promise<void> {
   const startMs = state.clock.nowMs()
   while (state.storage.version() < version) {
@@ -129,7 +132,7 @@ export async function waitForVersion(state: ServerState, version: number): Promi
   }
 }
 
-/** 504: the version is from the future. */
+/** Creates the 504 error for a resourceVersion that the server has not reached. */
 export function tooLargeVersion(version: number, current: number): ApiStatusError {
   const message = `Timeout: Too large resource version: ${version}, current: ${current}`
   const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }]
@@ -139,7 +142,7 @@ export function tooLargeVersion(version: number, current: number): ApiStatusErro
   )
 }
 
-/** The list as a document: items of built-in kinds do not repeat their kind. */
+/** Returns the JSON document of a list. Items of built-in kinds omit `kind` and `apiVersion`. */
 export function listDocument({ kind, metadata, items }: ObjectList): JsonObject {
   return {
     kind: kind.listKind,

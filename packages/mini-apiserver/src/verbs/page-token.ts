@@ -1,9 +1,10 @@
-// Page tokens: base64url of `{"v":"meta.k8s.io/v1","rv":256,"start":"c2\u0000"}` (apiserver `storage/continue.go`).
+// Encodes and decodes the continue tokens of paged lists. A token is the base64url of JSON such as
+// `{"v":"meta.k8s.io/v1","rv":256,"start":"/c2\u0000"}` (apiserver `storage/continue.go`).
 
 import { isObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
 
-/** Where the next page begins: the version of the list (−1: whatever is there now) and the first key. */
+/** The resourceVersion of the list and the key at which the next page starts. Version −1 means the current state. */
 export interface PageToken {
   readonly version: number
   readonly start: string
@@ -11,12 +12,11 @@ export interface PageToken {
 
 const format = 'meta.k8s.io/v1'
 
-/** Prints a token. */
 export function printPageToken({ version, start }: PageToken): string {
   return Buffer.from(JSON.stringify({ v: format, rv: version, start: `/${start}` })).toString('base64url')
 }
 
-/** Reads a token; throws the 400 of the original. */
+/** Decodes a token, or throws kube-apiserver's 400 error. */
 export function parsePageToken(text: string): PageToken {
   let value: unknown
   try {

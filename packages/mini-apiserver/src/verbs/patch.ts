@@ -1,4 +1,5 @@
-// PATCH: the four patch types, each a function from the current object to the wanted one; then an ordinary update.
+// Applies a JSON patch, merge patch or strategic merge patch to an object. `handleResource` then stores the result as
+// an ordinary update. Server-side apply is in apply.ts.
 
 import { type ApiObject, isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
@@ -17,7 +18,7 @@ export const applyType = 'application/apply-patch+yaml'
 const patchTypes = ['application/json-patch+json', 'application/merge-patch+json']
 const strategicType = 'application/strategic-merge-patch+json'
 
-/** Checks the media type of a PATCH; throws the 415 that lists the accepted ones. */
+/** Returns the media type of a PATCH, or throws a 415 error that lists the accepted ones. */
 export function patchType(contentType: string, kind: ApiKind): string {
   const type = mediaTypeOf(contentType)
   const accepted = [...patchTypes, ...(kind.isCustom ? [] : [strategicType]), applyType]
@@ -28,13 +29,13 @@ export function patchType(contentType: string, kind: ApiKind): string {
   )
 }
 
-/** The current object with the patch applied, in the kind's shape. */
+/** The patched and decoded object, and its warnings. */
 export interface Patched {
   readonly object: JsonObject
   readonly warnings: readonly string[]
 }
 
-/** Applies a patch that is no apply; throws the 400 or 422 of the original. */
+/** Applies any type of patch other than server-side apply. Throws kube-apiserver's error if the patch is invalid. */
 export function patchObject(
   current: ApiObject,
   body: Uint8Array,
@@ -53,7 +54,7 @@ export function patchObject(
   }
 }
 
-/** The body of an apply as an object; JSON is YAML, too. */
+/** Parses the body of a server-side apply as YAML, which includes JSON. */
 export function parseApplyBody(body: Uint8Array): JsonObject {
   const parsed = parseYaml(decodeText(body))
   if ('error' in parsed) throw badRequest(`error encoding patch: yaml: ${parsed.error}`)
@@ -107,9 +108,8 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
   }
 }
 
-// A patched object that does not decode is the fault of the patch.
-// COMPAT: 422 on the field `patch` of nothing in particular; the value is the patched object, or, for a strategic merge,
-// the patch as Go prints it.
+// Converts a decoding error of the patched object into an error of the patch. COMPAT: it is a 422 on the field `patch`,
+// without a kind or name. The quoted value is the patched object or, for a strategic merge, the patch as Go prints it.
 function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
   if (!(error instanceof ApiStatusError) || error.code !== 400) return error
   const why = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]

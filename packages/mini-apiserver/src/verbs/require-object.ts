@@ -1,11 +1,11 @@
-// The object that a path names.
+// Looks up the object that a request path names, for the resource and subresource handlers.
 
 import { type ApiObject, storageKey } from '@kubewire/kube-model/internal/api'
 import { notFound } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ServerState } from '../server-state.ts'
 
-/** The object in the kind's view; throws its 404. */
+/** Returns the object in the kind's API version, or throws a 404 error. */
 export function requireObject(
   state: ServerState,
   kind: ApiKind,

@@ -1,4 +1,5 @@
-// Which objects of a kind a request means: namespace, name, labels, fields.
+// Filters the objects of a list, watch or deletecollection request by namespace, name, label selector and field
+// selector.
 
 import { matchesSelector, type Selector } from '@kubewire/kube-model'
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
@@ -6,18 +7,18 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 import { type FieldRequirement, matchesFields, parseFieldSelector } from '../request/field-selector.ts'
 import { parseLabelSelector } from '../request/label-selector.ts'
 
-/** A parsed selection. */
+/** The parsed filters of a request. */
 export interface Selection {
   readonly namespace: string
-  /** Name in the path of a legacy watch; `''` for all. */
+  /** The name in the path of a legacy `/watch/` request, or `''` for all names. */
   readonly name: string
   readonly labels: Selector
   readonly fields: readonly FieldRequirement[]
-  /** Whether a label or field selector narrows it (then lists do not count what remains). */
+  /** True if there is a label or field selector. Lists then omit `remainingItemCount`. */
   readonly isNarrowed: boolean
 }
 
-/** Parses selectors; throws their 400. */
+/** Parses the selectors of a request, or throws a 400 error. */
 export function parseSelection(
   kind: ApiKind,
   where: { readonly namespace: string; readonly name: string },
@@ -29,7 +30,7 @@ export function parseSelection(
   return { ...where, labels, fields, isNarrowed: labels.length + fields.length > 0 }
 }
 
-/** Whether an object (in the kind's view) is meant. */
+/** Reports whether an object matches the selection. The object must already be converted with `kind.fromStorage`. */
 export function isSelected(selection: Selection, object: ApiObject, kind: ApiKind): boolean {
   const { metadata } = object
   if (selection.namespace !== '' && metadata.namespace !== selection.namespace) return false

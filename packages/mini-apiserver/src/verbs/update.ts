@@ -1,5 +1,5 @@
-// Replacing an object or its status: versions, what a client may not change, defaults, checks, storing. PATCH and apply
-// end here, too.
+// Implements the update of an object or its status: checks the resourceVersion, preserves the fields that clients
+// cannot change, fills in defaults, validates and stores. PUT, PATCH and server-side apply all end in `updateObject`.
 
 import { deepEqual } from '@kubewire/kube-model'
 import {
@@ -16,20 +16,20 @@ import { type FieldOwner, ownChangedFields, parseOwners } from '../patch/managed
 import { type ServerState, writeContext } from '../server-state.ts'
 import { inOrder, namespaceMismatch, type WriteRequest } from './create.ts'
 
-/** How an update differs from a plain replace. */
+/** Options of `updateObject`. */
 export interface UpdateOptions {
-  /** `''` for the object itself, `status` for its status. */
+  /** The subresource being written, such as `status`, or `''` for the object itself. */
   readonly subresource: string
-  /** A patch may leave the version out even where a replace needs it. */
+  /** True for a patch, which may omit the resourceVersion even if the kind requires one in a PUT. */
   readonly isPatch: boolean
-  /** Managed fields decided by an apply; other writes work them out themselves. */
+  /** The managed fields that an apply has computed. Without them, they are derived from the changes. */
   readonly managedFields?: readonly JsonObject[]
 }
 
 /**
- * Writes a new state of an existing object.
+ * Replaces an existing object with `body`.
  *
- * @returns the object as this kind shows it; the old one when nothing changed
+ * @returns the updated object in the kind's API version, or `old` if nothing changed
  * @throws ApiStatusError
  */
 export function updateObject(
@@ -51,7 +51,7 @@ export function updateObject(
     keepStatus(next, old, kind)
     kind.rules.setDefaults?.(next, context)
   }
-  // Ownership is that of what was sent; what the next steps carry over or take away changes nobody's.
+  // Compute the managed fields now, so that the fields that later steps copy or drop do not affect ownership.
   const writer = { manager: request.manager, subresource: options.subresource }
   const managedFields =
     options.managedFields ?? ownChangedFields(next, old, kind, writer, ownersSent(body, old), context.nowMs)
@@ -75,7 +75,8 @@ export function updateObject(
   return store(state, kind, inOrder(next, kind), old, request.isDryRun)
 }
 
-// A client may hand ownership over by sending other entries; none at all means "as they are".
+// Returns the managed fields to start from. A client can transfer ownership by sending its own entries; if it sends
+// none, the stored ones apply.
 function ownersSent(body: JsonObject, old: ApiObject): readonly FieldOwner[] {
   const sent = (body['metadata'] as ApiObject['metadata'] | undefined)?.managedFields
   return parseOwners(sent !== undefined && sent.length > 0 ? sent : old.metadata.managedFields)
@@ -147,7 +148,8 @@ function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['me
   }
 }
 
-// A status write of a built-in kind also takes labels, annotations and finalizers; of a custom kind nothing else.
+// Returns the result of a status write. For a built-in kind, it also takes the labels, annotations and finalizers from
+// the request. For a custom kind, it takes only the status.
 function withStatusOf(old: ApiObject, object: ApiObject, kind: ApiKind): ApiObject {
   const next = copyJson(old)
   if (object['status'] === undefined) delete next['status']
@@ -177,7 +179,7 @@ function isUnchanged(next: ApiObject, old: ApiObject): boolean {
   return deepEqual(ownersOnly(next), ownersOnly(old))
 }
 
-// Who owns what counts as a change, when it was said last does not.
+// Returns the managed fields without their timestamps, which do not count as a change.
 function ownersOnly({ metadata }: ApiObject): JsonObject[] {
   return (metadata.managedFields ?? []).map(({ time: _time, ...entry }) => entry)
 }

@@ -1,5 +1,5 @@
-// Watches: where they start, which changes they show, bookmarks, and how they end (reference of the wire: watches).
-// Writes frames into a sink; knows no sockets.
+// Implements watch requests for `handleResource`: the initial events or the replay of history, later changes, bookmarks
+// and the timeout. It writes events to a sink, and http/watch-stream.ts sends them to the client.
 
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { type ApiStatusError, expired } from '../api-status.ts'
@@ -18,17 +18,17 @@ export interface WatchFrame {
   readonly object: JsonObject
 }
 
-/** Where frames go. */
+/** Receives the events of a watch. */
 export interface WatchSink {
   send(frame: WatchFrame): void
-  /** The server ends the stream. */
+  /** Called when the server ends the watch. */
   end(): void
 }
 
 /**
- * Starts a watch. Frames may come at once.
+ * Starts a watch. The first events may be sent before this function returns.
  *
- * @returns a function that stops it (the client went away)
+ * @returns a function that stops the watch, to call when the client disconnects
  */
 export function watchObjects(
   state: ServerState,
@@ -96,7 +96,8 @@ function startFrames(
   if (options.allowsBookmarks) stops.push(...scheduleBookmarks(state, kind, sink, timeoutMs, from))
 }
 
-// With `sendInitialEvents` the end of the state is marked; without it, a watch from "0" gets a plain bookmark.
+// Sends the bookmark that follows the initial events. With `sendInitialEvents` it is annotated as their end. A watch
+// from version "0" gets an ordinary bookmark.
 function sendInitialBookmark(kind: ApiKind, options: ListOptions, version: number, sink: WatchSink): void {
   if (!options.allowsBookmarks) return
   const isMarked = options.sendsInitialEvents === true
@@ -133,7 +134,7 @@ function scheduleBookmarks(
   return [() => timers.cancel(), cancelLast]
 }
 
-/** A bookmark: the empty object of its kind at a version. */
+/** Returns a bookmark event, which contains an empty object of the kind with the given resourceVersion. */
 function bookmark(kind: ApiKind, version: number, endsInitialEvents: boolean): WatchFrame {
   const metadata: JsonObject = { resourceVersion: String(version) }
   if (endsInitialEvents) metadata['annotations'] = { 'k8s.io/initial-events-end': 'true' }
@@ -162,12 +163,12 @@ function waitThen(
   return () => timer.cancel()
 }
 
-// Without a timeout the original picks one to two times half an hour.
+// Returns the timeout in seconds. Like kube-apiserver, it defaults to a random time between 30 and 60 minutes.
 function timeoutOf({ random }: ServerState, { timeoutSeconds }: ListOptions): number {
   return timeoutSeconds ? timeoutSeconds : 1800 * (1 + random())
 }
 
-/** The object of a frame, when it is one of the watched kind. */
+/** Returns the API object of an event, or `undefined` for an ERROR event. */
 export function frameObject(frame: WatchFrame): ApiObject | undefined {
   return frame.type === 'ERROR' ? undefined : (frame.object as ApiObject)
 }
