@@ -1,5 +1,6 @@
-// The admission webhook: AdmissionReview in, answer out; the decision is the library's.
-// Source: ingress-nginx 1.15 internal/admission/controller; reference: admission webhook.
+// The validating admission webhook, which `serve` starts if `--validating-webhook` is set. This file handles HTTPS and
+// the AdmissionReview format; nginx-gen decides whether an Ingress, HTTPRoute or GRPCRoute is admitted.
+// Source: ingress-nginx 1.15 internal/admission/controller.
 
 import { readFile } from 'node:fs/promises'
 import {
@@ -18,27 +19,31 @@ import { merge } from 'rxjs'
 import { checkPair } from './certificates/trust.ts'
 import type { AdmissionCost } from './metrics/metrics.ts'
 
-/** What the webhook works with. */
+/** The settings and dependencies of the webhook. */
 export interface AdmissionParts {
-  /** `address:port`, `:port`. */
+  /** The listen address, as `address:port` or `:port`. */
   readonly listen: string
   readonly certificateFile: string
   readonly keyFile: string
-  /** It needs only the Ingresses that can conflict with this one. */
+  /** Returns the cluster state to check the Ingress against. It may omit the Ingresses that cannot conflict with it. */
   readonly snapshot: (ingress: Ingress) => ClusterSnapshot
-  /** Why `--host-ownership` rejects an object. */
+  /** Returns the reason why `--host-ownership` rejects the object, or `undefined` if it does not. */
   readonly whyForeign: (claimant: Claimant) => string | undefined
-  /** Waits for Secrets that were asked for the first time; whether to ask again. */
+  /**
+   * Waits until newly referenced Secrets have been read. Resolves to true if there were any, in which case the check
+   * must be repeated.
+   */
   readonly settle: () => Promise<boolean>
   readonly options: Partial<ControllerOptions>
+  /** Called after each check of an Ingress, to update the metrics. */
   readonly onAnswer: (outcome: 'success' | 'error', namespace: string, name: string, cost: AdmissionCost) => void
   readonly log: Log
 }
 
-// CVE-2026-24514: larger reviews are refused before they are parsed.
+// Larger requests are rejected before they are parsed (CVE-2026-24514).
 const maxReviewBytes = 9 * 1024 * 1024 - 1
 
-/** Starts listening; certificate and key are read again when they change. */
+/** Starts the HTTPS server. The certificate and key are reloaded when either file changes. */
 export async function serveAdmission(parts: AdmissionParts): Promise<Endpoints> {
   const [address = '', port = '8443'] = splitListen(parts.listen)
   const review = (body: string): Promise<EndpointReply> => answerReview(body, parts)
@@ -69,6 +74,7 @@ export async function serveAdmission(parts: AdmissionParts): Promise<Endpoints> 
   }
 }
 
+/** The fields of an AdmissionReview that the webhook reads. */
 interface Review {
   readonly apiVersion?: string
   readonly kind?: string

@@ -1,4 +1,5 @@
-// What every part of the daemon needs: the connection to the cluster, metrics, Events and the shutdown.
+// Creates the services that all parts of the daemon share: the API server connection, metrics, the Event writer and the
+// shutdown handler. `serve` passes them to the functions in `startup/`.
 
 import {
   connectCluster,
@@ -15,19 +16,22 @@ import { type ControllerLabels, type ControllerMetrics, createControllerMetrics 
 import { createEventWriter, type EventWriter } from './report/events.ts'
 import { version } from './version.ts'
 
-/** What every part of the daemon is made with. */
+/** The flags and shared services of the daemon. */
 export interface Base {
   readonly flags: IngressFlags
   readonly log: Log
   readonly shutdown: Shutdown
   readonly cluster: Cluster
+  /** The controller's own Pod. */
   readonly pod: { readonly name: string; readonly namespace: string }
   readonly metrics: Metrics
+  /** The labels that identify this controller in metrics. */
   readonly labels: ControllerLabels
   readonly controllerMetrics: ControllerMetrics
   readonly events: EventWriter
 }
 
+/** Connects to the API server and creates the shared services. */
 export async function createBase(flags: IngressFlags, pod: Base['pod'], log: Log): Promise<Base> {
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()

@@ -1,5 +1,6 @@
-// `ingress-ts dbg`, which the image installs as /dbg, and the socket that answers it. The output can hold private keys, so
-// the socket is in a directory that only the controller's user can enter.
+// Both sides of the debug command: the client `ingress-ts dbg`, which the image installs as /dbg, and the controller's
+// Unix socket that it connects to. The output can contain private keys, so the socket is in a directory that only the
+// controller's user can enter.
 
 import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
@@ -14,20 +15,24 @@ const usage =
 
 const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 
-/** What the commands work with. */
+/** The controller's state and actions that the commands use. */
 export interface DbgParts {
-  /** `undefined` before nginx has started. */
+  /** Returns the current model, dynamic data and nginx.conf, or `undefined` before nginx has started. */
   readonly running: () => Parameters<typeof inspectState>[0] | undefined
   /** Carries out `end-sessions`, and returns its output. */
   readonly endSessions: () => string
 }
 
-/** Answers `dbg` commands about the running state. */
+/**
+ * Listens for `dbg` commands. A request is one line; the response is the exit status (`0` or `1`) followed by the
+ * output.
+ */
 export async function serveDbg(runDir: string, { running, endSessions }: DbgParts): Promise<Server> {
   const path = socketIn(runDir)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   rmSync(path, { force: true })
-  // Not HTTP: nginx runs as the same user in a Pod, and must not be able to proxy a request here.
+  // The protocol is deliberately not HTTP: in a Pod, nginx runs as the same user, and must not be able to proxy a
+  // request to this socket.
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => socket.destroy())
     socket.once('data', (command) => {
@@ -42,7 +47,7 @@ export async function serveDbg(runDir: string, { running, endSessions }: DbgPart
   return server
 }
 
-/** Runs one command against the controller in this container. Resolves with the exit status. */
+/** Sends one command to the controller in this container, prints the output, and returns the exit status. */
 export async function runDbg(argv: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: [...argv],

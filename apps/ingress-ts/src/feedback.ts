@@ -1,19 +1,22 @@
-// What flows against the order of serve.ts: the parts that start early tell the controller, which starts last.
+// Channels that carry events to the sync controller. `serve` creates the name resolver, the informers and the nginx
+// process handle before that controller, so they cannot call it directly.
 
 import type { Change } from '@kubewire/nginx-gen/internal'
 import { ReplaySubject, Subject } from 'rxjs'
 
-/** The channels. Those that can speak before the first sync keep their latest value. */
+/**
+ * The channels. `losses$` and `ingressClasses$` can emit before the controller subscribes, so they replay their latest
+ * value.
+ */
 export interface Feedback {
-  /** A DNS name has other addresses, or a port has become free or busy. */
+  /** Emits when the addresses of a DNS name change, or a TCP or UDP port becomes free or busy. */
   readonly changes$: Subject<Change>
-  /** nginx has exited, or has not taken a push. */
+  /** Emits when nginx has exited, or has rejected an update of its dynamic data. */
   readonly losses$: Subject<'exited' | 'data-lost'>
-  /** The controller may now list IngressClasses. */
+  /** Emits when RBAC starts to allow listing IngressClasses. */
   readonly ingressClasses$: Subject<void>
 }
 
-/** Creates them. */
 export function createFeedback(): Feedback {
   return { changes$: new Subject(), losses$: new ReplaySubject(1), ingressClasses$: new ReplaySubject(1) }
 }

@@ -1,4 +1,4 @@
-// Entry of the daemon: flags in, exit status out.
+// The entry point of ingress-ts. Runs a subcommand, or parses the flags and runs the controller (serve.ts).
 
 import './signals.ts'
 import { setFlagsFromString } from 'node:v8'
@@ -9,9 +9,9 @@ import { runDbg } from './dbg.ts'
 import { serve } from './serve.ts'
 import { originalVersion, version } from './version.ts'
 
-// With thousands of Ingresses half of a start was V8's optimising compiler, for code that runs once. What stays hot is
-// still optimised, a little later (its default is 67,584 bytes of bytecode). Three times this budget starts faster still,
-// but the first changes then take twice as long.
+// Delay V8's optimising compiler (the default budget is 67,584 bytes of bytecode). With thousands of Ingresses, it
+// spent half of the startup time on code that runs once. Hot code is still optimised, a little later. Three times this
+// budget starts faster still, but the first changes then take twice as long.
 // Only the V8 of Node 20 has this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=400000')
 // By default V8 lets the heap grow to four times its live size.
@@ -41,7 +41,8 @@ async function main(argv: readonly string[]): Promise<number> {
   try {
     return await serve(flags, process.env, log)
   } catch (error) {
-    // What the world refused (no kubeconfig, no right to a folder) has a code and needs no stack; the rest is ours.
+    // An error with a `code` comes from the environment (a missing kubeconfig, a denied permission) and needs no stack
+    // trace. Any other error is a bug, and is rethrown.
     if (!(error instanceof Error && 'code' in error)) throw error
     log.error('ingress-ts failed and is exiting', { err: error.message })
     log.flush()

@@ -1,4 +1,4 @@
-// The DER encodings (ITU-T X.690) that a certificate needs.
+// A minimal ASN.1 DER encoder (ITU-T X.690), with only the types that `createSelfSigned` needs for a certificate.
 
 export const sequence = (...items: readonly Buffer[]): Buffer => encode(0x30, ...items)
 export const setOfOne = (item: Buffer): Buffer => encode(0x31, item)
@@ -9,14 +9,14 @@ export const utf8String = (text: string): Buffer => encode(0x0c, Buffer.from(tex
 export const explicit = (tag: number, value: Buffer): Buffer => encode(0xa0 | tag, value)
 export const implicit = (tag: number, bytes: Buffer): Buffer => encode(0x80 | tag, bytes)
 
-/** @param bytes - big-endian two's complement, without a redundant first byte */
+/** Encodes an INTEGER from big-endian two's complement bytes, which must have no redundant first byte. */
 export const integer = (bytes: Buffer): Buffer => encode(0x02, bytes)
 
 export function bitString(bytes: Buffer, unusedBits = 0): Buffer {
   return encode(0x03, Buffer.of(unusedBits), bytes)
 }
 
-/** @param dotted - such as `2.5.4.3` */
+/** Encodes an OBJECT IDENTIFIER given in dotted form, such as `2.5.4.3`. */
 export function objectIdentifier(dotted: string): Buffer {
   const [first = 0, second = 0, ...rest] = dotted.split('.').map(Number)
   const bytes = [40 * first + second, ...rest].flatMap((arc) =>
@@ -25,13 +25,14 @@ export function objectIdentifier(dotted: string): Buffer {
   return encode(0x06, Buffer.from(bytes))
 }
 
-/** UTCTime through 2049, and GeneralizedTime from 2050 (RFC 5280, section 4.1.2.5). */
+/** Encodes a time as UTCTime through 2049, and as GeneralizedTime from 2050 (RFC 5280, section 4.1.2.5). */
 export function time(unixMs: number): Buffer {
   const date = new Date(unixMs)
   const text = `${date.toISOString().replaceAll(/\D/g, '').slice(0, 14)}Z`
   return date.getUTCFullYear() < 2050 ? encode(0x17, Buffer.from(text.slice(2))) : encode(0x18, Buffer.from(text))
 }
 
+/** Encodes a tag, a length and the content. A length of 128 or more uses the long form. */
 function encode(tag: number, ...parts: readonly Buffer[]): Buffer {
   const content = Buffer.concat(parts)
   const length = digits(content.length, 256)
@@ -39,7 +40,7 @@ function encode(tag: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([Buffer.from(header), content])
 }
 
-/** Most significant first. */
+/** Returns the digits of `value` in the given base, most significant first. */
 function digits(value: number, base: number): readonly number[] {
   return value < base ? [value] : [...digits(Math.floor(value / base), base), value % base]
 }

@@ -1,4 +1,5 @@
-// Says in the log that a served certificate has expired or soon will. Each piece of news is told once.
+// Logs a warning, once, for each served certificate that has expired or expires within ten days. `createReporter` calls
+// it after each sync and metrics refresh.
 // Source of the ten days: ingress-nginx 1.15 controller.go, createServers.
 
 import type { Log } from '@kubewire/daemon-kit'
@@ -6,10 +7,12 @@ import type { CertificateFact } from '../metrics/metrics.ts'
 
 const soonMs = 10 * 24 * 60 * 60 * 1000
 
-/** Logs what is new. Unless `isPartial`, these are all certificates, and others are forgotten. */
+/**
+ * Logs the warnings that have not been logged yet. Unless `isPartial` is set, `certificates` is the complete list, and
+ * warnings about other certificates are forgotten.
+ */
 export type ExpiryReport = (certificates: readonly CertificateFact[], nowMs: number, isPartial?: boolean) => void
 
-/** Creates the report; nothing has been told yet. */
 export function createExpiryReport(log: Pick<Log, 'warn'>): ExpiryReport {
   let told = new Set<string>()
   return (certificates, nowMs, isPartial) => {

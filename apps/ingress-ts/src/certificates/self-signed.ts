@@ -1,12 +1,14 @@
-// Makes self-signed server certificates. The structure and the object identifiers are those of RFC 5280, section 4.
+// Creates self-signed X.509 server certificates, for nginx's default certificate and for the admission webhook. The
+// structure and the object identifiers follow RFC 5280, section 4.
 
 import { generateKeyPair, randomBytes, sign, X509Certificate } from 'node:crypto'
 import { promisify } from 'node:util'
 import * as der from './der.ts'
 
-/** What a certificate says. Times are Unix times. */
+/** The contents of the certificate. Times are in milliseconds since the Unix epoch. */
 export interface CertificateRequest {
   readonly subject: readonly { readonly name: 'commonName' | 'organizationName'; readonly value: string }[]
+  /** The DNS name for the subjectAltName extension. */
   readonly host: string
   readonly notBeforeMs: number
   readonly notAfterMs: number
@@ -26,7 +28,7 @@ const oids = {
 
 const oid = (name: keyof typeof oids): Buffer => der.objectIdentifier(oids[name])
 
-/** A certificate and its new RSA key, in PEM. */
+/** Generates an RSA key and a certificate signed with it, and returns both in PEM format. */
 export async function createSelfSigned(request: CertificateRequest): Promise<{ cert: string; key: string }> {
   const { publicKey, privateKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 })
   const version3 = der.explicit(0, der.integer(Buffer.of(2)))

@@ -1,8 +1,12 @@
-// Which certificates the admission webhook may serve, and the API server may be told to trust.
+// Validates the admission webhook's certificate, before the webhook reloads it or `ingress-ts webhook-certificate`
+// makes the API server trust it.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 
-/** The `caBundle` for the data of a Secret; `undefined` unless the API server would accept its certificate for the host. */
+/**
+ * Returns the webhook's `caBundle` for the data of a TLS Secret: `ca.crt`, or else `tls.crt`. Returns `undefined` if
+ * `tls.crt` is invalid, has expired or does not cover `host`.
+ */
 export function caBundleFor(
   data: { readonly [key: string]: string } | undefined,
   host: string,
@@ -18,7 +22,7 @@ export function caBundleFor(
   }
 }
 
-/** Throws unless the key is that of the certificate, as it is not while only one of two files has been renewed. */
+/** Throws if the key does not match the certificate, which happens while only one of the two files has been renewed. */
 export function checkPair({ cert, key }: { readonly cert: string; readonly key: string }): void {
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
     throw new Error('the key does not match the certificate')

@@ -1,5 +1,6 @@
-// `ingress-ts webhook-certificate`, which the chart's Jobs run: creates the admission webhook's Secret unless it exists, and
-// makes the API server trust it. A certificate made by the chart itself would change with every `helm template`.
+// The subcommand `ingress-ts webhook-certificate`, which the Helm chart runs in Jobs. It creates the admission
+// webhook's TLS Secret if that is missing, and sets `caBundle` in the ValidatingWebhookConfiguration. The chart cannot
+// generate the certificate itself, because it would change with every `helm template`.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -11,9 +12,9 @@ import { caBundleFor } from './trust.ts'
 const usage = 'usage: ingress-ts webhook-certificate --namespace NAME --secret NAME --service NAME [--webhook NAME]'
 
 const hourMs = 3_600_000
-/** Nothing renews it. The lifetime is that of ingress-nginx's. */
+/** The certificate is never renewed, so it is valid for 100 years, as in ingress-nginx. */
 const lifetimeMs = 100 * 365 * 24 * hourMs
-/** `kubectl apply` starts the Job before it has created the webhook. */
+/** How long to wait for the ValidatingWebhookConfiguration, which `kubectl apply` creates after the Job. */
 const webhookWaitSeconds = 60
 
 interface Secret {
@@ -24,7 +25,7 @@ interface WebhookConfiguration {
   readonly webhooks?: readonly { readonly name: string }[]
 }
 
-/** Returns the exit status. */
+/** Runs the subcommand and returns its exit status. */
 export async function runWebhookCertificate(argv: readonly string[]): Promise<number> {
   let cluster: Cluster | undefined
   try {
@@ -47,7 +48,10 @@ export async function runWebhookCertificate(argv: readonly string[]): Promise<nu
   }
 }
 
-/** Returns the certificate to trust, in base64. An existing one is never replaced, because running Pods serve it. */
+/**
+ * Creates the Secret if it is missing, and returns the base64 `caBundle` for it. An existing Secret is never replaced,
+ * because running Pods serve its certificate.
+ */
 async function ensureSecret(cluster: Cluster, namespace: string, name: string, host: string): Promise<string> {
   const secrets = `/api/v1/namespaces/${namespace}/secrets`
   const { cert, key } = await createSelfSigned({
@@ -69,6 +73,7 @@ async function ensureSecret(cluster: Cluster, namespace: string, name: string, h
   return caBundle
 }
 
+/** Sets `caBundle` on every webhook of the named ValidatingWebhookConfiguration. */
 async function trustCertificate(cluster: Cluster, name: string, caBundle: string): Promise<void> {
   const path = `/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/${name}`
   const { webhooks = [] } = await readWhenCreated(cluster, path)

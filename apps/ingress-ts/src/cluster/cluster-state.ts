@@ -1,5 +1,6 @@
-// The informers of the controller and the snapshot they make. Of Secrets only those are read that something refers to.
-// Source of the filters: ingress-nginx 1.15 store.go (Helm's objects are left out).
+// Starts the controller's informers, and combines their caches into one snapshot and one stream of changes. nginx-gen's
+// pipeline generates the nginx configuration from that snapshot. Secrets are read only if something references them.
+// The label selectors skip Helm's objects, as in ingress-nginx 1.15 store.go.
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { compressedList } from '@kubewire/daemon-kit/internal'
@@ -38,46 +39,52 @@ import { EMPTY, map, merge, mergeMap, type Observable, Subject } from 'rxjs'
 import type { GatewayObjects } from './gateway-objects.ts'
 import { createReferencedSecrets } from './referenced-secrets.ts'
 
-/** What is watched, and where. */
+/** The scope of the watches, and their callbacks. */
 export interface ClusterStateOptions {
   readonly cluster: Cluster
-  /** One namespace instead of all. */
+  /** The only namespace to watch, or `undefined` for all. */
   readonly namespace: string | undefined
-  /** Whether Namespaces are watched, for a selector. */
+  /** Whether to watch Namespace objects, which `--watch-namespace-selector` needs. */
   readonly watchesNamespaces: boolean
   readonly resyncPeriodMs: number
   readonly gateways?: GatewayObjects | undefined
   readonly onError: (error: WatchError) => void
-  /** Called when IngressClasses, forbidden at startup, have become readable. */
+  /** Called when RBAC starts to allow listing IngressClasses, after forbidding it at startup. */
   readonly onIngressClasses: () => void
 }
 
-/** An object that changed. With `previous`, only its status did. */
+/**
+ * Identifies a changed object. `previous` is set only for an update that cannot affect the nginx configuration, such as
+ * a status update.
+ */
 export interface StateChange extends Change {
   readonly previous?: KubeObject
 }
 
-/** The watched part of the cluster. */
+/** The cached state of the watched objects. */
 export interface ClusterState {
   readonly snapshot: () => ClusterSnapshot
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
-  /** Emits on every change of what is watched. */
+  /** Emits each change of a watched object. For an EndpointSlice, the key is that of its Service. */
   readonly changes$: Observable<StateChange>
-  /** Whether IngressClasses may be read; the original turns class support off when not. */
+  /** Whether IngressClasses could be listed at startup. If not, IngressClass support is off, as in ingress-nginx. */
   readonly hasIngressClasses: boolean
-  /** Version that the content of each store includes, by plural name of the resource. */
+  /** Returns the resource version of each cache, by plural resource name. */
   readonly seenVersions: () => { readonly [plural: string]: string }
-  /** Waits for what a translation has asked for the first time; whether it should ask again. */
+  /**
+   * Waits until newly referenced Secrets have been read. Resolves to true if there were any, in which case the caller
+   * should read the snapshot again.
+   */
   settle(): Promise<boolean>
-  /** Referenced Secrets that have not been read yet. */
+  /** Returns the referenced Secrets that have not been read yet. */
   unreadSecrets(): ReadonlySet<ObjectKey>
-  /** Forgets the Secrets that were not referenced at this call and the one before. */
+  /** Drops the cached Secrets that were unreferenced at both this call and the previous one. */
   sweep(isReferenced: (secret: ObjectKey) => boolean): void
   synced(): Promise<void>
   close(): Promise<void>
 }
 
-/** Starts the informers. */
+/** Starts the informers. Wait for `synced` before using the snapshot. */
 export async function createClusterState(options: ClusterStateOptions): Promise<ClusterState> {
   const { cluster, namespace, gateways } = options
   const factory = createInformerFactory(cluster, compressedList)
@@ -94,7 +101,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       : {}),
   }
   const secrets = createReferencedSecrets({ cluster, namespace, onError: options.onError })
-  // The lists are on their way while the question is answered.
+  // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
   const hasIngressClasses = await mayList(cluster, 3)
   const informers: typeof always & { ingressclasses?: Informer<IngressClass> } = { ...always }
@@ -108,7 +115,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   }
   const closing = new AbortController()
   if (hasIngressClasses) watchClasses()
-  // It rejects when the controller shuts down first.
+  // The promise rejects if the controller shuts down first, which is ignored.
   else
     void untilListable(cluster, closing.signal)
       .then(() => watchClasses().synced())
@@ -174,19 +181,20 @@ function serviceOf({ metadata }: EndpointSlice): ObjectKey {
   return objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? '')
 }
 
-// A slice that changed hands counts for both Services.
+// Returns a change for the slice's Service, or for both Services if the slice moved from one to another.
 function endpointChanges(event: InformerEvent<EndpointSlice>): readonly StateChange[] {
   const versions = [event.object, ...(event.type === 'updated' ? [event.previous] : [])]
   return [...new Set(versions.map(serviceOf))].map((key) => ({ kind: 'endpointSlices', key }))
 }
 
-// Items of a list have no kind, which Events need.
+// Items of a list response lack `apiVersion` and `kind`, which an Event needs to refer to the Ingress.
 const leanIngresses = transformed(
   Ingresses,
   (one): Ingress => ({ ...one, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )
 
-// COMPAT: only an answer Forbidden at start switches class support off (ingress-nginx 1.15 cmd/nginx/main.go).
+// Reports whether IngressClasses may be listed. COMPAT: only 403 Forbidden turns IngressClass support off; other errors
+// do not (ingress-nginx 1.15 cmd/nginx/main.go).
 async function mayList(cluster: Cluster, tries = 1): Promise<boolean> {
   try {
     await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
@@ -199,6 +207,7 @@ async function mayList(cluster: Cluster, tries = 1): Promise<boolean> {
   return mayList(cluster, tries - 1)
 }
 
+/** Polls with exponential back-off until IngressClasses may be listed. */
 async function untilListable(cluster: Cluster, signal: AbortSignal): Promise<void> {
   let delayMs = 1000
   do {

@@ -1,4 +1,6 @@
-// The informers of Gateway API. Its CRDs may be absent, older, or installed later; Ingresses are served regardless.
+// The informers for Gateway API, which `startWatching` starts with `--enable-gateway-api`. The CRDs may be missing, of
+// an older version, or installed later, so discovery repeats until all kinds are found. Ingresses are served in any
+// case.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import {
@@ -24,24 +26,24 @@ import { isStreamKind } from '@kubewire/kube-model/internal/gateway'
 import type { Change } from '@kubewire/nginx-gen/internal'
 import { firstValueFrom, type Observable, Subject } from 'rxjs'
 
-/** An object that changed. With `previous`, only its status did. */
+/** Identifies a changed object. `previous` is set only if the spec is unchanged, as in a status update. */
 type GatewayChange = Change & { readonly previous?: KubeObject }
 
 /** The watched Gateway API objects. */
 export interface GatewayObjects {
   readonly changes$: Observable<GatewayChange>
-  /** The kinds that exist, and with them the Namespaces, whose labels decide which routes attach. */
+  /** Returns the caches of the installed kinds, and of Namespaces, whose labels decide which routes may attach. */
   collections(): Partial<GatewaySnapshot>
-  /** The resource version of each watched kind, by its plural name, for `/syncz`. */
+  /** Returns the resource version of each watched kind, by plural name, for `/syncz`. */
   seenVersions(): { readonly [plural: string]: string }
-  /** Resolves when the objects are known, or known to be absent or forbidden. */
+  /** Resolves when the caches are synced, or the kinds have turned out to be missing or forbidden. */
   synced(): Promise<void>
   close(): Promise<void>
 }
 
 const discoveryIntervalMs = 5000
 
-/** Starts discovery, and an informer for each kind that it finds. */
+/** Starts API discovery, and an informer for each Gateway API kind that it finds. */
 export function watchGatewayObjects(cluster: Cluster, namespace: string | undefined, log: Log): GatewayObjects {
   const factory = createInformerFactory(cluster)
   const factories = [factory]
@@ -66,7 +68,8 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     const found = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !requested.has(kind))
     if (found.length === 0 || closing.signal.aborted) return
     for (const [kind] of found) requested.add(kind)
-    // A role from before stream routes does not allow reading them, and must keep the other kinds working.
+    // An older RBAC role may forbid reading TCP, UDP and TLS routes. Each of these kinds gets its own informer factory,
+    // so that it cannot block the others.
     const streams = found
       .filter(([kind]) => isStreamKind(kind))
       .map((kind) => {
@@ -86,7 +89,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   const watch = async (from: typeof factory, found: readonly (readonly [GatewayKind, string])[]): Promise<void> => {
     if (found.length === 0) return
     const informers = found.map(([kind, version]) => {
-      // Items of a list have no kind, which a status update needs.
+      // Items of a list response lack `apiVersion` and `kind`, which a status update needs.
       const resource = transformed(
         gatewayResource(kind, version),
         (one): GatewayRoute => ({ ...one, apiVersion: `${gatewayGroup}/${version}`, kind }),
@@ -94,7 +97,8 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       return [kind, from.informer(resource, namespace === undefined ? {} : { namespace })] as const
     })
     const namespaceInformer = from === factory ? factory.informer(Namespaces) : undefined
-    // All at once: a route must not be served before the BackendTLSPolicy of its backend is known.
+    // Publish the kinds only when all are synced: a route must not be served before the BackendTLSPolicy of its backend
+    // is known.
     await from.start().synced()
     if (namespaces === undefined)
       namespaceInformer?.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))

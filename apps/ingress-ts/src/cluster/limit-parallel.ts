@@ -1,14 +1,15 @@
-// Bounds how much is under way at once: the rest waits its turn, in order.
+// Concurrency limits for requests to the API server: Secret reads, Events and status writes. Tasks over the limit wait
+// in FIFO order.
 
-/** Runs a task once there is room for it. */
+/** Runs a task as soon as a slot is free. */
 export type ParallelLimit = <T>(task: () => Promise<T>) => Promise<T>
 
-/** Lets at most `most` tasks run at a time. */
+/** Creates a limit of `most` concurrent tasks. */
 export function limitParallel(most: number): ParallelLimit {
   const waiting: (() => void)[] = []
   let running = 0
   return async (task) => {
-    // Whoever ends hands over its place, so that nobody overtakes.
+    // A finishing task passes its slot directly to the first waiting one, so a new task cannot jump the queue.
     if (running >= most) await new Promise<void>((resolve) => waiting.push(resolve))
     else running++
     try {
@@ -21,10 +22,13 @@ export function limitParallel(most: number): ParallelLimit {
   }
 }
 
-/** Runs a task of a namespace once there is room for it. */
+/** Runs a task as soon as both its namespace and the overall limit have a free slot. */
 export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => Promise<T>
 
-/** Lets at most `most` tasks run at a time, and `mostEach` of one namespace, so none waits behind another's backlog. */
+/**
+ * Creates a limit of `most` concurrent tasks in total and `mostEach` per namespace, so that one namespace's backlog
+ * cannot delay the others.
+ */
 export function limitByNamespace(mostEach: number, most: number): NamespaceLimit {
   const all = limitParallel(most)
   const lanes = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()

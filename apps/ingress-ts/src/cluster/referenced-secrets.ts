@@ -1,7 +1,9 @@
-// The Secrets that something refers to, and no others. A Secret is read by its name when a translation first asks for it
-// and again when it changes. Changes are noticed by a watch of metadata alone; where even that is forbidden, each Secret is
-// watched by its name, which RBAC can allow one by one (`resourceNames`). Roles of ingress-nginx let a controller list
-// Secrets and not get them: there each is listed by its name.
+// A cache of only those Secrets that the configuration references, used by `createClusterState`. A Secret is fetched by
+// name when it is first looked up, and again when it changes.
+//
+// Changes are detected by a metadata-only watch of all Secrets. If RBAC forbids that, each Secret is watched by name,
+// which `resourceNames` can allow. The roles of ingress-nginx allow `list` but not `get` on Secrets, so a forbidden GET
+// falls back to a list with a field selector on the name.
 
 import { type Cluster, createInformer, type Informer, resourcePath, type WatchError } from '@kubewire/informer'
 import { Secrets } from '@kubewire/informer/resources'
@@ -11,30 +13,30 @@ import { limitByNamespace } from './limit-parallel.ts'
 import { type SecretMetadata, watchSecretMetadata } from './secret-metadata.ts'
 import { countsAsMissing, type FailedReading } from './unreadable-secret.ts'
 
-/** What is watched, and where. */
 export interface ReferencedSecretsOptions {
   readonly cluster: Cluster
-  /** One namespace instead of all. */
+  /** The only namespace to read Secrets from, or `undefined` for all. */
   readonly namespace: string | undefined
   readonly onError: (error: WatchError) => void
 }
 
-/** Secrets by reference: to ask for one is to refer to it. */
+/** The cache of referenced Secrets. */
 export interface ReferencedSecrets {
+  /** The first `get` of a Secret returns `undefined` and starts fetching it. */
   readonly collection: ObjectCollection<Secret>
-  /** Emits each referenced Secret that was read for the first time, or has changed. */
+  /** Emits the key of a referenced Secret when it has been read for the first time, or has changed. */
   readonly changes$: Observable<ObjectKey>
   /**
-   * Waits for what was asked for the first time since the last call.
+   * Waits up to two seconds for the Secrets that were first looked up since the last call.
    *
-   * @returns whether there was something to wait for, so that whoever asked should ask again
+   * @returns true if there were any, in which case the caller should repeat its lookups
    */
   settle(): Promise<boolean>
-  /** Referenced Secrets that have not been read yet; they are not known to be missing. */
+  /** Returns the referenced Secrets that have not been read yet, and so must not be treated as missing. */
   unread(): ReadonlySet<ObjectKey>
-  /** Forgets the Secrets that were not referenced at this call and the one before. */
+  /** Drops the Secrets that were unreferenced at both this call and the previous one. */
   sweep(isReferenced: (secret: ObjectKey) => boolean): void
-  /** Version of the resource that the contents reflect. */
+  /** Returns the resource version that the cache reflects. It does not advance while a read is in flight. */
   seenVersion(): string
   synced(): Promise<void>
   close(): Promise<void>
@@ -44,20 +46,20 @@ interface Entry {
   readonly namespace: string
   readonly name: string
   secret: Secret | undefined
-  /** Number of the reading under way that counts. */
+  /** The sequence number of the latest read. The results of earlier reads are discarded. */
   reading: number
-  /** Sweeps since it was last referenced. */
+  /** The number of sweeps since the Secret was last referenced. */
   idle: number
   watch: Informer<Secret> | undefined
 }
 
-// A first reading that takes longer is not waited for: the rest of the cluster goes on changing.
+// `settle` waits no longer than this, so that a slow read does not hold back other changes.
 const settleLimitMs = 2000
 const mostRetryMs = 30_000
-/** Readings at a time: thousands at a start would take the API server's attention from everybody else. */
+/** The limit on concurrent reads, so that thousands of them at startup do not overload the API server. */
 const mostParallel = 16
 
-/** Starts the watch of metadata. */
+/** Creates an empty cache and starts the metadata watch. */
 export function createReferencedSecrets(options: ReferencedSecretsOptions): ReferencedSecrets {
   const reader = new SecretReader(options)
   return {
@@ -80,7 +82,7 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
   }
 }
 
-/** Reads, reads again and forgets. */
+/** The implementation of `ReferencedSecrets`. */
 class SecretReader {
   readonly entries = new Map<ObjectKey, Entry>()
   readonly changes = new Subject<ObjectKey>()
@@ -88,11 +90,12 @@ class SecretReader {
   readonly unread = new Set<ObjectKey>()
   readonly #metadata: SecretMetadata
   readonly #timers = new Set<NodeJS.Timeout>()
+  /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
   readonly #left: Promise<void>
   readonly #limit = limitByNamespace(mostParallel / 2, mostParallel)
-  /** Namespaces where Secrets may be listed and not got. */
+  /** The namespaces where RBAC allows `list` but not `get` on Secrets. */
   readonly #listed = new Set<string>()
-  /** The first readings that nothing has waited for yet. */
+  /** The first reads that no `settle` call has waited for yet. */
   #first: Promise<void>[] = []
   #leaveList = (): void => {}
   #isByName = false
@@ -112,6 +115,7 @@ class SecretReader {
     })
   }
 
+  /** Returns the cached Secret, and starts fetching it if this is its first lookup. */
   ask(name: string, namespace: string): Secret | undefined {
     const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
     if (name === '' || !isWatched) return undefined
@@ -168,7 +172,7 @@ class SecretReader {
       void entry.watch?.close()
       entry.watch = undefined
       if (isByName) this.#watch(entry)
-      // A deletion may fall between the two kinds of watch.
+      // Read again, because a deletion may have been missed while switching between the two kinds of watch.
       void this.#read(entry, 0)
     }
   }
@@ -197,6 +201,7 @@ class SecretReader {
     if (isNew || isFirst) this.changes.next(objectKey(entry.namespace, entry.name))
   }
 
+  /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
   async #read(entry: Entry, failures: number): Promise<void> {
     const { onError } = this.#options
     const reading = ++entry.reading
@@ -231,7 +236,10 @@ class SecretReader {
     return store.get(name, namespace) ? 'present' : 'absent'
   }
 
-  /** The Secret of an entry; `undefined` when a list does not hold it, rejects with a 404 when it is got by its name. */
+  /**
+   * Fetches a Secret with GET, or with a list if GET is forbidden. For a missing Secret, GET rejects with a 404 and the
+   * list gives `undefined`.
+   */
   async #fetch({ namespace, name }: Entry): Promise<Secret | undefined> {
     const { cluster } = this.#options
     if (!this.#listed.has(namespace)) {

@@ -1,9 +1,13 @@
-// Name servers of the host, for names that nginx itself looks up (auth-url, mirror-target). Without them such a name is an
-// error at each request. Source: resolv.conf(5); ingress-nginx 1.15 internal/net/dns.
+// Reads the name servers from resolv.conf for nginx's `resolver` directive. nginx needs one for host names that it
+// looks up at request time (`auth-url`, `mirror-target`); without it, every such request fails.
+// Source: resolv.conf(5); ingress-nginx 1.15 internal/net/dns.
 
 import { parseIp } from '@kubewire/kube-model'
 
-/** Addresses of the `nameserver` lines as nginx's `resolver` takes them; those with a zone cannot be written there. */
+/**
+ * Returns the distinct `nameserver` addresses, with IPv6 in brackets. Addresses with a zone (`fe80::1%eth0`) are
+ * skipped, because nginx does not accept them.
+ */
 export function resolversOf(resolvConf: string): readonly string[] {
   const addresses = resolvConf.split('\n').flatMap((line) => {
     const address = /^\s*nameserver\s+(\S+)/.exec(line)?.[1]

@@ -1,32 +1,33 @@
-// The watch on the metadata of all Secrets. RBAC may forbid it for good, and an API server that is starting forbids
-// everything for a moment, so a 403 is never final.
+// A metadata-only watch of all Secrets, from which the Secret cache (referenced-secrets.ts) learns what to fetch again.
+// A 403 is always retried: RBAC may forbid the watch permanently, but an API server that is starting also forbids
+// everything for a moment.
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, type Informer, type WatchError } from '@kubewire/informer'
 import { Secrets } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** What the watch reports to. */
+/** The scope of the watch, and its callbacks. */
 export interface SecretMetadataOptions {
   readonly cluster: Cluster
   readonly namespace: string | undefined
   readonly onError: (error: WatchError) => void
   readonly onEvent: (object: KubeObject) => void
-  /** Called when the watch starts to work, and when it is found to be forbidden. */
+  /** Called with true when the watch has synced, and with false when it is found to be forbidden. */
   readonly onAccess: (isAllowed: boolean) => void
 }
 
-/** The running watch. */
+/** The running watch. `informer` is replaced each time a forbidden watch is retried. */
 export interface SecretMetadata {
   readonly informer: Informer<KubeObject>
   close(): Promise<void>
 }
 
-/** Consecutive 403s after which a watch that has worked counts as forbidden. */
+/** After this many 403s in a row, a watch that had already synced counts as forbidden. */
 const patience = 4
 const longestRetryMs = 60_000
 
-/** Starts the watch. */
+/** Starts the watch. While it is forbidden, it is restarted with exponential back-off. */
 export function watchSecretMetadata({
   cluster,
   namespace,
@@ -61,7 +62,7 @@ export function watchSecretMetadata({
     })
     next.events$.subscribe(({ object }) => onEvent(object))
     next.start()
-    // It rejects when the informer is closed.
+    // The promise rejects if the informer is closed first, which is ignored.
     next.synced().then(
       () => onAccess(true),
       () => {},

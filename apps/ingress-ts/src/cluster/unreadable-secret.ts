@@ -1,14 +1,19 @@
-// When a Secret that cannot be read counts as missing. Until then its hosts wait, and a new Pod is not ready.
+// Decides when the Secret cache (referenced-secrets.ts) treats a Secret that it cannot read as missing. Until then, the
+// hosts that use the Secret wait for it, and a new controller Pod is not ready.
 
-/** A reading that has failed. */
+/** A failed attempt to read a Secret. */
 export interface FailedReading {
+  /** The HTTP status, if the API server responded. */
   readonly status: number | undefined
   readonly earlierFailures: number
-  /** What the list of all Secrets says about it. */
+  /** Whether the metadata watch of all Secrets has this one, has not synced yet (`pending`), or is forbidden. */
   readonly listing: 'present' | 'absent' | 'pending' | 'forbidden'
 }
 
-/** A Secret that RBAC keeps hiding, or whose name is invalid, must not keep the controller from starting. */
+/**
+ * Reports whether to treat the Secret as missing. If the metadata watch is forbidden, that takes three failures, the
+ * last a 400, 403 or 422: a Secret that RBAC hides, or whose name is invalid, must not block startup.
+ */
 export function countsAsMissing({ status = 0, earlierFailures, listing }: FailedReading): boolean {
   return listing === 'forbidden' ? [400, 403, 422].includes(status) && earlierFailures >= 2 : listing === 'absent'
 }

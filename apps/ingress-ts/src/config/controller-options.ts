@@ -1,4 +1,5 @@
-// Flags → what the library and the parts of this daemon take.
+// Derives the options of nginx-gen and of the request metrics from the command-line flags and from this machine (CPUs,
+// limits, addresses, nginx modules). Used at startup.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -26,7 +27,7 @@ import { installedModules } from '../nginx/installed-modules.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { linkStandardOutput } from '../nginx/standard-output.ts'
 
-/** Flags that decide about the configuration. */
+/** Returns the options that nginx-gen generates the configuration with. */
 export function controllerOptions(
   flags: IngressFlags,
   hasIngressClasses: boolean,
@@ -40,7 +41,7 @@ export function controllerOptions(
     zone,
     routeData: true,
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
-    // Not `availableParallelism`, which from Node 22 on has already rounded the quota down.
+    // `availableParallelism` is avoided, because from Node 22 on it rounds the CPU quota down.
     cpus: grantedCpus(readCpuQuota(), allowedCpus(readText('/proc/self/status')) ?? cpus().length),
     host: {
       addresses: Object.values(networkInterfaces()).flatMap((list = []) =>
@@ -57,19 +58,21 @@ export function controllerOptions(
   }
 }
 
-/** Hard limit of open files. */
+/** Returns the hard limit on open files from the text of `/proc/PID/limits`. */
 function openFilesOf(limits: string): number | undefined {
   const [, hard] = /^Max open files +\d+ +(\d+)/m.exec(limits) ?? []
   return hard === undefined ? undefined : Number(hard)
 }
 
-/** Quota and period of the control group, as version 2 writes them. */
+/** Returns the cgroup's CPU quota and period in the format of cgroup v2's `cpu.max`, also under cgroup v1. */
 function readCpuQuota(): string {
   const [quota, period] = ['quota', 'period'].map((name) => readText(`/sys/fs/cgroup/cpu/cpu.cfs_${name}_us`).trim())
   return readText('/sys/fs/cgroup/cpu.max') || `${quota} ${period}`
 }
 
-/** Paths of the run directory as the configuration names them. */
+/**
+ * Returns the paths and other host-specific values that appear in nginx.conf. Also creates the link to standard output.
+ */
 export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: string): Partial<ConfigPaths> {
   const stdout = linkStandardOutput(files.runDir)
   return {
@@ -80,7 +83,8 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
     tempDir: files.tempDir,
     streamDir: files.streamDir,
     stdout,
-    // COMPAT: a volume at /var/log/nginx hides the links of the ingress-nginx image, so a sidecar can read files there.
+    // COMPAT: in the ingress-nginx image, the files in /var/log/nginx are links to stdout and stderr. A volume mounted
+    // there hides the links, so nginx writes real files that a sidecar can read.
     ...(readText('/proc/self/mountinfo').includes(' /var/log/nginx ') ? {} : { accessLog: stdout, errorLog: 'stderr' }),
     resolvers: resolversOf(readText('/etc/resolv.conf')),
     user: process.getuid?.() === 0 ? flags['nginx-user'] : undefined,
@@ -88,7 +92,7 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
   }
 }
 
-/** The request metrics of the flags, `undefined` while metrics are off. */
+/** Registers the request metrics as the flags specify. Returns `undefined` without `--enable-metrics`. */
 export function requestMetricsOf(
   flags: IngressFlags,
   metrics: Metrics,
@@ -107,10 +111,10 @@ export function requestMetricsOf(
   })
 }
 
-/** Where bodies should be buffered; `undefined` for the run directory. */
+/** Returns the preferred directory for buffered bodies, or `undefined` to use the run directory. */
 export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): string | undefined {
   const runDir = flags['run-directory']
-  // nginx refuses a reload that moves a cache.
+  // Keep the directory of an nginx that is being taken over, because nginx rejects a reload that moves a cache.
   if (isTakeover && readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))) return undefined
   return (
     flags['temp-directory'] ||

@@ -1,5 +1,5 @@
-// The module of `--extension`: loaded at the start, where a broken one ends it, and again on every change of the file,
-// where a broken one is named and the one in force stays.
+// Loads the ES module of `--extension`, and reloads it when the file changes. A module that fails to load is fatal at
+// startup (start-extension.ts). Later, the failure is logged and the previous version stays active.
 
 import { pathToFileURL } from 'node:url'
 import { type Log, watchFile } from '@kubewire/daemon-kit'
@@ -7,9 +7,9 @@ import { createExtension } from '@kubewire/nginx-gen'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
 
 /**
- * Loads an extension. `version` tells one content of the file from another, since Node keeps every module it loaded.
+ * Imports an extension. `version` must differ for each load of the file, because Node caches modules by URL.
  *
- * @throws Error when the module does not load or makes no extension
+ * @throws Error if the module does not load, or its default export is not a valid extension
  */
 export async function loadExtension(file: string, version: number): Promise<NamedExtension> {
   const url = pathToFileURL(file)
@@ -18,7 +18,7 @@ export async function loadExtension(file: string, version: number): Promise<Name
   return { ...createExtension(module.default), file }
 }
 
-/** Follows the file; the subscription ends it. */
+/** Watches the file, and calls `onChange` with each new version that loads. */
 export function followExtension(
   file: string,
   onChange: (extension: NamedExtension) => void,
@@ -27,6 +27,7 @@ export function followExtension(
   let version = 0
   const subscription = watchFile(file).subscribe((state) => {
     version++
+    // The first event is the file's initial state, which the caller has already loaded.
     if (version === 1) return
     if (state.kind === 'missing') {
       log.error('the extension file is missing, keeping the previous version', { file })

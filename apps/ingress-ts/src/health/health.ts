@@ -1,11 +1,12 @@
-// The health port: liveness, metrics, and how far the controller has come.
+// The HTTP server on `--healthz-port`, which `serve` starts. It serves the health check, `/metrics`, `/syncz` (sync
+// progress) and `/build`.
 
 import { type EndpointHandler, type Endpoints, type Log, type Metrics, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DataPush } from '../nginx/data-push.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 import type { StreamSync } from '../sync/stream-sync.ts'
 
-/** What the routes tell. */
+/** The listen address, and the sources of the responses. */
 export interface HealthParts {
   readonly address: string
   readonly port: number
@@ -16,12 +17,13 @@ export interface HealthParts {
   readonly push: DataPush
   readonly streams: Pick<StreamSync, 'whyNotServing'>
   readonly isShuttingDown: () => boolean
-  /** Shown at `/syncz`: resource versions that the running nginx reflects, numbers of syncs and reloads. */
+  /**
+   * Returns the body of `/syncz`: the resource versions that nginx has applied, and the numbers of syncs and reloads.
+   */
   readonly progress: () => unknown
   readonly log: Log
 }
 
-/** Starts listening. */
 export function serveHealth(parts: HealthParts): Promise<Endpoints> {
   const { metrics } = parts
   const health: EndpointHandler = async () => {
@@ -46,8 +48,11 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
   })
 }
 
-// COMPAT: healthy means not shutting down, nginx alive, and backends pushed at least once (ingress-nginx 1.15 checker.go).
-// It also needs a free connection, without which nginx answers every request with 500, and the nginx for streams.
+// Returns the reason why the health check fails, or `undefined` if it passes.
+//
+// COMPAT: healthy means that the controller is not shutting down, nginx is running, and the backends have been pushed
+// at least once (ingress-nginx 1.15 checker.go). In addition, nginx must have a free connection, or it would answer
+// every request with 500, and the TCP/UDP nginx must be serving if it is needed.
 export async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'

@@ -1,23 +1,24 @@
-// nginx keeps its connection gauges in shared memory, where a worker that crashes leaves its connections for good. The kernel
-// knows how many there really are, so the difference is measured after a crash, and taken off from then on.
+// Corrects nginx's connection gauges after a worker crash, for nginx-metrics.ts. nginx keeps the gauges in shared
+// memory, and never subtracts the connections of a crashed worker. So after a crash the gauges are compared with the
+// kernel's socket tables, and the difference is subtracted from then on.
 
 import { readText } from '@kubewire/daemon-kit/internal'
 import { listensOf } from '../nginx/busy-ports.ts'
 
-/** The gauges of nginx's status page. */
+/** The connection gauges of nginx's `stub_status` page. */
 export type Gauges = Readonly<Record<'active' | 'reading' | 'writing' | 'waiting', number>>
 
-/** The correction for one nginx. */
+/** The correction for one nginx instance. */
 export interface LeakCorrection {
-  /** To be called after a crash. The next `apply` measures. */
+  /** Makes the next `apply` measure the leak. Call it after a worker has crashed. */
   measureAgain(): void
-  /** The gauges that this master has just given, without what has leaked. */
+  /** Returns the gauges that this master process has just reported, minus the leaked connections. */
   apply(gauges: Gauges, masterPid: number | undefined): Gauges
 }
 
 const nothing: Gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
 
-/** Creates it for the nginx with this configuration. */
+/** Creates the correction for the nginx that runs `configFile`, whose `listen` directives identify its sockets. */
 export function createLeakCorrection(configFile: string, read: (path: string) => string = readText): LeakCorrection {
   let leaked = nothing
   let measuredMaster: number | undefined
@@ -28,7 +29,7 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
     },
     apply: (gauges, masterPid) => {
       if (isDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
-      // Another master has new shared memory.
+      // A new master process has fresh shared memory, so nothing has leaked.
       else if (masterPid !== measuredMaster) leaked = nothing
       isDue = false
       measuredMaster = masterPid
@@ -38,7 +39,11 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
   }
 }
 
-/** The kernel does not know the states, so each is taken to have lost its share. The status request itself is writing. */
+/**
+ * Returns the leak of each gauge, given the `real` number of connections. The kernel does not know nginx's connection
+ * states, so the leak is split proportionally. The status request itself is one active, writing connection, and is
+ * excluded.
+ */
 function leakedShare(gauges: Gauges, real: number): Gauges {
   const others = gauges.active - 1
   const active = others - real
@@ -52,9 +57,10 @@ function leakedShare(gauges: Gauges, real: number): Gauges {
   }
 }
 
+/** Socket states as /proc/net/tcp and /proc/net/udp print them. */
 const [established, listening] = ['01', '0A']
 
-/** The clients of an nginx with this configuration. Source: proc_net(5). */
+/** Counts the client connections and UDP sessions of the nginx with this configuration. Source: proc_net(5). */
 function countConnections(config: string, read: (path: string) => string): number {
   const listens = listensOf(config)
   const socketsOf = (protocol: string): readonly string[][] =>
@@ -62,12 +68,13 @@ function countConnections(config: string, read: (path: string) => string): numbe
       .split('\n')
       .map((line) => line.trim().split(/\s+/))
   const ports = new Set(listens.map(({ port }) => port))
-  // A connection that nobody has accepted, or that was closed, has no inode.
+  // A connection has inode 0 before it is accepted and after it is closed.
   const accepted = socketsOf('tcp').filter(([, local = '', , state, , , , , , inode]) => {
     const port = Number.parseInt(local.split(':')[1] ?? '', 16)
     return ports.has(`TCP ${port}`) && state !== listening && inode !== '0'
   })
-  // UDP clients share a socket, but each session has a connected one for its backend. The script's DNS server is on loopback.
+  // UDP clients share one socket, but each session has a connected socket to its backend. A UDP listener on loopback is
+  // the njs script's internal DNS server, and is ignored.
   const hasUdp = listens.some(({ port, host }) => port.startsWith('UDP') && host !== '127.0.0.1')
   const sessions = hasUdp ? socketsOf('udp').filter(([, , , state]) => state === established) : []
   return accepted.length + sessions.length

@@ -1,5 +1,6 @@
-// The controller's own metrics: names, types and labels of ingress-nginx 1.15.1 (internal/ingress/metric/collectors).
-// Metrics of requests and of the nginx process have files of their own.
+// The Prometheus metrics of the controller itself: reloads, admission, leadership, certificates. Names, types and
+// labels follow ingress-nginx 1.15.1 (internal/ingress/metric/collectors). `createBase` registers them. See
+// request-metrics.ts for the metrics of requests, and nginx-metrics.ts for those of the nginx processes.
 
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
@@ -8,47 +9,53 @@ import type { ReloadCause } from '@kubewire/nginx-gen/internal'
 type Gauge = ReturnType<Metrics['gauge']>
 type Counter = ReturnType<Metrics['counter']>
 
+/** The two nginx instances: the one for HTTP, and the one for TCP and UDP. */
 type Nginx = 'http' | 'streams'
 
-/** The labels that every series carries. */
+/** The labels that identify this controller. */
 export interface ControllerLabels {
   readonly controller_namespace: string
   readonly controller_class: string
   readonly controller_pod: string
 }
 
-/** Values the controller reports. */
+/** The functions that update the controller's metrics. */
 export interface ControllerMetrics {
   reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][], nginx?: Nginx): void
-  /** The replaced workers that run, and those that were stopped just now. */
+  /** Records how many workers of earlier configurations still run, and how many have just been stopped. */
   oldWorkers(running: number, stopped: number): void
-  /** What was wanted is in force, also where that took no reload. */
+  /** Records that the desired configuration is active, whether or not that took a reload. */
   accepted(nginx?: Nginx): void
   configHash(hash: number): void
-  /** The result of pushing one kind of data to nginx. */
+  /** Records the result of pushing one kind of dynamic data to nginx. */
   pushed(kind: string, isAccepted: boolean): void
-  /** The ConfigMap keys whose values are not applied. */
+  /** Sets the ConfigMap keys whose values are not applied. */
   rejectedSettings(keys: readonly string[]): void
   admission(outcome: 'success' | 'error', namespace: string, ingress: string, cost: AdmissionCost): void
-  /** Removes the webhook's counters of Ingresses that were checked a while ago and are not served. */
+  /**
+   * Removes the webhook's counters for Ingresses that are not served and were last checked five minutes ago or more.
+   */
   forgetChecks(isServed: (key: ObjectKey) => boolean): void
   isLeader(name: string, isLeader: boolean): void
-  /** The list is made when somebody asks for the metrics: with thousands of Ingresses that costs more than a change. */
+  /**
+   * Sets `orphan_ingress`. `list` is called at the next scrape, because with thousands of Ingresses it costs more than
+   * applying a change.
+   */
   orphans(list: () => readonly Orphan[]): void
   certificates(list: readonly CertificateFact[]): void
   quarantined(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
 }
 
-/** What an answer of the webhook took. */
+/** The cost of one admission request. */
 export interface AdmissionCost {
-  /** Ingresses that were looked at together with the new one. */
+  /** The number of Ingresses that the new one was checked against. */
   readonly ingresses: number
   readonly checkSeconds: number
   readonly totalSeconds: number
   readonly configBytes: number
 }
 
-/** A path of an Ingress whose Service or endpoints are missing. */
+/** One series of `orphan_ingress`: whether a path of the Ingress lacks its Service, or lacks endpoints. */
 export interface Orphan {
   readonly namespace: string
   readonly ingress: string
@@ -56,7 +63,7 @@ export interface Orphan {
   readonly isOrphan: boolean
 }
 
-/** What is told about a served certificate. */
+/** The details of one host's certificate that appear in metrics and logs. */
 export interface CertificateFact {
   readonly host: string
   readonly namespace: string
@@ -70,11 +77,10 @@ export interface CertificateFact {
 }
 
 const prefix = 'nginx_ingress_controller_'
-/** Long enough for a scrape to see that the webhook rejected an Ingress. */
+/** How long the webhook's counters are kept for an Ingress that is not served, so that a scrape sees its rejection. */
 const keepChecksMs = 300_000
 const common = ['controller_namespace', 'controller_class', 'controller_pod'] as const
 
-/** Registers the metrics. */
 export function createControllerMetrics(
   metrics: Metrics,
   labels: ControllerLabels,
@@ -98,7 +104,8 @@ export function createControllerMetrics(
     'ConfigMap keys whose value is invalid or rejected by nginx.',
     [...common, 'key'],
   )
-  // What one nginx accepts must not hide that the other fails.
+  // `config_last_reload_successful` is 1 only if both nginx instances are up to date, so that one's success cannot hide
+  // the other's failure.
   const isCurrent = { http: true, streams: true }
   const setCurrent = (nginx: Nginx, isAccepted: boolean): void => {
     isCurrent[nginx] = isAccepted
@@ -132,7 +139,7 @@ export function createControllerMetrics(
     admission: (outcome, namespace, ingress, { ingresses, checkSeconds, totalSeconds, configBytes }) => {
       checkedMs.set(objectKey(namespace, ingress), systemClock.nowMs())
       checks[outcome].inc({ ...labels, namespace, ingress })
-      // Nothing is given to nginx (CVE-2025-1974): to test and to render is one thing.
+      // The webhook never runs `nginx -t` (CVE-2025-1974), so the "tested" and "render" metrics have the same values.
       cost.testedIngresses.set({ ...labels }, ingresses)
       cost.renderedIngresses.set({ ...labels }, ingresses)
       cost.testedSeconds.set({ ...labels }, checkSeconds)
@@ -168,7 +175,7 @@ function namesOf({ host, namespace, secretName, identifier }: CertificateFact, c
 
 type Labels = { readonly [name: string]: string }
 
-/** Replaces all series of a gauge: the list is made when the metrics are asked for the next time. */
+/** Replaces all series of a gauge. `list` is not called until the next scrape. */
 type WholeGauge = (list: () => readonly { readonly labels: Labels; readonly value: number }[]) => void
 
 function wholeGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): WholeGauge {
@@ -189,7 +196,7 @@ function wholeGauge(metrics: Metrics, name: string, help: string, labelNames: re
   }
 }
 
-/** Names, help texts and labels. */
+/** Registers the metrics with their names, help texts and labels. */
 function registerSeries(metrics: Metrics) {
   const gauge = (name: string, help: string, more: readonly string[] = []): Gauge =>
     metrics.gauge({ name: prefix + name, help, labelNames: [...common, ...more] })
@@ -274,7 +281,7 @@ function registerSeries(metrics: Metrics) {
   }
 }
 
-/** What answers of the webhook take. */
+/** Registers the gauges for the cost of the latest admission request. */
 function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: string) => Gauge) {
   return {
     testedIngresses: gauge(
@@ -294,7 +301,7 @@ function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: str
       'admission_roundtrip_duration',
       'The complete duration of the admission controller at the time to process a new event',
     ),
-    // The name without the prefix is not one of ingress-nginx, but it is released.
+    // ingress-nginx has only the prefixed name. The name without the prefix is kept because ingress-ts has released it.
     configSizes: [prefix, ''].map((start) =>
       metrics.gauge({
         name: `${start}admission_config_size`,
