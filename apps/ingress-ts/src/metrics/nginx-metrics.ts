@@ -1,4 +1,5 @@
-// Metrics of the nginx processes, summed up: their status pages and /proc, read when somebody asks.
+// The `nginx_process_*` metrics, summed over the HTTP nginx and the TCP/UDP nginx. They are read at each scrape, from
+// nginx's `stub_status` page and from /proc. `startSessions` registers them.
 // Source of names: ingress-nginx 1.15.1 internal/ingress/metric/collectors/nginx_status.go and process.go.
 
 import { readdirSync } from 'node:fs'
@@ -7,11 +8,12 @@ import { readText } from '@kubewire/daemon-kit/internal'
 import type { LeakCorrection } from './leaked-connections.ts'
 import type { ControllerLabels } from './metrics.ts'
 
-/** Where the values of one nginx come from. */
+/** The sources of the metrics of one nginx instance. */
 export interface NginxSources {
-  /** Text of the status page; rejects while nginx is not there. */
+  /** Returns the text of the status page. If nginx is not running, it rejects or returns an empty string. */
   readonly status: () => Promise<string>
   readonly masterPid: () => number | undefined
+  /** Subtracts the connections of crashed workers from the gauges. */
   readonly leak?: LeakCorrection
 }
 
@@ -97,7 +99,10 @@ function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sour
   const count = gauge('num_procs', 'number of processes')
 }
 
-/** Metrics of one source are asked for together, and each is told before it speaks. */
+/**
+ * Makes concurrent calls share one run of `read`. A scrape calls `collect` on every metric at once, and the source
+ * should be read only once.
+ */
 function atOnce(read: () => Promise<void>): () => Promise<void> {
   let reading: Promise<void> | undefined
   return () => {
@@ -108,7 +113,10 @@ function atOnce(read: () => Promise<void>): () => Promise<void> {
   }
 }
 
-/** Creates the function that adds up one status of each nginx. Its counters keep growing when one of them ends or restarts. */
+/**
+ * Creates a function that sums the status pages of the nginx instances, which must be passed in a fixed order. The
+ * summed counters never decrease, even if an instance exits or restarts.
+ */
 export function createStatusSum(): (statuses: readonly (Status | undefined)[]) => Status | undefined {
   const totals = { accepted: 0, handled: 0, requests: 0 }
   const last: (Status | undefined)[] = []
@@ -127,7 +135,7 @@ export function createStatusSum(): (statuses: readonly (Status | undefined)[]) =
   }
 }
 
-/** Numbers of nginx's status page; `undefined` for another text. */
+/** Parses nginx's `stub_status` page. Returns `undefined` for any other text. */
 export function readStatus(text: string): Status | undefined {
   const numbers =
     /Active connections: (\d+)[\s\S]*?requests\s+(\d+) (\d+) (\d+)\s+Reading: (\d+) Writing: (\d+) Waiting: (\d+)/.exec(
@@ -157,7 +165,7 @@ interface ProcessFacts {
 const ticksPerSecond = 100
 const pageBytes = 4096
 
-// The masters and their children, from /proc (proc(5): stat, io).
+// Sums the resource usage of the master processes and their children, from /proc (proc(5): stat, io).
 function processFacts(masters: readonly number[]): ProcessFacts {
   const stats = masters.length === 0 ? [] : familyOf(masters)
   const sum = (read: (one: ProcessStat) => number): number => stats.reduce((total, one) => total + read(one), 0)

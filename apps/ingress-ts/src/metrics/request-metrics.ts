@@ -1,4 +1,5 @@
-// Metrics of requests: batches of the Lua side, one JSON array a line over a unix socket, become counters and histograms.
+// The request counters and histograms. The Lua code in nginx sends batches of finished requests over a Unix socket, and
+// `serveBatches` passes each batch to this file.
 // Source of names and labels: ingress-nginx 1.15.1 internal/ingress/metric/collectors/socket.go.
 
 import type { Metrics } from '@kubewire/daemon-kit'
@@ -6,32 +7,43 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerLabels } from './metrics.ts'
 import { type Column, createSeriesTable, type SeriesLabels } from './series-table.ts'
 
-/** How requests are counted; the flags of that name. */
+/** The settings of the request metrics. `requestMetricsOf` fills them from the flags. */
 export interface RequestMetricsOptions {
   readonly labels: ControllerLabels
+  /** Whether series have a `host` label. */
   readonly perHost: boolean
+  /** Whether to count requests for hosts that no Ingress or route defines. */
   readonly perUndefinedHost: boolean
+  /** Whether the `status` label is a class such as `2xx` instead of a code. */
   readonly statusClasses: boolean
-  /** Names without prefix that are left out. */
+  /** The names of the metrics to omit, with or without the prefix. */
   readonly excluded: readonly string[]
   readonly timeBuckets: readonly number[]
   readonly lengthBuckets: readonly number[]
   readonly sizeBuckets: readonly number[]
 }
 
-/** Counts requests. */
 export interface RequestMetrics {
-  /** Takes one batch of lua/kubewire/metrics.lua. A row has eight labels, then seven values for each request. */
+  /**
+   * Counts one batch from lua/kubewire/metrics.lua. Each row has eight labels, followed by seven values for each
+   * request with those labels.
+   */
   take(batch: readonly (readonly (string | number)[])[]): void
-  /** Sets the hosts of Ingresses and routes: requests for others are not counted. */
+  /**
+   * Sets the hosts that Ingresses and routes define. With `perHost`, requests for other hosts are counted only if
+   * `perUndefinedHost` is set.
+   */
   countHosts(hosts: KnownHosts): void
-  /** Removes the series whose host, Ingress, path or backend is gone. */
+  /** Removes the series whose host, Ingress, path or backend no longer exists. */
   sweep(isServed: (labels: SeriesLabels) => boolean): void
 }
 
 type KnownHosts = Pick<ReadonlySet<string>, 'has'>
 
-/** nginx accepts any method, so clients could invent series. */
+/**
+ * The allowed values of the `method` label. nginx accepts any method, so clients could otherwise create unlimited
+ * series.
+ */
 const methods: ReadonlySet<string> = new Set(
   'GET HEAD POST PUT PATCH DELETE CONNECT OPTIONS TRACE COPY LOCK MKCOL MOVE PROPFIND PROPPATCH REPORT SEARCH UNLOCK'.split(
     ' ',
@@ -43,7 +55,6 @@ const valueCount = 7
 
 const prefix = 'nginx_ingress_controller_'
 
-/** Registers the metrics. */
 export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOptions): RequestMetrics {
   const names = ['status', 'method', 'path', 'namespace', 'ingress', 'service', 'canary']
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
@@ -116,7 +127,10 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   }
 }
 
-/** nginx lists a time for each try, or a dash; the last time counts. Without any the result is negative. */
+/**
+ * Parses an nginx variable such as `$upstream_response_time`, which has a number or a dash for each attempt. Returns
+ * the last number, or -1 if there is none.
+ */
 function numberOf(value: string | number = '-'): number {
   if (typeof value === 'number') return value
   if (value === '-' || value === '') return -1
@@ -124,20 +138,22 @@ function numberOf(value: string | number = '-'): number {
   return Number.isNaN(number) ? Number(/([\d.]+)[^\d.]*$/.exec(value)?.[1] ?? -1) : number
 }
 
+/** Returns the labels for a row of a batch, or `undefined` if its requests are not counted. */
 function labelsOf(
   row: readonly (string | number)[],
   options: RequestMetricsOptions,
   hosts: KnownHosts,
 ): { readonly [label: string]: string } | undefined {
   const [host = '', namespace, ingress, service, canary, path, method, status] = row as readonly string[]
-  // Without a label for hosts there is nothing that unknown ones could blow up: they count (socket.go, handleMessage).
+  // Without a `host` label, unknown hosts cannot add series, so their requests are counted (socket.go, handleMessage).
   const counted = options.perHost ? countedHost(host, ingress !== '', options, hosts) : ''
   if (counted === undefined) return undefined
   return {
     ...options.labels,
     status: options.statusClasses ? `${status?.charAt(0)}xx` : (status ?? ''),
     method: methods.has(method ?? '') ? (method ?? '') : 'invalid_method',
-    // COMPAT: the built-in root belongs to no Ingress and has no path (template getIngressInformation).
+    // COMPAT: the built-in `/` location belongs to no Ingress, and its `path` label is empty (template
+    // getIngressInformation).
     path: ingress === '' ? '' : (path ?? ''),
     namespace: namespace ?? '',
     ingress: ingress ?? '',
@@ -147,7 +163,10 @@ function labelsOf(
   }
 }
 
-/** The value of the label: hosts of a mask count under the mask, so that nobody makes series by inventing names. */
+/**
+ * Returns the `host` label, or `undefined` if the request is not counted. A host that matches a wildcard is labelled
+ * with the wildcard, so that clients cannot create series by inventing names.
+ */
 function countedHost(
   host: string,
   isRouted: boolean,
@@ -156,6 +175,6 @@ function countedHost(
 ): string | undefined {
   if (hosts.has(host) || perUndefinedHost) return host
   const mask = host.replace(/^[^.]+/, '*')
-  // The wildcards of Gateway API cover several labels, and `*` stands for a route without a hostname.
+  // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname.
   return hosts.has(mask) ? mask : isRouted ? coveringHostnames(host).find((name) => hosts.has(name)) : undefined
 }

@@ -1,23 +1,25 @@
-// Counters and histograms that share their labels. A request finds its series once; prom-client would hash the labels
-// again for each metric.
+// A fast store for the request counters and histograms, which all have the same labels. One lookup finds the series of
+// every metric, whereas prom-client would hash the labels again for each metric.
 
 import type { Metrics } from '@kubewire/daemon-kit'
 
-/** The labels of one series. */
 export type SeriesLabels = { readonly [label: string]: string }
 
-/** A counter of rows, or with `buckets` a histogram of the values in one column. Negative values are absent. */
+/**
+ * One metric: a counter of rows, or with `histogram` a histogram of the value at index `at` of each row. Negative
+ * values mean "absent" and are skipped.
+ */
 export interface Column {
   readonly name: string
   readonly help: string
   readonly histogram?: { readonly buckets: readonly number[]; readonly at: number }
 }
 
-/** The series. */
+/** The values of all metrics, by label set. */
 export interface SeriesTable {
-  /** The function that counts one row in the series with these labels. */
+  /** Returns a function that records one row (the values of one request) under these labels. */
   observerOf(labels: SeriesLabels): (row: Float64Array) => void
-  /** Removes the series that do not pass. */
+  /** Removes the series for which `isKept` returns false. */
   keep(isKept: (labels: SeriesLabels) => boolean): void
 }
 
@@ -27,7 +29,10 @@ export function createSeriesTable(
   labelNames: readonly string[],
   columns: readonly Column[],
 ): SeriesTable {
-  /** For each column, the count of each bucket, that of larger values, and the sum. */
+  /**
+   * `cells` has a section for each column: a non-cumulative count for each bucket, one for `+Inf`, and the sum. A
+   * counter uses the first cell of its section.
+   */
   const series = new Map<string, { readonly labels: SeriesLabels; readonly cells: Float64Array }>()
   let size = 0
   const placed = columns.map(({ histogram, ...column }) => {

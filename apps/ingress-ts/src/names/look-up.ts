@@ -1,5 +1,5 @@
-// One lookup of a host name: /etc/hosts, then DNS with the search list. It runs on c-ares, so it occupies no thread and
-// waits for no other lookup.
+// Performs one host name lookup for the name resolver: first in /etc/hosts, then in DNS with the search list. It uses
+// c-ares instead of getaddrinfo, so a slow lookup occupies no thread and delays no other lookup.
 
 import { Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
@@ -8,20 +8,23 @@ import { parseSearchList, type SearchList, searchNames } from '@kubewire/nginx-g
 
 /** The result of a lookup. */
 export interface NameAnswer {
-  /** Sorted; empty if the name does not exist. */
+  /** The addresses, sorted. Empty if none was found. */
   readonly addresses: readonly string[]
   readonly ttlSeconds: number
-  /** No address was found and a name server failed, so the name may exist. */
+  /** True if no address was found and a name server failed, so the name may still exist. */
   readonly hasFailed: boolean
 }
 
-/** Looks up a name and never rejects. With `isAbsoluteFirst`, the search list applies only if the name itself does not exist. */
+/**
+ * Looks up a name and never rejects. With `isAbsoluteFirst`, the name is tried as given before the search list is
+ * applied.
+ */
 export type LookUp = (host: string, isAbsoluteFirst: boolean) => Promise<NameAnswer>
 
-/** How soon a name without addresses is tried again. */
+/** The TTL for a name without addresses, and for an entry of /etc/hosts. */
 const negativeTtlSeconds = 2
 
-/** Creates a lookup with the system's name servers. */
+/** Creates a lookup function that uses the system's name servers. */
 export function createLookUp(search: SearchList = parseSearchList(readText('/etc/resolv.conf'))): LookUp {
   const resolver = new Resolver({ timeout: 2000, tries: 2 })
   return async (host, isAbsoluteFirst) => {
@@ -29,7 +32,7 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
     if (listed.length > 0) return { addresses: listed, ttlSeconds: negativeTtlSeconds, hasFailed: false }
     let hasFailed = false
     for (const name of searchNames(host, isAbsoluteFirst ? { ...search, ndots: 0 } : search)) {
-      // COMPAT: AAAA records count only for a name without A records (ingress-nginx 1.15 util/dns.lua).
+      // COMPAT: AAAA records are used only if the name has no A records (ingress-nginx 1.15 util/dns.lua).
       for (const method of ['resolve4', 'resolve6'] as const) {
         const found = await resolver[method](name, { ttl: true }).catch((error: NodeJS.ErrnoException) => error)
         if (Array.isArray(found)) {
@@ -46,6 +49,7 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
   }
 }
 
+/** Returns the addresses of `name` in the text of /etc/hosts: only the IPv4 ones, if it has any. */
 function listedAddresses(hosts: string, name: string): readonly string[] {
   const all = hosts.split('\n').flatMap((line) => {
     const [address = '', ...names] = line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/)

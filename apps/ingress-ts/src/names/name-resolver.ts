@@ -1,23 +1,31 @@
-// The addresses of ExternalNames, mirrors, auth URLs and stream targets. Each name has at most one lookup in flight, is
-// kept for its TTL, and keeps its last addresses while the name servers fail.
+// A caching resolver for the host names of ExternalName Services, mirrors, auth URLs and TCP/UDP targets. The sync
+// controller has it refresh some names continuously (`follow`), and nginx queries others on demand through
+// serve-names.ts. Each name has at most one lookup in flight, is cached for its TTL, and keeps its last addresses while
+// the name servers fail.
 
 import { type Clock, systemClock } from '@kubewire/daemon-kit'
 import type { DestinationQuery } from '@kubewire/nginx-gen/internal'
 import type { LookUp } from './look-up.ts'
 
-/** Addresses, and how long they hold. */
+/** The addresses of a name, and their remaining TTL. */
 export interface ResolvedName {
   readonly addresses: readonly string[]
   readonly ttlSeconds: number
 }
 
-/** Follows the names of ExternalName Services, and looks up others on demand. */
+/** Keeps the names of ExternalName Services resolved, and looks up other names on demand. */
 export interface NameResolver {
-  /** The last known addresses of a followed name. */
+  /** Returns the last known addresses of a name passed to `follow`, without starting a lookup. */
   resolve(name: string): readonly string[]
-  /** Replaces the followed names. Resolves when the new ones are looked up, or after two seconds. */
+  /**
+   * Sets the names to refresh whenever their TTL expires. Resolves when the new names have been looked up, or after two
+   * seconds.
+   */
   follow(names: Iterable<string>): Promise<void>
-  /** The addresses for a query of nginx; `undefined` if its namespace has too many lookups in flight. */
+  /**
+   * Resolves a name that nginx has queried. Returns `undefined` if there are no cached addresses and the namespace has
+   * too many lookups in flight.
+   */
   query(query: DestinationQuery): Promise<ResolvedName | undefined>
   close(): void
 }
@@ -28,7 +36,10 @@ interface Entry {
   lookup: Promise<void> | undefined
 }
 
-/** The names on demand of one namespace, least recently used first. A client's `Host` header may choose them. */
+/**
+ * One namespace's cache of on-demand names, least recently used first. It is bounded, because a name may come from a
+ * client's `Host` header.
+ */
 interface Share {
   readonly entries: Map<string, Entry>
   inFlight: number
@@ -37,12 +48,12 @@ interface Share {
 const maxNamesPerNamespace = 1000
 const maxLookupsPerNamespace = 100
 const maxTtlSeconds = 300
-/** How long a query waits for a lookup before it gets the last addresses. */
+/** How long a query waits for a refresh before it is answered with the expired addresses. */
 const staleAfterMs = 500
-/** An expired name on demand is forgotten after this time. */
+/** How long an on-demand name stays in the cache after it has expired. */
 const keepMs = 600_000
 
-/** Creates a resolver. `onChange` gets each followed name whose addresses changed. */
+/** Creates a resolver. `onChange` is called when the addresses of a name passed to `follow` change. */
 export function createNameResolver(
   lookUp: LookUp,
   onChange: (name: string) => void,
@@ -103,7 +114,8 @@ export function createNameResolver(
     query: async ({ host, use, namespace }) => {
       const share = shares.get(namespace) ?? { entries: new Map<string, Entry>(), inFlight: 0 }
       shares.set(namespace, share)
-      // With the search list first, a Service in a namespace named like a top-level domain could answer for an auth URL.
+      // If the search list came first, a Service in a namespace such as `com` could impersonate the host of an auth
+      // URL.
       const isAbsoluteFirst = use === 'auth'
       const entry = touch(share.entries, `${isAbsoluteFirst} ${host}`)
       if (entry.expiresMs <= clock.nowMs()) {
@@ -131,6 +143,10 @@ function newEntry(): Entry {
   return { addresses: [], expiresMs: 0, lookup: undefined }
 }
 
+/**
+ * Returns the entry for `key`, creating it if needed, and marks it most recently used. Evicts the oldest entry if the
+ * cache is full.
+ */
 function touch(entries: Map<string, Entry>, key: string): Entry {
   const entry = entries.get(key) ?? newEntry()
   entries.delete(key)

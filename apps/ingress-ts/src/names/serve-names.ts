@@ -1,5 +1,7 @@
-// The DNS server on loopback that nginx asks for the names that tenants choose. It answers only with addresses that the
-// destination policy allows, so the policy applies after variables and DNS.
+// A DNS server on loopback, through which nginx resolves the host names that tenants supply, such as those of auth URLs
+// and mirrors. Each query name also encodes the port, purpose and namespace. The server returns only addresses that the
+// destination policy allows (by default, no loopback or link-local ones), so the policy is enforced after variable
+// expansion and DNS resolution.
 
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -10,14 +12,20 @@ import { parseDestinationName, whyForbidden } from '@kubewire/nginx-gen/internal
 import { type Answer, decode, encode, type Question } from 'dns-packet'
 import type { NameResolver } from './name-resolver.ts'
 
-/** RFC 1035, section 4.1.1. */
+/** DNS response codes (RFC 1035, section 4.1.1). */
 const rcodes = { noError: 0, serverFailure: 2, nameError: 3, refused: 5 } as const
-/** nginx reads 4 KiB and tries only a few addresses; each record repeats the name. */
+/**
+ * Limits the size of a response: nginx reads at most 4 KiB and tries only a few addresses, and each record repeats the
+ * name.
+ */
 const maxAddresses = 12
 
 type Sources = Pick<NameResolver, 'query'>
 
-/** Starts listening. A controller that takes over shares the port with the one that it replaces. */
+/**
+ * Listens on UDP at the number of `--status-port`. The address is reusable, so that a new controller can bind it while
+ * the one that it replaces still runs.
+ */
 export async function serveNames(resolver: Sources, options: ControllerOptions, log: Log): Promise<Socket> {
   const socket = createSocket({ type: 'udp4', reuseAddr: true, recvBufferSize: 1 << 20 })
   const reply = async (message: Buffer): Promise<Buffer | undefined> => {
@@ -37,7 +45,10 @@ export async function serveNames(resolver: Sources, options: ControllerOptions, 
   return socket
 }
 
-/** The records, or the response code. nginx logs a forbidden destination as "Operation refused". */
+/**
+ * Returns the answer records, or an error response code. A forbidden destination gets REFUSED, which nginx logs as
+ * "Operation refused".
+ */
 async function answer(
   { name, type }: Question,
   resolver: Sources,
@@ -54,7 +65,7 @@ async function answer(
 }
 
 function recordsOf(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] {
-  // Where not all fit, the window moves so that every address gets traffic.
+  // If not all addresses fit, start at a random one, so that every address gets traffic.
   const start = allowed.length > maxAddresses ? Math.floor(Math.random() * allowed.length) : 0
   return [...allowed.slice(start), ...allowed.slice(0, start)]
     .filter((address) => isIP(address) === (type === 'A' ? 4 : 6))

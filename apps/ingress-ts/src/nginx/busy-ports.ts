@@ -1,13 +1,17 @@
-// The stream ports that nginx cannot open. One of them would keep it from opening any other.
+// Tracks the TCP and UDP ports that the TCP/UDP nginx cannot bind. One such port makes nginx reject the whole
+// configuration, so the port is omitted from it until it is free.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
-/** Ports are written `TCP 5432`. */
+/** The set of ports that cannot be bound. A port is written with its protocol, as in `TCP 5432`. */
 export interface BusyPorts {
   has(port: string): boolean
-  /** After nginx has failed to load `wanted`: tries the ports that its `running` configuration does not hold. */
+  /**
+   * Tries to bind each port of the `wanted` configuration that the `running` one does not listen on, and adds those
+   * that fail. Call it after nginx has failed to load `wanted`.
+   */
   find(wanted: string, running: string): Promise<void>
 }
 
@@ -17,7 +21,7 @@ interface Listen {
   readonly number: number
 }
 
-/** What a configuration listens on. */
+/** Returns the IP addresses and ports of the `listen` directives in an nginx configuration. */
 export function listensOf(text: string): readonly Listen[] {
   return Array.from(
     text.matchAll(/^ *listen "?(?:\[?([\da-f:.]*?)\]?:)?(\d+)"?( udp)?[ ;]/gm),
@@ -29,7 +33,10 @@ export function listensOf(text: string): readonly Listen[] {
   )
 }
 
-/** Creates an empty list. A busy port is tried again every `retryMs`, until it is free. */
+/**
+ * Creates an empty set. A busy port is checked again every `retryMs` until it is free. `onChange` is called when the
+ * set changes.
+ */
 export function createBusyPorts(onChange: () => void, retryMs = 2000): BusyPorts {
   const busy = new Set<string>()
   const check = async (listen: Listen): Promise<void> => {

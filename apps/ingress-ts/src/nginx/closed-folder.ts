@@ -1,15 +1,19 @@
-// Whether somebody may pass through the folders above a path. Source: path_resolution(7).
+// Checks whether a user can traverse the directories of a path. `createNginxFiles` uses it to detect that nginx's
+// workers cannot reach the run directory. Source: path_resolution(7).
 
 import { dirname } from 'node:path'
 
-/** Owner and mode of a folder, as `stat` tells them. */
+/** The owner and mode of a directory, as `stat` returns them. */
 export interface FolderMode {
   readonly uid: number
   readonly gid: number
   readonly mode: number
 }
 
-/** The first folder from the root to `path` that `user` may not pass; `undefined` when all are open. */
+/**
+ * Returns the first directory from the root down to `path` on which `user` lacks execute permission, or `undefined` if
+ * there is none.
+ */
 export function closedFolder(
   path: string,
   user: Pick<FolderMode, 'uid' | 'gid'>,

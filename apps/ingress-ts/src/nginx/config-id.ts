@@ -1,5 +1,6 @@
-// Which configuration nginx's workers run. Each nginx.conf gets a server that answers with an id of its own, so neither a
-// restarted worker nor a reload that failed can pass for it.
+// Determines which configuration nginx's workers are running, to confirm a start or reload. Each nginx.conf gets an
+// extra `server` on a Unix socket that responds with a random ID. A restarted worker or a failed reload therefore
+// cannot be mistaken for a successful reload.
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -12,7 +13,7 @@ import { block, directive, list, literal, printConfig } from '@kubewire/nginx-ge
 const socketOf = (runDir: string): string => join(runDir, 'control/id.sock')
 const idServer = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n\}\n/m
 
-/** The text with a new id. */
+/** Inserts a `server` block with a new ID into the text of nginx.conf. */
 export function withConfigId(text: string, runDir: string): { readonly text: string; readonly id: string } {
   const id = randomBytes(12).toString('hex')
   const server = block(
@@ -27,22 +28,25 @@ export function withConfigId(text: string, runDir: string): { readonly text: str
   return { id, text: text.replace(/^http \{\n/m, (start) => start + printConfig([server])) }
 }
 
-/** A file's text as it was rendered, and its id. The files of earlier releases have none. */
+/** Reverses `withConfigId`: returns the original text and the ID. Files written by earlier releases have no ID. */
 export function withoutConfigId(file: string): { readonly text: string; readonly id: string | undefined } {
   return { text: file.replace(idServer, ''), id: idServer.exec(file)?.[1] }
 }
 
-/** The id that a worker answers with; `undefined` if none does. */
+/** Requests the ID from a worker. Returns `undefined` if none responds. */
 export async function runningConfigId(runDir: string): Promise<string | undefined> {
   return /^configuration-([0-9a-f]+)$/.exec(await askSocket(socketOf(runDir)))?.[1]
 }
 
-/** A new nginx of a small configuration is there after 20 ms. */
+/** The poll interval is short, because nginx loads a small configuration in about 20 ms. */
 const loadPollMs = 3
-/** Until then, a master that seems idle may not have woken up yet. */
+/** For this long after SIGHUP, an idle master may simply not have handled the signal yet. */
 const signalDelayMs = 1000
 
-/** Resolves when a worker answers with this id. */
+/**
+ * Resolves when a worker responds with `id`. Rejects if nginx exits, abandons the reload, or takes longer than
+ * `limitMs`.
+ */
 export async function waitForConfig(
   nginx: { readonly pid: number | undefined; readonly hasReloadFailed?: () => boolean },
   runDir: string,
@@ -60,9 +64,9 @@ export async function waitForConfig(
   }
 }
 
-/** The body of a GET on a Unix socket; empty if that fails. */
+/** Sends an HTTP GET over a Unix socket and returns the body, or an empty string on failure. */
 export async function askSocket(socketPath: string): Promise<string> {
-  // A connection that fails costs more than a look, and an nginx that starts is asked every few milliseconds.
+  // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.
   if (!existsSync(socketPath)) return ''
   return new Promise<string>((resolve, reject) => {
     const options = { socketPath, agent: false, signal: AbortSignal.timeout(5000) }

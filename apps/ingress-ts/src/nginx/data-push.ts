@@ -1,10 +1,12 @@
-// The control socket of the running nginx: pushes of backends, certificates and routes, and what it tells about itself.
+// The HTTP client for nginx's control socket, which lua/kubewire/control.lua serves. The sync controller pushes
+// backends, certificates and routes through it into nginx's shared memory, which needs no reload. The health check and
+// the metrics read nginx's status through it.
 
 import { existsSync } from 'node:fs'
 import { request } from 'node:http'
 import type { DataChange, DynamicData } from '@kubewire/nginx-gen'
 
-/** nginx did not take what was pushed. */
+/** A request to the control socket failed. `status` is the HTTP status, or `undefined` if nginx did not respond. */
 export class PushError extends Error {
   override readonly name = 'PushError'
   readonly status: number | undefined
@@ -14,37 +16,42 @@ export class PushError extends Error {
   }
 }
 
-/** Status of nginx's answer to a controller that another one has followed. */
+/** The HTTP status with which nginx rejects a push after another controller process has taken over. */
 export const takenOver = 409
 
-/** The client side of the control socket. Every call rejects with `PushError` when nginx does not answer as it should. */
+/**
+ * The client of the control socket. Calls reject with `PushError` if nginx does not respond, or responds with an error.
+ */
 export interface DataPush {
-  /** Makes this controller the one whose pushes nginx takes; those of an earlier one are refused from then on. */
+  /** Makes this controller the owner of nginx. From then on, nginx rejects pushes from earlier controllers. */
   takeOver(): Promise<void>
-  /** Whether no other controller has taken over since. */
+  /** Reports whether this controller is still the owner. Before `takeOver`, the result is always true. */
   isOwner(): Promise<boolean>
-  /** Replaces everything nginx holds, the routes only if they are given. */
+  /** Replaces all dynamic data in nginx. The routes are replaced only if they are given. */
   pushAll(data: Omit<DynamicData, 'routes'> & Partial<DynamicData>): Promise<void>
   pushChange(change: DataChange): Promise<void>
-  /** Which of these expressions the router's library refuses, each with why. */
+  /** Has nginx compile these regular expressions, and returns the error for each one that fails. */
   refusedPatterns(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>
-  /** From now on, for so long, answers tell HTTP/1 clients that their connection is over. */
+  /** Makes nginx send `Connection: close` to HTTP/1 clients for the given time. */
   drain(milliseconds: number): Promise<void>
-  /** How often workers have started: grows by one with every start and reload. 0 before nginx listens. */
+  /** Returns a counter that increases with every start and reload, or 0 before nginx listens. */
   generation(): Promise<number>
-  /** Why nginx cannot serve a request; `undefined` if it can. */
+  /** Returns the reason why nginx cannot serve requests, or `undefined` if it can. */
   whyNotServing(): Promise<string | undefined>
-  /** Text of nginx's status page. */
+  /** Returns the text of nginx's `stub_status` page. */
   status(): Promise<string>
 }
 
-/** Where the control socket is, and its token. */
+/** The path of the control socket, and the bearer token that it requires. */
 export interface ControlSocket {
   readonly path: string
   readonly token: string
 }
 
-/** Is told the result of each push: `kind` is `servers`, `backends` or `routes`. */
+/**
+ * Called when nginx rejects a push, and without an error when it accepts a full one. `kind` is `servers`, `backends` or
+ * `routes`.
+ */
 export type PushListener = (kind: string, error: PushError | undefined) => void
 
 /** Creates the client. With `onResult`, a push that nginx rejects is reported there and does not stop the following ones. */
@@ -60,7 +67,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     const kind = path.slice(path.lastIndexOf('/') + 1)
     try {
       await send(path, owner === undefined ? body : { owner, ...body })
-      // Only a whole push makes up for one that failed.
+      // Only a full push repairs an earlier failure, so incremental ones do not report success.
       if ('whole' in body) onResult?.(kind, undefined)
     } catch (error) {
       const isRejected = error instanceof PushError && error.status !== undefined && error.status !== takenOver
@@ -78,7 +85,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       owner = Number(await send('/owner', {}))
     },
     isOwner: async () => owner === undefined || Number(await get('/owner')) === owner,
-    // What a route names is there before the route, and goes after it.
+    // A route must never refer to a missing backend, so backends are added before the routes and removed after them.
     pushAll: async ({ backends, servers, certificates, routes }) => {
       await post('/configuration/servers', { whole: true, servers, certificates })
       if (routes !== undefined) {
@@ -104,7 +111,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       return new Map(Object.entries(JSON.parse(answer.body) as { readonly [pattern: string]: string }))
     },
     drain: async (milliseconds) => void (await send('/drain', { seconds: milliseconds / 1000 })),
-    // A connection that fails costs more than a look: nginx that starts is asked every few milliseconds.
+    // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.
     generation: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
     whyNotServing: async () => {
       const { status } = await ask(socket, 'GET', '/is-dynamic-lb-initialized', '')
@@ -147,6 +154,7 @@ function ask({ path: socketPath, token }: ControlSocket, method: string, path: s
   })
 }
 
+/** Splits a change into the backends to set and those to delete, whose value is `null`. */
 function parted(entries: DataChange['backends']): readonly [DataChange['backends'], DataChange['backends']] {
   const all = Object.entries(entries)
   return [

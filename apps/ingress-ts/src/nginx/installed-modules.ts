@@ -1,5 +1,6 @@
-// Which optional modules of nginx are installed, the rules that ModSecurity starts from (those of an ingress-nginx image
-// where they are there, those of Debian's packages else), and the databases of addresses.
+// Detects at startup which optional nginx modules are usable (Brotli, ModSecurity, GeoIP2), and finds their rule files
+// and databases. For ModSecurity rules, the paths of the ingress-nginx image take precedence over those of Debian's
+// packages.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -8,14 +9,15 @@ import { type InstalledModules, imageModsecurity } from '@kubewire/nginx-gen'
 const ruleFiles = [imageModsecurity.rules, '/etc/nginx/modsecurity.conf']
 const coreRuleFiles = [imageModsecurity.coreRules, '/usr/share/modsecurity-crs/owasp-crs.load']
 
-/** Where an ingress-nginx image keeps MaxMind's databases. */
+/** The directory of the MaxMind databases in the ingress-nginx image. */
 export const geoip2Folder = '/etc/ingress-controller/geoip'
 
 /**
- * Looks for them.
+ * Returns the modules that are installed together with the files that they need.
  *
- * @param editions - databases of `--maxmind-edition-ids`; COMPAT: all or none (maxmind.go GeoLite2DBExists)
- * @param exists - asked for absolute paths
+ * @param editions - the databases of `--maxmind-edition-ids`. COMPAT: GeoIP2 is used only if all exist (maxmind.go
+ * GeoLite2DBExists)
+ * @param exists - reports whether an absolute path exists
  */
 export function installedModules(
   modulesDir: string,
@@ -34,7 +36,7 @@ export function installedModules(
   }
 }
 
-/** The version that the core rule set beside this file states. */
+/** Reads the version of the OWASP Core Rule Set from the `rules/` directory next to the file `coreRules`. */
 export function versionOf(coreRules: string): { readonly coreRulesVersion?: string } {
   const file = join(dirname(coreRules), 'rules/REQUEST-901-INITIALIZATION.conf')
   const text = existsSync(file) ? readFileSync(file, 'utf8') : ''

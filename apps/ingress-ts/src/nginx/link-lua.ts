@@ -1,5 +1,6 @@
-// The Lua files under a name that says what is in them. It stands in nginx.conf, so that an nginx which another version of the
-// controller has left behind counts as changed: it is reloaded before it gets data that its code does not know.
+// Links the Lua code into the run directory as `lua-HASH`, where HASH covers its content. That path appears in
+// nginx.conf, so different Lua code means a different configuration. An nginx taken over from another controller
+// version is therefore reloaded before it receives data that its Lua code cannot handle.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
@@ -10,11 +11,12 @@ import { luaFiles } from '@kubewire/nginx-gen'
 const linkName = /^lua-[0-9a-f]{12}$/
 
 /**
- * Makes the link in the run directory and removes those of other versions, whose code has been read long ago.
+ * Creates the link, and removes those of other versions. nginx has already loaded their code, and no longer needs them.
  *
- * @param folder - holds the files of `luaFiles`
- * @param keepsOthers - for a controller that restores its link, while one of another version may be running
- * @returns path of the link
+ * @param folder - the directory that contains the files listed in `luaFiles`
+ * @param keepsOthers - keeps the other links; used to restore this link while a controller of another version may be
+ * running
+ * @returns the path of the link
  */
 export function linkLua(runDir: string, folder: string, keepsOthers = false): string {
   const hash = createHash('sha256')
@@ -26,7 +28,7 @@ export function linkLua(runDir: string, folder: string, keepsOthers = false): st
   return link
 }
 
-/** Where the Lua files are: beside the bundle, or among the sources. */
+/** Returns the directory of the Lua files: next to the bundle, or in the source tree. */
 export function luaFolder(): string {
   const here = dirname(fileURLToPath(import.meta.url))
   const places = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]

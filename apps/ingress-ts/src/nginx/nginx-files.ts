@@ -1,9 +1,13 @@
-// Files of the run directory: made at start, written beside and renamed, old content-addressed ones removed.
+// Creates nginx's run directory (`--run-directory`) at startup, and writes the files in it for the sync controller.
 //
-//   nginx.conf  nginx.pid  metrics.sock   lua-HASH → the Lua files beside our bundle (link-lua.ts)
-//   control/ (0700: the control socket and its token)   files/ (password files, CAs)   temp/ (bodies)
-//   sessions.sock  sessions/ (a file for each worker: sessions/worker-files.ts)
-//   streams/ (the nginx for streams: stream-files.ts)
+// - nginx.conf, nginx.pid
+// - lua-HASH: a link to the Lua code (link-lua.ts)
+// - control/: the control socket and its token, mode 0700
+// - files/: password files and CA certificates, named by a hash of their content
+// - temp/: buffered bodies
+// - metrics.sock, sessions.sock: the controller's sockets for nginx's workers
+// - sessions/: a file for each worker (sessions/worker-files.ts)
+// - streams/: the run directory of the TCP/UDP nginx (stream-files.ts)
 
 import { randomBytes } from 'node:crypto'
 import {
@@ -27,43 +31,47 @@ import { StartError } from '../startup/start-checks.ts'
 import { closedFolder } from './closed-folder.ts'
 import { userIds } from './user-ids.ts'
 
-/** The run directory. */
+/** The paths in the run directory, and the operations on its files. */
 export interface NginxFiles {
   readonly runDir: string
   readonly configFile: string
-  /** The candidate that is tested before it becomes `configFile`. */
+  /** Where a configuration is written for `nginx -t`, before it is written to `configFile`. */
   readonly candidateFile: string
   readonly controlSocket: string
-  /** What the control socket demands of every request. Never log it. */
+  /** The bearer token that the control socket requires. Never log it. */
   readonly controlToken: string
   readonly filesDir: string
   readonly pidFile: string
-  /** Buffered bodies and cached authentication responses. */
+  /** The directory for buffered bodies and cached authentication responses. */
   readonly tempDir: string
-  /** Sockets of SSL passthrough, which the workers connect to. */
+  /** The directory for the Unix sockets of SSL passthrough, which the workers connect to. */
   readonly streamDir: string
-  /** Where the workers of both nginx note their sessions. */
+  /** The directory where the workers of both nginx instances record their sessions. */
   readonly sessionsDir: string
-  /** Data for shared dictionaries that a reload creates (lua/kubewire/control.lua). */
+  /** The initial data for shared dictionaries that a reload creates or resizes (lua/kubewire/control.lua). */
   readonly seedFile: string
-  /** The routing table of the configuration that nginx is about to read (lua/kubewire/route_tables.lua). */
+  /** The routing table for the configuration that nginx is about to load (lua/kubewire/route_tables.lua). */
   readonly routesFile: string
-  /** The folder above that keeps the workers out, if one does: nothing in `files/` and `temp/` works then, nor metrics. */
+  /**
+   * A parent directory that the workers cannot traverse, if there is one. They then cannot use `files/`, `temp/` or the
+   * metrics socket.
+   */
   readonly closedFolder: string | undefined
-  /** Writes the files that are missing; names are hashes of contents, so what is there is right. */
+  /** Writes files into `files/`. An existing file is skipped, because its name is a hash of its content. */
   writeFiles(files: readonly NamedFile[]): Promise<void>
-  /** Removes files no configuration names any more. */
+  /** Removes everything in `files/` except the given names. */
   removeFilesExcept(names: ReadonlySet<string>): void
   writeCandidate(text: string, file?: string): Promise<void>
   writeConfig(text: string): Promise<void>
-  /** Removes what a dead nginx leaves behind and a new one cannot bind. */
+  /** Removes the sockets of an nginx that has exited, which would prevent a new one from binding them. */
   removeSockets(): void
 }
 
 /**
- * Makes the run directory. Sockets left by a dead process are removed, or nginx could not bind them.
+ * Creates the run directory and its subdirectories, or reuses existing ones.
  *
- * @param workerUser - as root: the user of nginx's workers, who reads `files/` and writes `temp/`
+ * @param workerUser - the user of nginx's workers, which read `files/` and write `temp/`; used only when running as
+ * root
  * @param wantedTemp - used instead of `temp/` if it is writable
  */
 export async function createNginxFiles(
@@ -80,7 +88,8 @@ export async function createNginxFiles(
     return path
   }
   makeRunDirectory(runDir)
-  // Workers pass through it to `files/`, `temp/` and the metrics socket. A Pod's volume belongs to somebody else and is open.
+  // Workers must traverse the directory to reach `files/`, `temp/` and the metrics socket. A Pod's volume has another
+  // owner, so its mode cannot be changed, but it is already accessible.
   if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
   const control = folder('control', 0o700)
   const filesDir = folder('files', 0o750, worker && { uid: 0, gid: worker.gid })
@@ -91,7 +100,8 @@ export async function createNginxFiles(
   const routesFile = join(control, 'routes')
   for (const file of [seedFile, routesFile]) rmSync(file, { force: true })
   folder('logs', 0o755)
-  // COMPAT: nginx's default root has an index, so a snippet's `location = /` without a handler goes on to /index.html.
+  // COMPAT: nginx's default root contains an index file, so a snippet's `location = /` without a handler redirects
+  // internally to /index.html.
   writeFileSync(join(folder('html', 0o755), 'index.html'), '', { mode: 0o644 })
   const controlSocket = join(control, 'control.sock')
   const configFile = join(runDir, 'nginx.conf')
@@ -130,7 +140,10 @@ export async function createNginxFiles(
   }
 }
 
-/** A running nginx has read the token, so a controller that takes it over must use the same one. */
+/**
+ * Returns the token in `file`, creating it if needed. A running nginx has already read the token, so a controller that
+ * takes over must reuse it.
+ */
 async function keptToken(file: string): Promise<string> {
   const found = existsSync(file) ? readFileSync(file, 'utf8') : ''
   if (/^[0-9a-f]{64}$/.test(found)) return found
@@ -139,7 +152,10 @@ async function keptToken(file: string): Promise<string> {
   return token
 }
 
-/** Throws StartError where it cannot be made or written: a user other than root needs a folder of his own. */
+/**
+ * Throws `StartError` if the directory cannot be created or written, as when a non-root user has no access to the
+ * default.
+ */
 function makeRunDirectory(runDir: string): void {
   try {
     mkdirSync(runDir, { recursive: true, mode: 0o755 })
@@ -150,7 +166,9 @@ function makeRunDirectory(runDir: string): void {
   }
 }
 
-// nginx creates the subdirectories itself, closed to other users. In a shared /tmp another user may have taken the name.
+// Creates the directory if needed, and reports whether it is writable and owned by root or this user. The owner matters
+// because in a shared /tmp another user may have created it first. nginx itself creates the subdirectories, which other
+// users cannot read.
 function isWritableDirectory(path: string): boolean {
   try {
     mkdirSync(path, { recursive: true, mode: 0o755 })

@@ -1,5 +1,5 @@
-// The nginx we run: test of a file, start, reload, quit. In its own process group, so that a Ctrl-C meant for us does
-// not reach it before we have said goodbye.
+// Controls an nginx master process: `nginx -t`, start, reload and quit. Used for both the HTTP and the TCP/UDP nginx.
+// nginx runs in its own process group, so that Ctrl-C reaches only the controller, which then stops nginx gracefully.
 
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,60 +7,64 @@ import { CommandError, type Log, runCommand } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
 import { endOf, hasWorker, killGroup, watchReload, workersOf } from './running-nginx.ts'
 
-/** How nginx is called. */
+/** How to run nginx. */
 export interface NginxOptions {
   readonly binary: string
-  /** Prefix (`-p`): relative paths and our Lua files start here. */
+  /** nginx's prefix (`-p`), against which relative paths are resolved. */
   readonly runDir: string
   readonly log: Log
-  /** Called when it ends without having been told to. */
+  /** Called when nginx exits unexpectedly. */
   readonly onExit: (status: string) => void
 }
 
-/** Why nginx refused a file: its own words, and the line it named. */
+/** The error message of a failed `nginx -t`, and the line number in it, if there is one. */
 export interface NginxRefusal {
   readonly message: string
   readonly line: number | undefined
 }
 
-/** A handle on the process. */
+/** A handle on the master process. `pid` is `undefined` while nginx is not running. */
 export interface NginxProcess {
   readonly pid: number | undefined
-  /** What nginx says about a file; `undefined`: it accepts it. */
+  /** Runs `nginx -t` on a file. Returns the error, or `undefined` if the test passes. */
   test(file: string): Promise<NginxRefusal | undefined>
-  /** Starts the master with this file; settles once it runs or has failed (Error). */
+  /**
+   * Starts the master with this configuration file. Resolves when the process is spawned, which is before it serves.
+   */
   start(file: string): Promise<void>
-  /** Whether workers of an earlier configuration still finish their requests. */
+  /** Reports whether workers of an earlier configuration are still finishing their requests. */
   hasOldWorkers(): boolean
-  /** Asks for a reload of the file it was started with; says nothing about its success. */
+  /** Sends SIGHUP, which makes nginx reread its configuration file. Does not wait for the result. */
   reload(): void
-  /** Whether the master has failed to load the file of the last `reload`, as far as that can be seen. */
+  /** Reports whether the master has abandoned the last `reload`. Best effort: a failure may go undetected. */
   hasReloadFailed(): boolean
-  /** Lets requests finish, then ends; kills what is left after the limit. */
+  /** Shuts nginx down gracefully, and kills any process that remains after `limitMs`. */
   quit(limitMs: number): Promise<void>
-  /** Lets it run on when this process ends. */
+  /** Detaches from nginx, which keeps running when the controller exits. */
   leave(): void
 }
 
-/** A master process and its end, in words. */
+/** A running master process. */
 interface Master {
   readonly pid: number
-  /** Takes it off what keeps this process alive. */
+  /** Stops the master from keeping Node's event loop alive. */
   readonly unref: () => void
+  /** Resolves when the master exits, with its signal or exit status as text for the log. */
   readonly ended: Promise<string>
 }
 
 const workerCheckMs = 2000
 
 /**
- * Creates the handle; nothing is started.
+ * Creates the handle without starting nginx.
  *
- * @param found - pid of a master that runs already and is taken over
+ * @param found - the PID of an already running master to take over
  */
 export function createNginxProcess(options: NginxOptions, found?: number): NginxProcess {
   let master: Master | undefined
   let isEnding = false
-  // A master that is still starting has no workers either, and SIGHUP would end it.
+  // The check for missing workers applies only once nginx has served. A master that is still starting has no workers
+  // either, and SIGHUP would terminate it.
   let hasServed = false
   let hasReloadFailed = (): boolean => false
   const follow = (followed: Master): void => {
@@ -78,7 +82,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       clearInterval(timer)
       if (master === followed) master = undefined
       if (isEnding) return
-      // Workers outlive a killed master and would go on answering with what they know.
+      // Workers outlive a killed master, and would keep serving stale configuration.
       killGroup(followed.pid)
       options.onExit(status)
     })
@@ -117,7 +121,10 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
   }
 }
 
-/** The end of a master that was taken over is noticed late, so it may be gone by now. */
+/**
+ * Sends a signal, and ignores a missing process. The exit of a master that was taken over is detected by polling, so it
+ * may already be gone.
+ */
 function signalMaster(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
@@ -127,18 +134,21 @@ function signalMaster(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** A master that cannot fork retires its old workers all the same, and never tries again (ngx_process_cycle.c). */
+/**
+ * Reloads a master that has no workers. If fork fails during a reload, nginx still shuts down its old workers and never
+ * tries again (ngx_process_cycle.c).
+ */
 function askForWorkers(pid: number, log: Log): void {
   log.error('nginx has no worker, reloading it', { pid })
   try {
     process.kill(pid, 'SIGHUP')
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }
 
 function startMaster(options: NginxOptions, file: string): Promise<Master> {
-  // In the foreground, so that its end is seen here; the file does not say so.
+  // Run nginx in the foreground, so that its exit is observed here. nginx.conf has no `daemon` directive.
   const args = [...baseArgs(options, file), '-g', 'daemon off;']
   return new Promise((resolve, reject) => {
     const child = startProgram(
@@ -156,12 +166,13 @@ function startMaster(options: NginxOptions, file: string): Promise<Master> {
 }
 
 function baseArgs(options: NginxOptions, file: string): string[] {
-  // Errors before the file's own error_log is read go to standard error.
+  // `-e stderr` covers errors that occur before nginx has read the `error_log` directive.
   return ['-p', options.runDir, '-c', file, '-e', 'stderr']
 }
 
 async function testFile(options: NginxOptions, file: string): Promise<NginxRefusal | undefined> {
-  // The test opens the logs by path, which fails for /dev/stdout and /dev/stderr if those are Node's sockets.
+  // Capture the output in a file. `nginx -t` opens the logs by path, and opening /dev/stdout or /dev/stderr fails if
+  // they are the sockets that Node uses as pipes.
   const outputFile = `${file}.log`
   writeFileSync(outputFile, '', { mode: 0o600 })
   const output = openSync(outputFile, 'a')
@@ -183,9 +194,12 @@ function escapeRegExp(text: string): string {
   return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')
 }
 
-/** The version of an nginx binary, such as `1.26.3`; `undefined` if it does not run, which its start then reports. */
+/**
+ * Returns the version of an nginx binary, such as `1.26.3`. Returns `undefined` if the binary cannot run; starting
+ * nginx reports that error later.
+ */
 export async function nginxVersionOf(binary: string, log?: Log): Promise<string | undefined> {
-  // The configuration depends on the version for as long as the controller runs, so a shortage is waited out.
+  // The version is read only once and affects the configuration, so retry while the machine is short of resources.
   for (; ; await sleep(1000, undefined, { ref: false })) {
     try {
       const { stderr, signal } = await runCommand(binary, ['-v'])

@@ -1,4 +1,6 @@
-// Measures the workers that reloads have replaced, and stops those that nginx-gen's budget has no room for.
+// Limits the memory of old nginx workers, which keep running after a reload until their connections close. This file
+// measures them, and stops those that nginx-gen's `workersToStop` selects because of the memory budget or
+// `worker-shutdown-timeout`. `startSessions` runs the check.
 
 import { totalmem } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
@@ -11,27 +13,33 @@ interface Reporting {
   readonly controllerMetrics: { oldWorkers(running: number, stopped: number): void }
 }
 
-/** The check of old workers. */
 export interface OldWorkerCheck {
-  /** To run after each reload and every few seconds. `timeout` is `worker-shutdown-timeout`. Returns the workers that stay. */
+  /**
+   * Stops the old workers that exceed a limit, and returns the remaining ones. `timeout` is `worker-shutdown-timeout`.
+   * Call it after each reload and every few seconds.
+   */
   check(masters: readonly number[], timeout: string): readonly OldWorker[]
-  /** Whether a worker is to end all its sessions. */
+  /** Reports whether the worker has been selected to stop, and so must end all its sessions. */
   isStopping(pid: number): boolean
 }
 
-/** A worker hears of it within a second, and closes its clients and then its backends in two more. */
+/**
+ * How long a worker has to stop by itself before it gets SIGTERM. It learns of the order within a second, and needs two
+ * more to close its client and then its backend connections.
+ */
 const stopLimitMs = 4500
 
 /**
- * Creates the check. A worker for which `isWatching` holds ends its sessions itself, so that nginx logs them and releases what
- * they hold in shared memory. SIGTERM does neither, and is for the others and for one that does not obey.
+ * Creates the check. A worker for which `isWatching` is true polls the controller and ends its sessions itself, so that
+ * nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it is used only for the other
+ * workers and for those that do not stop in time.
  */
 export function createOldWorkerCheck(
   { log, controllerMetrics }: Reporting,
   isWatching: (pid: number) => boolean,
 ): OldWorkerCheck {
   let replacedMs = new Map<number, number>()
-  /** When each was told to stop. */
+  /** When each worker was ordered to stop, by PID. */
   const stopping = new Map<number, number>()
   const check: OldWorkerCheck['check'] = (masters, timeout) => {
     const nowMs = performance.now()
@@ -46,7 +54,8 @@ export function createOldWorkerCheck(
       return { master, old: pidsOf(true), current: pidsOf(false) }
     })
     replacedMs = new Map(groups.flatMap(({ old }) => old).map((pid) => [pid, replacedMs.get(pid) ?? nowMs]))
-    // The kernel lists children in the order of their start.
+    // The kernel lists children in start order, so the last old workers belong to the most recently replaced
+    // configuration.
     const workers = groups.flatMap(({ old, current }) =>
       old.map(
         (pid, at): OldWorker => ({
@@ -100,7 +109,10 @@ function memoryUse(nginxPids: readonly number[]): MemoryUse {
   }
 }
 
-/** What the kernel cannot reclaim. The exact share is not readable for a process of another user. */
+/**
+ * Returns the memory of a process that the kernel cannot reclaim, or 0 if it has exited. Uses PSS, or RSS for another
+ * user's process, whose PSS is not readable.
+ */
 function bytesOf(pid: number): number {
   const kibIn = (file: string, fields: RegExp): number =>
     [...readText(`/proc/${pid}/${file}`).matchAll(fields)].reduce((sum, [, kib]) => sum + Number(kib), 0)
@@ -111,6 +123,6 @@ function terminate(pid: number): void {
   try {
     process.kill(pid, 'SIGTERM')
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }

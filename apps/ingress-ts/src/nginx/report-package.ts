@@ -1,8 +1,12 @@
-// Debian fixes nginx without changing the version that `nginx -v` prints. Only the package's revision shows those fixes.
+// Reports the version of nginx's Debian package at startup. Debian patches nginx without changing the version that
+// `nginx -v` prints, so only the package revision shows which fixes are installed.
 
 import { type Log, type Metrics, runCommand } from '@kubewire/daemon-kit'
 
-/** Logs and exports the version of the Debian package that a binary of this version is from, if there is one. */
+/**
+ * Logs the nginx version and the package version, and exports both as a metric. The package is `unknown` unless it
+ * matches `version`.
+ */
 export async function reportNginxPackage(
   version: string | undefined,
   metrics: Metrics,
@@ -11,7 +15,7 @@ export async function reportNginxPackage(
 ): Promise<void> {
   if (version === undefined) return
   const installed = await installedPackage()
-  // `--nginx-binary` may name another nginx than the packaged one.
+  // `--nginx-binary` may point to an nginx other than the packaged one.
   const revision = installed.startsWith(`${version}-`) ? installed : 'unknown'
   log.info('nginx', { version, package: revision })
   registerPackageInfo(metrics).set({ version, package: revision }, 1)

@@ -1,11 +1,12 @@
-// A controller that takes over nginx replaces the links in the run directory. The earlier one needs its own back before it
-// starts nginx again: nginx would wait forever on the log relay of a controller that has exited.
+// Restores this controller's links in the run directory before it restarts nginx. Another controller process may have
+// taken over, replaced the links and exited. nginx would then block forever on opening that controller's log FIFO
+// (standard-output.ts).
 
 import type { Log } from '@kubewire/daemon-kit'
 import { linkLua } from './link-lua.ts'
 import { linkStandardOutput } from './standard-output.ts'
 
-/** Points the links of the run directory at this controller. */
+/** Recreates the links to the Lua code and to standard output. A failure is only logged. */
 export function restoreLinks(runDir: string, luaFolder: string, log: Log): void {
   try {
     linkLua(runDir, luaFolder, true)

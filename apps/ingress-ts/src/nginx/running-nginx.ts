@@ -1,4 +1,5 @@
-// An nginx that a controller before us has left behind: it goes on serving, so it is taken over instead of started anew.
+// Inspects nginx processes through /proc. At startup, `serve` uses it to find an nginx that a previous controller left
+// running, which is then taken over instead of restarted. It also lists a master's workers and detects failed reloads.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,20 +7,20 @@ import { systemClock } from '@kubewire/daemon-kit'
 import { isShortage } from '@kubewire/daemon-kit/internal'
 import { runningConfigId, withoutConfigId } from './config-id.ts'
 
-/** A master process of our run directory. */
+/** An nginx master process that uses the controller's run directory. */
 export interface RunningNginx {
   readonly pid: number
-  /** The configuration that its workers have read; `undefined` where the file has changed since. */
+  /** The configuration that its workers run, or `undefined` if nginx.conf may differ from it. */
   readonly config: string | undefined
-  /** It was told to quit, so it no longer listens. */
+  /** Whether it is shutting down, and so no longer listens. */
   readonly isQuitting: boolean
 }
 
-/** The nginx that runs in this directory, if there is one. */
+/** Returns the nginx that runs in this directory, if there is one. */
 export async function findRunningNginx(runDir: string): Promise<RunningNginx | undefined> {
   const pid = Number(readOr(join(runDir, 'nginx.pid'), '').trim())
   if (!Number.isInteger(pid) || pid < 2) return undefined
-  // A number may have been given to another program meanwhile.
+  // The PID may have been reused by another program.
   const title = readOr(`/proc/${pid}/cmdline`, '')
   if (!title.startsWith('nginx: master') || !title.includes(runDir)) return undefined
   const workers = workersOf(pid)
@@ -27,7 +28,10 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
   return { pid, config: await configOf(pid, runDir), isQuitting }
 }
 
-/** Resolves when a process that is not our child has ended. A zombie has no command line. */
+/**
+ * Polls until a process that is not a child of the controller has exited. A zombie counts as exited, because its
+ * command line is empty.
+ */
 export async function endOf(pid: number): Promise<string> {
   while (ifReadable(() => readOr(`/proc/${pid}/cmdline`, '')) !== '') await systemClock.sleep(200)
   return 'not there any more'
@@ -38,11 +42,11 @@ export function killGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch {
-    // It has ended meanwhile.
+    // The processes have already exited.
   }
 }
 
-/** The workers of a master. nginx writes into a worker's title that it is exiting (ngx_process_cycle.c). */
+/** Returns the workers of a master. nginx marks an exiting worker in its process title (ngx_process_cycle.c). */
 export function workersOf(master: number): readonly { readonly pid: number; readonly isExiting: boolean }[] {
   return childrenOf(master).flatMap((pid) => {
     const title = readOr(`/proc/${pid}/cmdline`, '')
@@ -50,15 +54,18 @@ export function workersOf(master: number): readonly { readonly pid: number; read
   })
 }
 
-/** Whether a master has a worker that accepts connections or is about to; `undefined` if that cannot be read now. */
+/**
+ * Reports whether a master has a worker that accepts connections or is about to. Returns `undefined` if /proc cannot be
+ * read right now.
+ */
 export function hasWorker(master: number): boolean | undefined {
   const isWorker = (title: string): boolean => title !== '' && !/^nginx: cache|is shutting down/.test(title)
   return ifReadable(() => childrenOf(master).some((pid) => isWorker(readOr(`/proc/${pid}/cmdline`, ''))))
 }
 
 /**
- * To be called before a master gets SIGHUP. The result tells whether it has given up that reload: it waits for signals again
- * and has forked nothing. It stays false where the kernel hides `wchan`.
+ * Returns a function that reports whether the master has abandoned a reload: it is waiting for signals again, and has
+ * forked no new child. Call this before sending SIGHUP. The function always returns false if the kernel hides `wchan`.
  */
 export function watchReload(master: number): () => boolean {
   const before = ifReadable(() => childrenOf(master))
@@ -68,6 +75,10 @@ export function watchReload(master: number): () => boolean {
   return () => ifReadable(hasGivenUp) === true
 }
 
+/**
+ * Returns the text of nginx.conf if the workers are running it. That is checked by the configuration ID, or for a file
+ * without one, by whether all workers started after the file was written.
+ */
 async function configOf(master: number, runDir: string): Promise<string | undefined> {
   const file = join(runDir, 'nginx.conf')
   try {
@@ -80,16 +91,19 @@ async function configOf(master: number, runDir: string): Promise<string | undefi
   }
 }
 
-/** The children of a master, which forks from its main thread. */
+/** Returns the PIDs of a master's children. nginx forks from its main thread, so only that task is read. */
 function childrenOf(pid: number): readonly number[] {
   const listed = readOr(`/proc/${pid}/task/${pid}/children`, 'missing')
   if (listed !== 'missing') return listed.split(' ').filter(Boolean).map(Number)
-  // A kernel without CONFIG_PROC_CHILDREN.
+  // Fall back to scanning /proc on a kernel without CONFIG_PROC_CHILDREN.
   const isChild = (name: string): boolean => readOr(`/proc/${name}/status`, '').includes(`\nPPid:\t${pid}\n`)
   return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) && isChild(name) ? Number(name) : []))
 }
 
-/** Throws while this process is short of descriptors or memory, which must not pass for the end of another. */
+/**
+ * Reads a file, or returns `fallback` if that fails. Throws if the controller is short of file descriptors or memory,
+ * which must not be mistaken for the exit of the inspected process.
+ */
 function readOr(file: string, fallback: string): string {
   try {
     return readFileSync(file, 'utf8')

@@ -1,16 +1,17 @@
-// Receives what lua/kubewire/batches.lua sends: a line of JSON with rows, and a line with the number of dropped rows.
+// Receives batches of request metrics or spans from nginx's workers (lua/kubewire/batches.lua). Each line of a
+// connection is JSON: an array of rows, or the number of rows that the worker dropped.
 
 import { createServer, type Server } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
 import { listenForWorkers } from './listen-for-workers.ts'
 
-/** Takes the batches of one socket. */
+/** The consumer of the batches that arrive on one socket. */
 export interface BatchReader<Row> {
   take(rows: readonly Row[]): void
   dropped?(count: number): void
 }
 
-/** Listens for batches; the socket may be used by nginx's workers and by root. */
+/** Listens for batches on a Unix socket that nginx's workers may connect to. */
 export function serveBatches<Row>(path: string, reader: BatchReader<Row>, log: Log): Promise<Server> {
   const takeLine = (line: string): void => {
     try {

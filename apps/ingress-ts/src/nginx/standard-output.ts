@@ -1,5 +1,6 @@
-// A path at which nginx can open this process's standard output. `/dev/stdout` cannot be opened when it is a socket, as
-// under systemd, or a pipe of another user; a FIFO then relays the lines.
+// Provides `logs/stdout` in the run directory, through which nginx writes its access log to the controller's standard
+// output. It normally links to `/dev/stdout`. That cannot be opened if it is a socket, as under systemd, or another
+// user's pipe; the link then points to a FIFO that `cat` copies to standard output.
 
 import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -9,7 +10,7 @@ import { startProgram } from '@kubewire/daemon-kit/internal'
 
 let relay: string | undefined
 
-/** Points the path in the run directory at this process. May be called again after another controller has replaced it. */
+/** Creates the link and returns its path. Call it again if another controller may have replaced the link. */
 export function linkStandardOutput(runDir: string): string {
   const path = join(runDir, 'logs/stdout')
   if (!canOpenForWriting('/dev/stdout')) relay ??= startRelay(join(runDir, 'logs'))
@@ -18,7 +19,7 @@ export function linkStandardOutput(runDir: string): string {
   return path
 }
 
-/** Returns the name of the FIFO. */
+/** Creates a FIFO in `directory`, starts `cat` on it, and returns the FIFO's name. */
 function startRelay(directory: string): string {
   // A FIFO without a reader belongs to a controller that has exited.
   for (const old of readdirSync(directory))
@@ -28,7 +29,8 @@ function startRelay(directory: string): string {
   const name = `relay-${randomUUID()}`
   const path = join(directory, name)
   execFileSync('mkfifo', ['-m', '600', path])
-  // Stays open, so the relay ends only after both this process and nginx have.
+  // This descriptor is never closed, so `cat` sees the end of its input only after both the controller and nginx have
+  // exited.
   openSync(path, 'r+')
   const reader = openSync(path, 'r')
   const child = startProgram('cat', [], { stdio: [reader, 'inherit', 'ignore'], detached: true }, () => {})

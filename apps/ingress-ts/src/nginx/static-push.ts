@@ -1,9 +1,9 @@
-// Stands in for the control socket where nginx has no Lua module (`--dynamic=false`): there is no data to push, all of it
-// is in the text.
+// A no-op replacement for the control socket client, used with `--dynamic=false`. nginx then runs without Lua, and
+// everything is in nginx.conf, so there is no data to push.
 
 import type { DataPush } from './data-push.ts'
 
-/** Creates it; `masterPid` tells the process to look at. */
+/** Creates the no-op client. Its health check only tests that `masterPid` returns a PID. */
 export function createStaticPush(masterPid: () => number | undefined): DataPush {
   return {
     takeOver: async () => {},

@@ -1,7 +1,9 @@
-// The run directory of the nginx for streams: `streams/` in that of the first one.
+// Manages the run directory of the TCP/UDP nginx, which is `streams/` inside the main run directory.
 //
-//   nginx.conf  nginx.pid   control/ (0700: its sockets)   tables/ (the njs script, and the endpoints that it reads)
-//   reserve (space for the tables on a full disk)
+// - nginx.conf, nginx.pid
+// - control/: Unix sockets, mode 0700
+// - tables/: the njs script (stream-script.ts), and the files of routes and endpoints that it reads
+// - reserve: 1 MiB of padding, which is given up to write the tables when the disk is full
 
 import {
   appendFileSync,
@@ -16,23 +18,23 @@ import {
 } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-/** The directory. */
+/** The paths in the directory, and the operations on its files. */
 export interface StreamFiles {
   readonly runDir: string
   readonly configFile: string
   readonly statusSocket: string
-  /** Makes `tables/` hold these files. They are written in this order, and each appears whole. */
+  /** Updates `tables/` to contain these files, given by name. Changed files are written in order, each atomically. */
   writeTables(tables: ReadonlyMap<string, string>): void
-  /** Has the next call write every file, after another controller may have changed them. */
+  /** Makes the next `writeTables` write every file, because another controller may have changed them. */
   forgetTables(): void
-  /** Removes what a dead nginx leaves behind and a new one cannot bind. */
+  /** Removes the sockets of an nginx that has exited, which would prevent a new one from binding them. */
   removeSockets(): void
 }
 
-/** Its path. */
+/** Returns the run directory of the TCP/UDP nginx, given the main one. */
 export const streamDirectoryOf = (runDir: string): string => resolve(runDir, 'streams')
 
-/** Makes the directory. */
+/** Creates the directory and its subdirectories inside the main run directory, `parent`. */
 export function createStreamFiles(parent: string): StreamFiles {
   const runDir = streamDirectoryOf(parent)
   const [control, directory] = [join(runDir, 'control'), join(runDir, 'tables')]
@@ -56,7 +58,8 @@ export function createStreamFiles(parent: string): StreamFiles {
         renameSync(beside, join(directory, name))
         written.set(name, content)
       }
-      // A worker may just have read a row that names a backend of the previous call.
+      // Keep a removed backend's file until the next call, because a worker may just have read a row that refers to it.
+      // The files of ports (`tcp-*`, `udp-*`) are removed at once.
       const isKept = (name: string): boolean => tables.has(name) || (previous.has(name) && !/^(?:tcp|udp)-/.test(name))
       for (const name of readdirSync(directory).filter((one) => !isKept(one))) {
         rmSync(join(directory, name), { force: true })
@@ -76,7 +79,10 @@ const reserveBytes = 1 << 20
 const blockBytes = 4096
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0
 
-/** Frees only what the content needs, since whatever has filled the disk may take the rest. */
+/**
+ * Writes a file, and shrinks the reserve if the disk is full. Frees only as much as the content needs, because whatever
+ * filled the disk may take the rest.
+ */
 function writeWithReserve(file: string, content: string, reserve: string): void {
   try {
     writeFileSync(file, content)
@@ -91,6 +97,6 @@ function refill(reserve: string): void {
   try {
     appendFileSync(reserve, Buffer.alloc(reserveBytes - sizeOf(reserve)))
   } catch {
-    // The tables are written, so a reserve that stays short is no failure. The next write fills it further.
+    // The tables have been written, so this is not an error. The next `writeTables` tries to refill the reserve again.
   }
 }

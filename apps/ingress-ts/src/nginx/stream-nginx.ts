@@ -1,4 +1,5 @@
-// The second nginx, which serves TCP and UDP.
+// Starts and reloads the TCP/UDP nginx for stream-sync.ts. It is a second nginx instance, so that reloads for HTTP
+// changes do not end TCP and UDP sessions.
 
 import { writeAtomic } from '@kubewire/daemon-kit'
 import { type BusyPorts, listensOf } from './busy-ports.ts'
@@ -7,22 +8,25 @@ import { createNginxProcess, type NginxOptions, type NginxProcess } from './ngin
 import type { RunningNginx } from './running-nginx.ts'
 import type { StreamFiles } from './stream-files.ts'
 
-/** A handle on it. */
+/** A handle on the TCP/UDP nginx. */
 export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' | 'quit' | 'leave'> {
   readonly files: StreamFiles
-  /** The configuration that its workers run, if that is known. */
+  /** The configuration that its workers run, or `undefined` if that is unknown or nginx is not running. */
   readonly loaded: string | undefined
-  /** Starts or reloads it, and resolves only when workers of this very configuration answer. */
+  /**
+   * Tests the configuration, then starts or reloads nginx. Resolves only when a worker confirms that it runs this
+   * configuration.
+   */
   load(text: string): Promise<void>
   isAnswering(): Promise<boolean>
-  /** The text of its status page; empty if it does not run. */
+  /** Returns the text of the status page, or an empty string if nginx is not running. */
   status(): Promise<string>
 }
 
-/** nginx gives up a port that is in use after 2.5 s, and tells nobody. */
+/** nginx gives up on a port that is in use after 2.5 s without notifying the controller, so loading needs a timeout. */
 const loadLimitMs = 10_000
 
-/** Creates the handle; nothing is started. */
+/** Creates the handle without starting nginx. `found` is an already running instance to take over. */
 export function createStreamNginx(
   options: Omit<NginxOptions, 'runDir'>,
   files: StreamFiles,
@@ -48,7 +52,7 @@ export function createStreamNginx(
       const refusal = await nginx.test(candidate)
       if (refusal !== undefined) throw new Error(`nginx rejects the configuration: ${refusal.message}`)
       await writeAtomic(configFile, config.text, { mode: 0o600 })
-      // A reload that is not confirmed may still have happened.
+      // Until it is confirmed, the reload may or may not have taken effect.
       loaded = undefined
       if (nginx.pid === undefined) {
         files.removeSockets()
@@ -57,7 +61,8 @@ export function createStreamNginx(
       await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
         const running = nginx.pid === undefined ? '' : confirmed
         if (running !== undefined) await busyPorts.find(text, running)
-        // Without the busy port this may be all that is wanted, and another reload would end the UDP sessions.
+        // If a busy port caused the failure, nginx still runs the previous configuration. Record that: once the port is
+        // omitted, the desired configuration may be the same, and a needless reload would end the UDP sessions.
         if (listensOf(text).some(({ port }) => busyPorts.has(port)) && (await runningConfigId(runDir)) !== config.id)
           loaded = confirmed
         throw error

@@ -1,7 +1,11 @@
-// The njs module of stream servers, which have no Lua. nginx-gen's `stream-tables.ts` describes its files.
-// njs gives each session a new VM and frees nothing before the session ends, so the script reads single rows.
+// The njs (nginx JavaScript) module that routes TCP and UDP sessions, because nginx's stream servers have no Lua here.
+// For each new session it checks the source ranges and picks an endpoint. It reads both from table files that the
+// controller rewrites without a reload; nginx-gen's `stream-tables.ts` describes their format.
+//
+// njs creates a VM for each session and frees nothing until the session ends. So the script reads single fixed-width
+// rows, never a whole table.
 
-/** The source, for njs 0.7.7 and later. */
+/** The module's source code, for njs 0.7.7 and later. */
 export const streamScript = `const crypto = require('crypto');
 const fs = require('fs');
 

@@ -1,21 +1,21 @@
-// Numbers of a user: from the password file, where a start has them without another process, else from `id`, which asks
-// every name service. Source: passwd(5).
+// Looks up the UID and GID of nginx's worker user, for `createNginxFiles`. /etc/passwd is read first, which avoids
+// spawning a process at startup. The fallback is the `id` command, which queries every name service. Source: passwd(5).
 
 import { readFileSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'
 
-/** User and its primary group. */
+/** The IDs of a user and of its primary group. */
 export interface UserIds {
   readonly uid: number
   readonly gid: number
 }
 
-/** The numbers of a user; `undefined` where nobody knows the name. */
+/** Returns the IDs of a user, or `undefined` if the name is unknown. */
 export async function userIds(user: string): Promise<UserIds | undefined> {
   return parsePasswd(readPasswd(), user) ?? (await askId(user))
 }
 
-/** The numbers of a user as a password file says them. */
+/** Finds the IDs of a user in the text of /etc/passwd. */
 export function parsePasswd(text: string, user: string): UserIds | undefined {
   for (const line of text.split('\n')) {
     const [name, , uid = '', gid = ''] = line.split(':')
@@ -34,6 +34,6 @@ function readPasswd(): string {
   try {
     return readFileSync('/etc/passwd', 'utf8')
   } catch {
-    return '' // `id` knows
+    return '' // The caller falls back to `id`.
   }
 }
