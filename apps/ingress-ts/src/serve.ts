@@ -1,4 +1,6 @@
-// Wires the daemon: it watches the cluster, generates nginx's configuration, applies it, and reports what has happened.
+// Starts and stops the controller, for main.ts. It connects four steps, each set up by a file in `startup/`: watch the
+// cluster, generate nginx's configuration, apply it, and report the result. The generating is done by nginx-gen's
+// pipeline, which recomputes only what a change affects.
 
 import { resolve } from 'node:path'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
@@ -25,9 +27,9 @@ import { startReporting } from './startup/start-reporting.ts'
 import { type Sessions, startSessions } from './startup/start-sessions.ts'
 import { startWatching, type Watched } from './startup/start-watching.ts'
 
-/** Runs until a signal ends it. Resolves with the exit status. */
+/** Runs the controller until a signal stops it, and returns the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
-  // An nginx of ours that still serves holds the ports.
+  // An nginx left by a previous controller is taken over. It has the ports open, so the port check is then skipped.
   const found = await usableNginx(flags['run-directory'], log)
   const foundStreams = await usableNginx(streamDirectoryOf(flags['run-directory']), log)
   const taken = found === undefined ? await checkPorts(flags) : []
@@ -38,7 +40,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     log.error('expected POD_NAME and POD_NAMESPACE in the environment: they name the Lease, Events and metrics')
     return 1
   }
-  const fallbackCertificate = createFakeCertificate(wallMs()) // on other threads, for a while
+  const fallbackCertificate = createFakeCertificate(wallMs()) // Not awaited: key generation is slow, and runs on another thread.
   const base = await createBase(flags, pod, log)
   try {
     const { signal, done } = base.shutdown
@@ -54,7 +56,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
   }
 }
 
-/** What was found or begun before anything runs. */
+/** The nginx instances to take over (HTTP and TCP/UDP), and the default certificate that is being generated. */
 interface Beginning {
   readonly found: RunningNginx | undefined
   readonly foundStreams: RunningNginx | undefined
@@ -86,12 +88,12 @@ async function run(base: Base, { found, foundStreams, fallbackCertificate }: Beg
   if (extension !== undefined) useExtension(base, extension, { pipeline, controller })
   await serveInspection(base, { ...applying, pipeline, files, sessions, beforeScrape: reporting.refresh })
 
-  // These run in reverse order.
+  // At shutdown, these steps run in reverse order.
   shutdown.defer('nginx', () => stopNginx(applying, pipeline))
   shutdown.defer('sync loop', () => controller.close())
   shutdown.defer('status', () => reporting.status?.close())
   shutdown.defer('grace period', () => systemClock.sleep(flags['shutdown-grace-period'] * 1000))
-  // The kubelet sends its own SIGTERM after the preStop hook, during the wait below.
+  // If a preStop hook began the shutdown, the kubelet's own SIGTERM arrives during the final wait below. Ignore it.
   process.on('SIGTERM', () => {})
 
   await followCluster(base, { ...watched, ...applying, pipeline, feedback })
@@ -101,7 +103,10 @@ async function run(base: Base, { found, foundStreams, fallbackCertificate }: Beg
   await systemClock.sleep(seconds * 1000)
 }
 
-/** The nginx to take over. One that is quitting cannot serve again, and would remove the PID file of its successor. */
+/**
+ * Returns the running nginx to take over, if any. One that is shutting down is killed instead: it cannot serve again,
+ * and on exit it would remove its successor's PID file.
+ */
 async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | undefined> {
   const found = await findRunningNginx(runDir)
   if (!found?.isQuitting) return found
@@ -111,7 +116,7 @@ async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | und
   return undefined
 }
 
-/** Makes the run directory, and tells what will not work. */
+/** Creates the run directory, and logs which features will not work in this environment. */
 async function prepareRunDirectory({ flags, log }: Base, isTakeover: boolean): Promise<NginxFiles> {
   const tempDir = wantedTempDirectory(flags, isTakeover)
   const user = flags['nginx-user']
@@ -135,7 +140,7 @@ interface Inspected extends Applying {
   readonly beforeScrape: () => void
 }
 
-/** `/dbg`, and the health port with its metrics. */
+/** Starts the socket for `/dbg`, and the health and metrics server. */
 async function serveInspection({ flags, log, metrics, shutdown }: Base, parts: Inspected): Promise<void> {
   const { pipeline, controller } = parts
   const { synchronizer } = controller
@@ -161,14 +166,17 @@ async function serveInspection({ flags, log, metrics, shutdown }: Base, parts: I
 
 type Following = Watched & Applying & { readonly pipeline: Pipeline; readonly feedback: Feedback }
 
-/** Waits for the first state, then lets every change reach the controller. */
+/**
+ * Waits for the informer caches to sync, then triggers the first sync and forwards all later changes to the controller.
+ * Also starts the admission webhook.
+ */
 async function followCluster(base: Base, { state, controller, pipeline, feedback }: Following): Promise<void> {
   const { flags, log, shutdown } = base
   log.info('waiting for informer caches to sync')
   try {
     await Promise.race([state.synced(), shutdown.done])
   } catch (error) {
-    // A signal closes the informers, which then can never be in sync.
+    // A shutdown closes the informers, which makes `synced` reject.
     if (!shutdown.signal.aborted) throw error
   }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
@@ -190,7 +198,7 @@ async function followCluster(base: Base, { state, controller, pipeline, feedback
     snapshot: (ingress) => pipeline.snapshotAround(ingress),
     whyForeign: (claimant) => pipeline.whyNotAdmitted(claimant),
     settle: state.settle,
-    // They change when IngressClasses become readable.
+    // This is a getter because the options change when IngressClasses become readable.
     get options() {
       return pipeline.options.options
     },

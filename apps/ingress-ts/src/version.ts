@@ -1,7 +1,7 @@
-// What we are, and whom we stand in for.
+// The versions that `--version`, the startup log and the metrics report.
 
-/** Version of this program. */
+/** The version of ingress-ts. */
 export const version = '0.4.0'
 
-/** Release whose flags, annotations and metrics we follow. */
+/** The ingress-nginx release whose flags, annotations and metrics ingress-ts implements. */
 export const originalVersion = 'v1.15.1'

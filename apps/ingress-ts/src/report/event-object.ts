@@ -1,4 +1,4 @@
-// The object that an Event is written on.
+// Finds the `involvedObject` for a Kubernetes Event about a problem or a rejected configuration.
 
 import type { KubeObject, ObjectRef } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -6,7 +6,10 @@ import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
 const collections = Object.entries({ Ingress: 'ingresses', Service: 'services', ...gatewayKinds } as const)
 
-/** The stored object where possible, because `kubectl describe` finds Events by UID. */
+/**
+ * Returns the cached object, because `kubectl describe` finds Events by UID. If it is not cached, returns a stub with
+ * only the kind and name.
+ */
 export function eventObject({ kind, namespace, name }: ObjectRef, { view }: Pick<Pipeline, 'view'>): KubeObject {
   const [, collection] = collections.find(([one]) => one === kind) ?? []
   return (

@@ -1,4 +1,5 @@
-// Kubernetes Events about what we do with objects. Best effort: bounded, and the same news is told once in a while only.
+// Writes Kubernetes Events for all parts of the controller. Delivery is best effort: the queue is bounded, a failed
+// write is not retried, and an identical Event is suppressed for ten minutes.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath } from '@kubewire/informer'
@@ -6,7 +7,7 @@ import { Events } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
 import { limitByNamespace } from '../cluster/limit-parallel.ts'
 
-/** One piece of news about an object. */
+/** An Event to write about an object. */
 export interface News {
   readonly object: KubeObject
   readonly type: 'Normal' | 'Warning'
@@ -14,17 +15,18 @@ export interface News {
   readonly message: string
 }
 
-/** Sends events. */
+/** Queues Events, and writes them in the background. */
 export interface EventWriter {
   tell(news: News): void
 }
 
-/** For each namespace. */
+/** The maximum number of queued Events per namespace. Further ones are dropped. */
 const waitingLimit = 1000
+/** How many recent Events are remembered to suppress duplicates. */
 const rememberedLimit = 2000
 const silenceMs = 10 * 60 * 1000
 
-/** Creates a writer; failures are logged at debug level only. */
+/** Creates a writer. `host` becomes the Events' `source.host`. Failures are logged at debug level only. */
 export function createEventWriter(cluster: Cluster, host: string, log: Log): EventWriter {
   const told = new Map<string, number>()
   const waiting = new Map<string, number>()

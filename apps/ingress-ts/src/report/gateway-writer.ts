@@ -1,4 +1,6 @@
-// Writes what Gateway API needs to the cluster: statuses, finalizers, and the Services and EndpointSlices of Gateways.
+// Makes the controller's Gateway API writes: statuses, GatewayClass finalizers, and the Services and EndpointSlices
+// that expose Gateways. nginx-gen plans the writes; this file decides when to plan and sends them. `startReporting`
+// creates the writer and notifies it of changes.
 
 import { createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -12,34 +14,37 @@ import type { StateChange } from '../cluster/cluster-state.ts'
 import { writeObject } from './write-object.ts'
 import { createWriteQueue, type Write, type WriteQueue } from './write-queue.ts'
 
-/** What the writer works with. */
 export interface GatewayWriterParts {
   readonly cluster: Cluster
   readonly log: Log
   readonly pipeline: Pipeline
-  /** `namespace/name` of the Service that selects the controller's Pods. */
+  /** The `namespace/name` of the Service that selects the controller's Pods. */
   readonly controllerService: string
 }
 
-/** The writer. Only the leader writes statuses and Services. */
+/**
+ * Receives the notifications that can make a write necessary. Only the leader writes statuses, finalizers and Services.
+ */
 export interface GatewayWriter {
   onLeader(isLeader: boolean): void
-  /** The addresses of the Ingresses. */
+  /** Sets the controller's addresses, the same ones that are published in Ingress statuses. */
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
   onAccepted(accepted: Pick<Accepted, 'routes' | 'haveGatewaysChanged'>): void
   onChange(change: StateChange): void
-  /** Removes the finalizers, when the last replica stops. */
+  /** Removes the GatewayClass finalizers. Called when the last replica shuts down. */
   release(): Promise<void>
   close(): Promise<void>
 }
 
-/** Creates the writer. */
 export function createGatewayWriter({ cluster, log, pipeline, controllerService }: GatewayWriterParts): GatewayWriter {
   let isLeader = false
   let addresses: readonly LoadBalancerIngress[] | undefined
-  /** `KIND namespace/name` of the routes whose status may be out of date; `undefined` for all. */
+  /** The routes whose status may be out of date, as `KIND namespace/name`. `undefined` means all routes. */
   let routes: Set<string> | undefined
-  /** The status last sent for a version of an object, by its metadata. The store lags behind the writes. */
+  /**
+   * The last status written for each cached version of an object, keyed by its `metadata`. It prevents duplicate writes
+   * while the cache lags behind.
+   */
   const sent = new WeakMap<object, string>()
   const loopOf = (what: string, plan: (queue: WriteQueue) => void): Pick<SyncLoop, 'markDirty' | 'close'> => {
     const queue = createWriteQueue(what, log)
@@ -135,7 +140,8 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     },
     onChange: ({ kind, key, previous }) => {
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
-      // The version after one that this writer replaced is its own.
+      // Check a status that another process changed. If this writer updated the previous version, the change is its own
+      // write.
       if (previous !== undefined && kind !== 'ingresses' && !sent.has(previous.metadata ?? {}))
         check([`${previous.kind} ${key}`])
       if (
@@ -155,6 +161,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
   }
 }
 
+/** Serializes a status for comparison, without the transition times. */
 function textOf(status: object): string {
   return JSON.stringify(status, (key, value: unknown) => (key === 'lastTransitionTime' ? undefined : value))
 }

@@ -1,12 +1,14 @@
-// Keeps an outage of thousands of objects from flooding the log: the first get a line each, and the rest a summary.
+// Rate-limits the log of problem-reporter.ts, so that an outage that affects thousands of objects does not flood it. In
+// each group of messages, the first 20 per minute are logged individually, and the rest are summarized every 10
+// seconds.
 
 import type { Log } from '@kubewire/daemon-kit'
 
 type Level = 'info' | 'warn' | 'error'
 
-/** Counts the lines of each group. A group is named by the message of its summary. */
+/** Counts the log lines of each group. A group's name is also the message of its summary. */
 export interface LogLimiter {
-  /** Whether the object may have a line of its own. If not, it is counted for the next summary. */
+  /** Reports whether the object may be logged individually. If not, counts it for the next summary. */
   admits(group: string, level: Level, object: string): boolean
   /** Logs the summaries that are due. */
   flush(): void
@@ -25,7 +27,6 @@ const windowMs = 60_000
 const summaryIntervalMs = 10_000
 const maxExamples = 5
 
-/** Creates a limiter. */
 export function createLogLimiter(log: Log, nowMs: () => number): LogLimiter {
   const groups = new Map<string, Group>()
   return {

@@ -1,11 +1,12 @@
-// What the metrics say about the whole model. It is computed when they are scraped, not with each change.
+// Derives metric data from the model, which is nginx-gen's representation of all served hosts, paths and backends.
+// Walking the whole model is slow, so report.ts does it when metrics are scraped, not on every change.
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { Certificate, Model } from '@kubewire/nginx-gen'
 import type { CertificateFact, Orphan } from '../metrics/metrics.ts'
 import type { SeriesLabels } from '../metrics/series-table.ts'
 
-/** Whether the path and backend of a series of request metrics still exist. */
+/** Returns a function that reports whether the path and backend of a request metric series still exist. */
 export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
   const paths = new Set<string>()
   for (const { route } of model.servers.flatMap(({ locations }) => locations))
@@ -20,7 +21,7 @@ export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
     paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))
 }
 
-/** The certificate of each host. */
+/** Returns the details of the certificate of each host, for Ingresses and Gateways. */
 export function certificateFacts(model: Model): readonly CertificateFact[] {
   const byId = new Map(model.tls.certificates.map((one) => [one.id, one] as const))
   const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
@@ -32,7 +33,7 @@ export function certificateFacts(model: Model): readonly CertificateFact[] {
     })
 }
 
-/** What is reported about the certificate of one host. */
+/** Extracts the metric labels and the expiry time from one host's certificate. */
 export function certificateFact([host, { facts, secret }]: readonly [string, Certificate]): CertificateFact {
   const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = facts
   return {
@@ -46,7 +47,10 @@ export function certificateFact([host, { facts, secret }]: readonly [string, Cer
   }
 }
 
-/** Two values for each Ingress: whether one of its paths has no Service, and whether one has no endpoints. */
+/**
+ * Returns two `orphan_ingress` series for each Ingress: whether any path lacks its Service, and whether any lacks
+ * endpoints.
+ */
 export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly Orphan[] {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend] as const))
   const found = new Map<
@@ -63,7 +67,7 @@ export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly 
     if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
     else if (backend?.endpoints.length === 0) entry.noEndpoint = true
   }
-  // A canary has no location.
+  // A canary Ingress has no location of its own, so look up its backends by name.
   for (const { metadata: { namespace = '', name = '' } = {}, spec } of ingresses) {
     if (found.has(`${namespace}/${name}`)) continue
     const named = (spec?.rules ?? [])

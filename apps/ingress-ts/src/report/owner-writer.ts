@@ -1,4 +1,5 @@
-// Keeps the record of `--host-ownership` up to date.
+// Writes the ConfigMap that records which namespace owns each host name, for `--host-ownership`. nginx-gen's pipeline
+// computes the content, and `startReporting` triggers a write after each sync.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { Cluster } from '@kubewire/informer'
@@ -7,15 +8,14 @@ import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import { writeObject } from './write-object.ts'
 import { createWriteQueue } from './write-queue.ts'
 
-/** The writer. Only the leader writes. */
+/** Writes the ConfigMap while this replica is the leader. */
 export interface OwnerWriter {
   onLeader(isLeader: boolean): void
-  /** To be called after the pipeline has run. */
+  /** Queues the writes that the pipeline currently requires. Call it after the pipeline has run. */
   note(): void
   close(): Promise<void>
 }
 
-/** Creates the writer. */
 export function createOwnerWriter(cluster: Cluster, { outputs }: Pipeline, log: Log): OwnerWriter {
   const queue = createWriteQueue('the record of host owners', log)
   let isLeader = false

@@ -1,4 +1,5 @@
-// Logs each problem once, and writes an Event for those that the owner of the object must fix.
+// Reports the problems that nginx-gen finds in the cluster's objects, such as an invalid annotation or a missing
+// Service. Each is logged once, and also gets an Event if the object's owner must fix it. Used by report.ts.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Problem, printProblem, printRef } from '@kubewire/kube-model'
@@ -10,18 +11,22 @@ import { createLogLimiter } from './log-limiter.ts'
 import { withOutcomes } from './rejections.ts'
 import { suggestFix } from './suggest-fix.ts'
 
-/** The reporter of problems. */
 export interface ProblemReporter {
-  /** Takes the new problems of a configuration that nginx has accepted. */
+  /**
+   * Reports the new problems of a configuration that nginx has accepted. Those about missing backends are deferred to
+   * `poll`.
+   */
   add(problems: readonly Problem[]): void
-  /** Reports the missing backends and classes that have lasted since the previous call. */
+  /** Reports the missing backends, endpoints and IngressClasses that were already missing at the previous call. */
   poll(): void
 }
 
-/** How often `poll` is called. Objects that are applied together arrive within this time. */
+/**
+ * The interval between calls of `poll`. Objects that are applied together arrive within this time, so their order
+ * causes no warning.
+ */
 export const problemPollMs = 500
 
-/** Creates the reporter. */
 export function createProblemReporter(
   { log, events, flags }: { readonly log: Log; readonly events: EventWriter; readonly flags: IngressFlags },
   pipeline: Pipeline,
@@ -58,7 +63,7 @@ export function createProblemReporter(
   }
 }
 
-/** Whether a value of the controller's ConfigMap is not applied. */
+/** Reports whether the problem means that a value in the controller's ConfigMap is not applied. */
 export function isRejectedSetting({ code, severity }: Problem): boolean {
   return code === 'NGX_SETTING_VALUE' || (code === 'NGX_SETTING_UNAVAILABLE' && severity === 'error')
 }
@@ -67,13 +72,19 @@ function isAboutBackend({ code, reason }: Problem): boolean {
   return code === 'NGX_BACKEND' || reason === 'BackendNotFound'
 }
 
-/** The Ingress of another controller causes no warning, even if its class has the name of ours. */
+/**
+ * Returns the log level. An Ingress that belongs to another controller is not a warning, even if its IngressClass has
+ * the name that this controller uses.
+ */
 function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error' {
   if (reason === 'OtherController') return 'info'
   return severity === 'error' ? 'error' : 'warn'
 }
 
-/** The summary of the problems that thousands of objects may get at once. */
+/**
+ * Returns the summary message for a problem that can affect thousands of objects at once, or `undefined` if the problem
+ * is not rate-limited.
+ */
 function groupOf(problem: Problem): string | undefined {
   if (isAboutBackend(problem)) return 'more backends name a Service or port that does not exist'
   if (problem.code === 'NGX_NO_ENDPOINTS') return 'more Services have no ready endpoint'
@@ -81,7 +92,11 @@ function groupOf(problem: Problem): string | undefined {
   return problem.code === 'NGX_INGRESS_NOT_SELECTED' ? 'more Ingresses are ignored because of their class' : undefined
 }
 
-/** Tenants cannot read the log, so what they must fix gets an Event. Endpoints and certificates usually arrive by themselves. */
+/**
+ * Returns the Event's reason, or `undefined` for no Event. Tenants cannot read the controller's log, so a problem that
+ * they must fix gets an Event. Missing endpoints and certificates get none, because they usually appear without
+ * intervention.
+ */
 function eventReason(problem: Problem): string | undefined {
   const { object, severity, code } = problem
   if (isRejectedSetting(problem) || (object.kind === 'Ingress' && severity === 'error'))

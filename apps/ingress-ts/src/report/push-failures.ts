@@ -1,4 +1,5 @@
-// Data that nginx has rejected: reported in the log, a metric and an Event, and pushed again until it is accepted.
+// Handles updates of dynamic data (backends, certificates, routes) that nginx rejects on its control socket. A failure
+// is reported in the log, a metric and an Event, and the push is retried every five seconds until it succeeds.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
@@ -7,7 +8,7 @@ import type { EventWriter } from './events.ts'
 
 const retryMs = 5000
 
-/** Creates the listener; `retry` has all data pushed again. */
+/** Creates the listener for `createDataPush`. `retry` must cause a full push. */
 export function trackPushFailures(
   parts: {
     readonly log: Log

@@ -1,12 +1,19 @@
-// What a team is told about a rejected Ingress. Each problem was found alone, before it was known which version is served.
+// Completes the log and Event messages about a rejected Ingress with what is served instead. Problems are found field
+// by field, before it is known whether the last good version of the Ingress stays in service.
 
 import { groupBy, objectKey, type Problem, printRef } from '@kubewire/kube-model'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
-/** The outcome for an Ingress that has no last good version, and must not fall through to another. */
+/**
+ * The message for a rejected Ingress that has access rules and no last good version. Its paths are denied, so that
+ * requests cannot fall through to another Ingress.
+ */
 export const deniedPaths = 'its paths answer 503 (403 with auth-tls-secret), because it has access rules'
 
-/** The problems, each error of an Ingress with what is served instead. A field that rejects it is not also called ignored. */
+/**
+ * Appends what is served instead to each error of a rejected Ingress. If one problem of a field rejects the Ingress,
+ * the field's other problems are merged into it, so that the field is not also reported as ignored.
+ */
 export function withOutcomes(problems: readonly Problem[], { outputs }: Pipeline): readonly Problem[] {
   const withOutcome = (problem: Problem): Problem => {
     const { object, severity, fallback } = problem

@@ -1,4 +1,6 @@
-// Turns the reports of the synchronizer into log lines, Events and metrics.
+// Turns the results of each sync into log lines, Events and metrics. The results come from nginx-gen's `Synchronizer`,
+// which applies configuration to nginx. "Quarantined" means that an Ingress or ConfigMap key is excluded because `nginx
+// -t` fails with it.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -22,22 +24,23 @@ interface Base {
   readonly events: EventWriter
 }
 
-/** The reporter. */
 export interface Reporter {
   report(report: SyncReport): void
-  /** Brings the metrics that describe the whole cluster up to date, and removes the series of what is gone. */
+  /**
+   * Updates the metrics that describe the whole cluster, and removes the series of deleted objects. Called before each
+   * scrape and periodically.
+   */
   refresh(): void
-  /** As in `ProblemReporter`. */
+  /** Reports the missing backends and IngressClasses that have persisted; see `ProblemReporter.poll`. */
   poll(): void
 }
 
-/** Creates the reporter. */
 export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: RequestMetrics | undefined): Reporter {
   const { log, events, controllerMetrics: metrics, flags } = base
   const expiries = createExpiryReport(log)
   const problemReporter = createProblemReporter(base, pipeline, systemClock.nowMs)
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }
-  // COMPAT: requests to the catch-all server count as requests to hosts of no Ingress.
+  // COMPAT: requests to the catch-all server `_` count as requests for an undefined host.
   const hosts = {
     has: (host: string) =>
       host !== '_' && (pipeline.outputs.hosts.get(host) ?? pipeline.gateway.hostnames.get(host)) !== undefined,
@@ -53,12 +56,12 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
     metrics.accepted()
     expiries(certificates.map(certificateFact), wallMs(), true)
     problemReporter.add(problems)
-    // COMPAT: an Event for each Ingress that was taken over, new or changed (ingress-nginx 1.15 store.go).
+    // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
     for (const object of flags['disable-sync-events'] ? [] : ingresses)
       events.tell({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
   }
   let previous: SyncReport['kind'] | undefined
-  // Each retry of a failing reload reports the same two errors again.
+  // Each retry of a failing reload repeats the same two errors, so repeats are logged at debug level.
   let lastRejection: string | undefined
   let lastFailure: string | undefined
   const tellFailure = (reason: string): void => {
@@ -117,7 +120,8 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
           error: lastFailure,
           failures: news.failures,
         })
-        // A rejection without a culprit is one attempt.
+        // If no object is found to cause a rejection, `failed` follows `rejected` for the same attempt. Count it only
+        // once.
         if (previous !== 'rejected') tellFailure(lastFailure)
         break
       }
@@ -171,6 +175,7 @@ function tellQuarantine({ log, events, flags }: Base, pipeline: Pipeline, entry:
   }
 }
 
+/** Warns that an object's new or changed access rule is not active, because nginx fails to reload. */
 function reportPendingAccess(
   { log, events }: Base,
   pipeline: Pipeline,
@@ -191,7 +196,7 @@ function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonl
   return { namespace: metadata?.namespace ?? '', ingress: metadata?.name ?? '' }
 }
 
-// FNV-1a, 32 bits: a number that changes with the text.
+// Computes the 32-bit FNV-1a hash, for the `config_hash` metric.
 function hashOf(text: string): number {
   let hash = 0x811c9dc5
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)

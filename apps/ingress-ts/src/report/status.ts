@@ -1,4 +1,5 @@
-// Writes addresses into the status of the Ingresses we serve; only the leader does.
+// Runs the leader election, and on the leader writes the controller's addresses to `status.loadBalancer` of the served
+// Ingresses. `startReporting` starts it if `--update-status` is on.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, runAsLeader, WatchError } from '@kubewire/informer'
@@ -19,45 +20,47 @@ import { isLastReplica, replicaSelector } from '@kubewire/nginx-gen/internal'
 import { limitParallel } from '../cluster/limit-parallel.ts'
 import { createWriteQueue, type Write } from './write-queue.ts'
 
-/** What the status writer works with. */
+/** The settings and callbacks of the status writer. */
 export interface StatusParts {
   readonly cluster: Cluster
   readonly pod: { readonly name: string; readonly namespace: string }
-  /** The Ingresses that are served now: all, or those among these keys. */
+  /** Returns the Ingresses that are currently served, limited to `keys` if given. */
   readonly served: (keys?: ReadonlySet<string>) => readonly Ingress[]
+  /** The value of `--publish-status-address`, or empty. */
   readonly published: string
-  /** `namespace/name` of `--publish-service`, or empty. */
+  /** The `namespace/name` of `--publish-service`, or empty. */
   readonly publishService: string
   readonly usesInternalAddresses: boolean
   readonly intervalMs: number
   readonly clearsOnShutdown: boolean
+  /** The Lease's name and duration, or `undefined` if leader election is disabled. */
   readonly election: { readonly id: string; readonly ttlMs: number } | undefined
   readonly onLeader: (isLeader: boolean) => void
   readonly onAddresses?: ((addresses: readonly LoadBalancerIngress[]) => void) | undefined
-  /** Called when the leader stops and no other replica runs. */
+  /** Called when the leader shuts down and no other replica is running. */
   readonly onLastReplica?: (() => Promise<void>) | undefined
   readonly log: Log
 }
 
-/** The status writer. */
 export interface StatusWriter {
-  /** Checks the status of these Ingresses; without any, reads the addresses again and checks all. */
+  /** Triggers a status check of these Ingresses. Without `keys`, reads the addresses again and checks all Ingresses. */
   wake(keys?: readonly string[]): void
-  /** Leads no longer; clears the status where that is wanted and nobody else serves. */
+  /** Gives up leadership. With `clearsOnShutdown`, the last replica first clears the statuses. */
   close(): Promise<void>
 }
 
-/** Starts the election (or leads at once without one). */
+/** Starts the leader election. If that is disabled, this replica acts as the leader at once. */
 export function createStatusWriter(parts: StatusParts): StatusWriter {
   const closing = new AbortController()
   let isLeader = false
   let waker = new AbortController()
-  /** The Ingresses to check in the next round; `undefined` for all. */
+  /** The Ingresses to check in the next iteration. `undefined` means all. */
   let keys: Set<string> | undefined
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
-    // Each Ingress gets the same addresses once per interval: another controller of this class may keep overwriting them.
+    // The addresses written to each Ingress in this interval. They are written only once per interval, to avoid a write
+    // loop with another controller of the same IngressClass.
     const written = new Map<string, string>()
     const queue = createWriteQueue('Ingress status', parts.log)
     let untilMs = 0
@@ -70,7 +73,7 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
         untilMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
-      // Without the addresses no Ingress has been checked yet.
+      // If the addresses could not be read, no Ingress has been checked yet, so check all of them.
       const checked = addresses && keys
       keys = new Set()
       try {
@@ -128,7 +131,8 @@ async function runElection(
   const seconds = election.ttlMs / 1000
   let last = { message: '', atMs: 0 }
   const onError = ({ message }: WatchError): void => {
-    // The election retries several times per TTL, so a longer gap means that it succeeded in between.
+    // The election retries several times per TTL. If the same error recurs after a longer gap, an attempt succeeded in
+    // between, and the error is new.
     const isRepeat = message === last.message && systemClock.nowMs() - last.atMs < election.ttlMs
     last = { message, atMs: systemClock.nowMs() }
     parts.log[isRepeat ? 'debug' : 'error'](
@@ -160,7 +164,7 @@ async function currentAddresses(parts: StatusParts): Promise<readonly LoadBalanc
   const [namespace = '', name = ''] = parts.publishService.split('/')
   const service =
     name === '' ? undefined : await read<Service>(parts.cluster, resourcePath(Services, { namespace, name }))
-  // Nobody knows the addresses then: those that stand in the status may be right.
+  // Fail instead of returning no addresses, so that the existing statuses, which may be correct, are kept.
   if (name !== '' && service === undefined) throw new Error(`the Service ${parts.publishService} does not exist`)
   const pods = needsPods ? await controllerPods(parts) : []
   const nodes = pods.length === 0 ? [] : await listAll<Node>(parts.cluster, resourcePath(Nodes))
@@ -173,7 +177,7 @@ async function currentAddresses(parts: StatusParts): Promise<readonly LoadBalanc
   })
 }
 
-// Pods with the labels of our own.
+// Returns the controller's replicas: the Pods with the same labels as its own.
 async function controllerPods({ cluster, pod }: StatusParts): Promise<readonly Pod[]> {
   const own = await read<Pod>(cluster, resourcePath(Pods, pod))
   if (own === undefined) {
@@ -185,6 +189,10 @@ async function controllerPods({ cluster, pod }: StatusParts): Promise<readonly P
   return listAll<Pod>(cluster, resourcePath(Pods, { namespace: pod.namespace }), { labelSelector })
 }
 
+/**
+ * Returns a write for each Ingress whose status differs from `addresses`, unless `written` shows that it was already
+ * sent.
+ */
 function dueWrites(
   parts: StatusParts,
   addresses: readonly LoadBalancerIngress[],
@@ -205,7 +213,7 @@ function dueWrites(
     }))
 }
 
-/** Clusters where a status may be replaced and not patched: the roles of ingress-nginx grant that alone. */
+/** The clusters where RBAC allows `update` but not `patch` on Ingress statuses, as the roles of ingress-nginx do. */
 const replacing = new WeakSet<Cluster>()
 
 async function writeOne(
@@ -232,13 +240,14 @@ async function writeOne(
     await parts.cluster.request({ method: 'PUT', path, body: { ...current, status } })
     replacing.add(parts.cluster)
   } catch (error) {
-    // The 403 that ruled PATCH out may have been temporary.
+    // The 403 for PATCH may have been temporary, so try PATCH again next time.
     replacing.delete(parts.cluster)
     throw error
   }
 }
 
-// COMPAT: cleared only with exactly one address and no other pod of this controller (ingress-nginx 1.15 status.go).
+// COMPAT: statuses are cleared only if there is exactly one address and no other replica (ingress-nginx 1.15
+// status.go).
 async function clearIfAlone(parts: StatusParts): Promise<void> {
   const addresses = await currentAddresses(parts)
   if (addresses.length !== 1 || !(await isAlone(parts))) return

@@ -1,9 +1,9 @@
-// What an operator usually does about a problem.
+// Suggests the usual fix for a problem in a cluster object. problem-reporter.ts adds it to the log line and the Event.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 
-/** `undefined` where the message says what was expected. */
+/** Returns the suggestion, or `undefined` for a problem whose message already says what was expected. */
 export function suggestFix(
   { code, reason, missing, needsSetting }: Problem,
   flags: Pick<IngressFlags, 'controller-class' | 'ingress-class'>,

@@ -1,10 +1,11 @@
-// Sends a planned write of a ConfigMap, Service or EndpointSlice.
+// Sends a write of a ConfigMap, Service or EndpointSlice that nginx-gen has planned. Used by the Gateway API and host
+// ownership writers.
 
 import { type Cluster, resourcePath } from '@kubewire/informer'
 import { ConfigMaps, EndpointSlices, Services } from '@kubewire/informer/resources'
 import type { InfrastructureWrite } from '@kubewire/nginx-gen/gateway'
 
-/** Resolves when the API server has accepted it. */
+/** Creates, replaces, server-side applies or deletes the object, according to `verb`. */
 export function writeObject(cluster: Cluster, { verb, object }: InfrastructureWrite): Promise<unknown> {
   const resource = [ConfigMaps, Services].find(({ kind }) => kind === object.kind) ?? EndpointSlices
   const { namespace = '', name = '' } = object.metadata ?? {}

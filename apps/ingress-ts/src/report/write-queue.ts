@@ -1,24 +1,27 @@
-// Writes to the API server. Each object has its own retries and back-off, and each namespace its share of the requests
-// in flight, so a write that is rejected or hangs delays no other.
+// A work queue for writes to the API server, used by the status, Gateway API and host ownership writers. Each object
+// has its own retry back-off, and each namespace a limited share of the concurrent requests, so a write that fails or
+// hangs does not block the others.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { createWorkQueue, rateLimiters, WatchError } from '@kubewire/informer'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { limitByNamespace } from '../cluster/limit-parallel.ts'
 
-/** A write that is due. */
+/** A pending write. The queue keeps at most one per object. */
 export interface Write {
   readonly object: ObjectRef
-  /** What it writes. While this stays the same, a failed write keeps its back-off. */
+  /** Identifies what is written. If a failed write is queued again with the same content, it keeps its back-off. */
   readonly content: string
   readonly send: () => Promise<unknown>
 }
 
-/** The queue. */
 export interface WriteQueue {
-  /** Replaces the writes that are due: all of them, or those for the objects that `isReplaced` accepts. */
+  /**
+   * Replaces the pending writes with `writes`. If `isReplaced` is given, pending writes of objects for which it returns
+   * false are kept.
+   */
   replace(writes: Iterable<Write>, isReplaced?: (object: ObjectRef) => boolean): void
-  /** Drops what is waiting, and lets the requests in flight finish. */
+  /** Drops the pending writes, and waits for the requests in flight. */
   close(): Promise<void>
 }
 
@@ -33,7 +36,7 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
     try {
       await write?.send()
     } catch (error) {
-      // The object is gone or has changed, and its event will bring a new plan.
+      // A 404 or 409 is not retried: the object was deleted or changed, and its watch event triggers a new plan.
       if (!(error instanceof WatchError && [404, 409].includes(error.status?.code ?? 0))) {
         const level = lastErrors.get(key) === String(error) ? 'debug' : 'warn'
         lastErrors.set(key, String(error))

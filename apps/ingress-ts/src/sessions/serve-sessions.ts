@@ -1,4 +1,7 @@
-// Answers the workers of both nginx when they ask which of their sessions would now be refused: one line of JSON each way.
+// The Unix socket on which nginx's workers re-authorize their open sessions, such as WebSockets, gRPC streams and TCP
+// connections. A worker submits its sessions, and the controller replies which of them the current configuration would
+// deny, so that revoking access also ends existing sessions. The request and the response are one line of JSON each.
+// `startSessions` starts the server.
 
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
@@ -7,23 +10,26 @@ import { listenForWorkers } from '../nginx/listen-for-workers.ts'
 import type { SessionReport } from './session-report.ts'
 import { isRunning } from './worker-files.ts'
 
-/** What the answers come from. */
 export interface SessionParts {
-  /** `undefined` until the first sync, when every session would seem to have lost its Ingress. */
+  /**
+   * Returns the rules to check sessions against. Returns `undefined` before the first sync, when every session would
+   * appear to have lost its Ingress.
+   */
   readonly rules: () => SessionRules | undefined
+  /** Returns the additional instructions for a worker, such as to end all its sessions. */
   readonly ordersFor: (pid: number) => WorkerOrders
   readonly report: SessionReport
   readonly log: Log
 }
 
-/** A question has at most 1,000 sessions. */
+/** The size limit of a request, which contains at most 1,000 sessions. */
 const mostQuestionBytes = 64 * 2 ** 20
 const questionLimitMs = 5000
-/** After this long, other work gets its turn. */
+/** How long one request may block the event loop. The worker resubmits the sessions that were not checked in time. */
 const turnMs = 25
 const sweepIntervalMs = 2000
 
-/** Listens on this path. A worker that gets no answer keeps what it knew, and asks again. */
+/** Listens on `path`. A worker that gets no response keeps its previous decisions, and tries again. */
 export async function serveSessions(path: string, { rules, ordersFor, report, log }: SessionParts): Promise<Server> {
   const answers = new WorkerAnswers()
   const pids = new Set<number>()

@@ -1,23 +1,27 @@
-// What operators see of refused sessions: two metrics, and Events on the controller's Pod.
+// Reports open sessions whose access was revoked by a configuration change, in two metrics and in Events on the
+// controller's Pod. Such a session ends after a grace period, unless the change is undone.
 
 import { type AnsweredQuestion, describeCause, refusalCauses, type WorkerQuestion } from '@kubewire/nginx-gen/internal'
 import type { Base } from '../base.ts'
 
-/** Takes what the workers and the controller tell each other. */
+/** Observes the requests and responses of serve-sessions.ts. */
 export interface SessionReport {
   noteQuestion(question: WorkerQuestion): void
   noteAnswer(answered: AnsweredQuestion): void
-  /** A worker has ended. */
+  /** Removes an exited worker's sessions from the gauge. */
   forget(pid: number): void
-  /** Tells of sessions that only this command ends. */
+  /** Writes an Event about sessions that cannot be ended automatically, with the `command` that ends them. */
   warnNotEnded(text: string, command: string): void
 }
 
-/** Every worker hears of a change within two seconds, so one Event covers them all. */
+/**
+ * How long denials are collected for one Event. Every worker learns of a change within two seconds, so the Event covers
+ * them all.
+ */
 const gatherMs = 4000
 const mostCauses = 5
 
-/** Registers the metrics. */
+/** Creates the report and registers its metrics. */
 export function createSessionReport({
   metrics,
   labels,
@@ -66,6 +70,7 @@ export function createSessionReport({
   }
 }
 
+/** Builds the Event's message: how many sessions will end, when, and the most frequent causes. */
 function describeGrace(byCause: ReadonlyMap<string, number>, end: Date): string {
   const total = sumOf(byCause)
   const causes = [...byCause].sort(([, a], [, b]) => b - a).map(([cause, count]) => `${cause} (${count})`)

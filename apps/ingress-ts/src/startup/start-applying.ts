@@ -1,4 +1,5 @@
-// Apply: both nginx, and the controller that keeps them at what the pipeline wants.
+// The "apply" step of `serve`. Creates the handles of the HTTP nginx and the TCP/UDP nginx, and the sync controller,
+// which keeps both up to date with the generated configuration.
 
 import { type Pipeline, type SyncReport, shutdownLimitMs } from '@kubewire/nginx-gen/internal'
 import { type Observable, Subject } from 'rxjs'
@@ -16,7 +17,10 @@ import { type Controller, createController } from '../sync/controller.ts'
 import { type Streams, startStreams } from './start-streams.ts'
 import type { Watched } from './start-watching.ts'
 
-/** What applying needs. `found` and `foundStreams` are the nginx that an earlier controller has left running. */
+/**
+ * The inputs of `startApplying`. `found` and `foundStreams` are the HTTP and TCP/UDP nginx that a previous controller
+ * left running, if any.
+ */
 export interface ApplyingParts extends Watched {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
@@ -25,19 +29,19 @@ export interface ApplyingParts extends Watched {
   readonly foundStreams: RunningNginx | undefined
 }
 
-/** What applies the configuration. */
+/** The components that apply the configuration. */
 export interface Applying {
   readonly nginx: NginxProcess
   readonly push: DataPush
   readonly streams: Streams
   readonly controller: Controller
-  /** What each sync has done. */
+  /** Emits the results of each sync. */
   readonly reports$: Observable<SyncReport>
-  /** The nginx for streams has other ports open. */
+  /** Emits when the set of ports of the TCP/UDP nginx has changed. */
   readonly streamPorts$: Observable<void>
 }
 
-/** Creates the parts. Nothing starts before the controller gets its first change. */
+/** Creates the components. nginx is not started until the controller receives its first change. */
 export function startApplying(base: Base, parts: ApplyingParts): Applying {
   const { flags, log } = base
   const { files, feedback } = parts
@@ -63,7 +67,7 @@ export function startApplying(base: Base, parts: ApplyingParts): Applying {
   return { nginx, push, streams, controller, reports$, streamPorts$ }
 }
 
-/** Lets both nginx finish their requests and quit, unless another controller has taken them over. */
+/** Shuts down both nginx instances gracefully. If another controller has taken them over, leaves them running. */
 export async function stopNginx({ nginx, push, streams }: Applying, pipeline: Pipeline): Promise<void> {
   const isOwner = await push.isOwner().catch(() => true)
   const limitMs = shutdownLimitMs(pipeline.settings?.model.settings['worker-shutdown-timeout'] ?? '0')

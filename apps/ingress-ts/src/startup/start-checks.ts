@@ -1,5 +1,6 @@
-// What is looked at once before anything runs: ports, the API server, objects that flags name, the zone of the own node.
-// Source: ingress-nginx 1.15 cmd/nginx/main.go and pkg/flags; reference, process and start-up.
+// The checks that run once at startup: that the ports are free, the API server responds, and the objects named by flags
+// exist. Also finds the controller's own Pod and zone.
+// Source: ingress-nginx 1.15 cmd/nginx/main.go and pkg/flags.
 
 import { createServer } from 'node:net'
 import { type Clock, type Log, systemClock, systemRandom } from '@kubewire/daemon-kit'
@@ -8,12 +9,12 @@ import { Namespaces, Nodes, Pods, Services } from '@kubewire/informer/resources'
 import type { Node, Pod } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 
-/** A reason not to start. */
+/** A failure that prevents startup. `serve` logs its message and exits with status 1. */
 export class StartError extends Error {
   override readonly name = 'StartError'
 }
 
-/** Whether a TCP port can be listened on, all addresses; if not, the code of the error. */
+/** Tries to listen on a TCP port on all addresses. Returns the error code, or `undefined` on success. */
 export type PortProbe = (port: number) => Promise<string | undefined>
 
 const checkedPorts = [
@@ -25,7 +26,7 @@ const checkedPorts = [
   'profiler-port',
 ] as const
 
-/** Flags whose port cannot be listened on, in words. */
+/** Returns an error message for each port flag whose port cannot be bound. */
 export async function checkPorts(flags: IngressFlags, probe: PortProbe = tryPort): Promise<readonly string[]> {
   const names = flags['enable-ssl-passthrough']
     ? ([...checkedPorts, 'ssl-passthrough-proxy-port'] as const)
@@ -34,7 +35,8 @@ export async function checkPorts(flags: IngressFlags, probe: PortProbe = tryPort
   for (const name of names) {
     const code = await probe(flags[name])
     if (code === 'EADDRINUSE') errors.push(`port ${flags[name]} is already in use, check the flag --${name}`)
-    // EACCES says nothing: nginx itself may have the right that we have not (its file's capability), and speaks for itself.
+    // EACCES is ignored: nginx may be allowed to bind the port through a file capability, and reports its own error if
+    // not.
     else if (code !== undefined && code !== 'EACCES')
       errors.push(`port ${flags[name]} cannot be listened on (${code}), check the flag --${name}`)
   }
@@ -49,21 +51,21 @@ function tryPort(port: number): Promise<string | undefined> {
   })
 }
 
-// 10 tries, 1 s and then 1.5 times as long each time, a tenth more or less (reference, process and start-up).
+// The number of attempts to reach the API server. The delay starts at 1 s and grows by a factor of 1.5, with 10%
+// jitter.
 const serverTries = 10
 
-/** What the waiting is done with. */
 interface CheckOptions {
   readonly clock?: Clock
   readonly random?: () => number
-  /** Ends the waiting without a verdict. */
+  /** Aborts the retries. `checkCluster` then returns without an error. */
   readonly signal?: AbortSignal
 }
 
 /**
- * Waits for an answer of the API server, then looks for what flags name.
+ * Waits until the API server responds, then checks that the Services and the namespace named by flags exist.
  *
- * @throws StartError when the server does not answer or a named object does not exist
+ * @throws StartError if the server is unreachable or too old, or a named object cannot be read
  */
 export async function checkCluster(
   cluster: Cluster,
@@ -102,7 +104,8 @@ interface ServerVersion {
   readonly minor?: string
 }
 
-// Ingresses of networking.k8s.io/v1 exist since 1.19. Providers write a sign behind the number.
+// Throws for Kubernetes before 1.19, which added the networking.k8s.io/v1 Ingress. Managed clusters report a minor
+// version such as `27+`.
 function mustBeRecent({ major, minor }: ServerVersion): void {
   const [first, second] = [major, minor].map((text) => Number.parseInt(text ?? '', 10))
   if (first === 1 && second !== undefined && second < 19)
@@ -118,7 +121,7 @@ async function mustExist(cluster: Cluster, path: string, what: string, flag: str
   }
 }
 
-/** The Pod we run in, as its environment names it (reference, process and start-up). */
+/** Returns the controller's own Pod from `POD_NAME` and `POD_NAMESPACE`, or `undefined` if either is unset. */
 export function ownPod(env: {
   readonly [name: string]: string | undefined
 }): { readonly name: string; readonly namespace: string } | undefined {
@@ -128,7 +131,10 @@ export function ownPod(env: {
 
 const zoneLabel = 'topology.kubernetes.io/zone'
 
-/** Zone of the node of the own Pod, for topology hints; `undefined` with a warning where it cannot be found out. */
+/**
+ * Returns the zone of the Pod's Node, for topology-aware routing. Logs a warning and returns `undefined` if the Pod or
+ * Node cannot be read.
+ */
 export async function zoneOfPod(
   cluster: Cluster,
   pod: { readonly name: string; readonly namespace: string },
@@ -146,7 +152,7 @@ export async function zoneOfPod(
   }
 }
 
-// Whatever the server says, it is there.
+// Reports whether the error is an HTTP response. Any response proves that the API server is reachable.
 function isAnswer(error: unknown): boolean {
   return error instanceof WatchError && error.status?.code !== undefined
 }

@@ -1,4 +1,5 @@
-// Loads the extension file, and follows its changes.
+// Connects the module of `--extension`, which can add annotations and transform the configuration, to the running
+// controller. Called by `serve`.
 
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
@@ -7,6 +8,7 @@ import { followExtension, loadExtension } from '../config/extension-file.ts'
 import type { Controller } from '../sync/controller.ts'
 import { StartError } from './start-checks.ts'
 
+/** Loads the extension at startup, and throws `StartError` if that fails. */
 export async function firstExtension(file: string): Promise<NamedExtension> {
   try {
     return await loadExtension(file, 0)
@@ -15,7 +17,10 @@ export async function firstExtension(file: string): Promise<NamedExtension> {
   }
 }
 
-/** Extends the pipeline now, and again whenever the file changes. */
+/**
+ * Adds the extension to the pipeline that generates the configuration, and replaces it whenever the file changes. A
+ * version that fails to load is reported as a failed reload.
+ */
 export function useExtension(
   { log, shutdown, events, pod, controllerMetrics }: Base,
   extension: NamedExtension,

@@ -1,4 +1,5 @@
-// Generate: the pipeline of nginx-gen, with the flags and what is known about this machine.
+// The "generate" step of `serve`. Creates nginx-gen's pipeline, which incrementally turns the cluster state into
+// nginx.conf and dynamic data, and configures it from the flags and this machine.
 
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
@@ -12,25 +13,31 @@ import { zoneOfPod } from './start-checks.ts'
 import { streamNginxOptions } from './start-streams.ts'
 import type { Watched } from './start-watching.ts'
 
-/** What was begun before the cluster was reached, because it takes a while. */
+/**
+ * The inputs that `serve` prepares early. The slow ones are promises, so that they overlap with the start of the
+ * informers.
+ */
 export interface Prepared {
   readonly files: NginxFiles
   readonly nginxVersion: Promise<string | undefined>
   readonly fallbackCertificate: Promise<string>
 }
 
-/** Creates the pipeline. It computes nothing before its first `update`. */
+/**
+ * Creates the pipeline, and starts the DNS server for nginx. The pipeline computes nothing until its first `update`.
+ */
 export async function startPipeline(base: Base, watched: Watched, prepared: Prepared): Promise<Pipeline> {
   const { flags, log, pod } = base
   const { files, fallbackCertificate } = prepared
   const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, pod, log) : undefined
-  // Workers that cannot enter the run directory cannot reach the controller.
+  // Workers that cannot enter the run directory cannot reach the controller's socket, so their sessions are not
+  // re-authorized.
   const sessionsDirectory = files.closedFolder === undefined ? files.sessionsDir : undefined
   const options = {
     ...controllerOptions(flags, watched.state.hasIngressClasses, zone, sessionsDirectory),
     nginxVersion: await prepared.nginxVersion,
     gateway: toGatewayOptions(flags, pod.namespace),
-    // One namespace has nobody to keep its hosts from.
+    // With a single watched namespace, host ownership between namespaces does not apply.
     hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${pod.namespace}/${flags['election-id']}-host-owners`,
   }
   void reportNginxPackage(options.nginxVersion, base.metrics, log)

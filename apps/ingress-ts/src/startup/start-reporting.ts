@@ -1,4 +1,5 @@
-// Wires what reports on a sync: the log, Events, metrics, spans and statuses.
+// The "report" step of `serve`. Sets up the log, Events and metrics of each sync, the receivers of request metrics and
+// spans, and the writers of statuses.
 
 import { join } from 'node:path'
 import { keyOf } from '@kubewire/kube-model'
@@ -15,10 +16,10 @@ import { createReporter, type Reporter } from '../report/report.ts'
 import { createStatusWriter, type StatusWriter } from '../report/status.ts'
 import { createSpanQueue } from '../tracing/span-queue.ts'
 
-/** How often Secrets and series that nothing references are forgotten, if no scrape does it. */
+/** How often unreferenced Secrets and obsolete metric series are dropped. Each scrape also drops obsolete series. */
 const sweepMs = 300_000
 
-/** Starts the reporter and the writers. The caller closes `status` before the sync stops. */
+/** Starts the reporter and the writers. The caller must close `status` before it stops the sync controller. */
 export async function startReporting(
   base: Base,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
@@ -36,7 +37,7 @@ export async function startReporting(
   const owners = createOwnerWriter(cluster, pipeline, log)
   shutdown.defer('record of host owners', () => owners.close())
   const status = startStatus(base, pipeline, gateways, owners)
-  // Without --update-status there is no election, and every replica writes.
+  // Without --update-status there is no leader election, so every replica writes the host ownership ConfigMap.
   if (status === undefined) owners.onLeader(true)
   state.changes$.subscribe((change) => {
     gateways?.onChange(change)

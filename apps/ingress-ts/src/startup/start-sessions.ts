@@ -1,5 +1,6 @@
-// Wires what looks after the workers and their sessions: the budget of old workers, the ending of refused sessions, and what a
-// crash leaves in nginx's gauges.
+// Starts the supervision of nginx's workers, for `serve`. It enforces the memory budget of workers left over from
+// reloads, ends open sessions whose access was revoked, and registers the nginx process metrics, which must be
+// corrected after a worker crashes.
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerOrders } from '@kubewire/nginx-gen/internal'
@@ -13,17 +14,20 @@ import { createSessionReport } from '../sessions/session-report.ts'
 import { isWatching, takeCrashedWorkers } from '../sessions/worker-files.ts'
 import type { Applying } from './start-applying.ts'
 
-/** The running parts. */
+/** The operations that `/dbg` can trigger. */
 export interface Sessions {
-  /** Ends the refused streams that are stuck, each with its HTTP/2 connection. Returns what to tell the user. */
+  /**
+   * Closes the HTTP/2 connections that carry a denied stream past its grace period. They otherwise stay open while they
+   * carry other requests. Returns the command's output.
+   */
   endStuck(): string
 }
 
 const checkIntervalMs = 5000
-/** A worker with a stuck session asks every second. */
+/** How long the order of `endStuck` stays active. A worker with such a stream polls the controller every second. */
 const endStuckForMs = 5000
 
-/** Starts them. */
+/** Starts the periodic check of the workers, and the socket on which they re-authorize their sessions. */
 export async function startSessions(
   base: Base,
   { nginx, push, streams, reports$ }: Applying,

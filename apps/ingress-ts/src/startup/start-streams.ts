@@ -1,4 +1,5 @@
-// Wires the nginx for streams: its process, its sync, and what reports on it.
+// Sets up the second nginx, which serves TCP and UDP ("streams"): its process handle, its sync loops, and their logs,
+// Events and metrics. Called by `startApplying`.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,10 +15,10 @@ import { createStreamNginx, type StreamNginx } from '../nginx/stream-nginx.ts'
 import { streamScript } from '../nginx/stream-script.ts'
 import { createStreamSync, type StreamReport, type StreamSync } from '../sync/stream-sync.ts'
 
-/** The nginx for streams and its sync. */
+/** The TCP/UDP nginx and its sync loops. */
 export interface Streams extends StreamSync {
   readonly nginx: StreamNginx
-  /** What `/syncz` shows. */
+  /** Returns the `streams` section of `/syncz`. */
   progress(): object
 }
 
@@ -28,24 +29,28 @@ interface StreamParts {
   readonly busyPorts: BusyPorts
   readonly found: RunningNginx | undefined
   readonly beforeRestart: () => void
-  /** Called when other ports are open. */
+  /** Called when the set of served ports has changed. */
   readonly onPorts: () => void
 }
 
-/** What the pipeline renders it with. Workers that cannot enter the run directory cannot read the tables. */
+/**
+ * Returns the options for generating the TCP/UDP nginx's configuration. The njs script, which lets endpoints change
+ * without a reload, is used only if its module is installed and the workers can enter the run directory to read its
+ * tables.
+ */
 export function streamNginxOptions({ flags }: Base, files: NginxFiles): Pipeline['options']['streamNginx'] {
   const isInstalled = existsSync(join(flags['nginx-modules-directory'], 'ngx_stream_js_module.so'))
   const script = isInstalled && files.closedFolder === undefined ? streamScript : undefined
   return { directory: streamDirectoryOf(files.runDir), script }
 }
 
-/** Creates the parts; nginx starts with the first stream. */
+/** Creates the handle and the sync loops. nginx itself starts when the first TCP or UDP port is configured. */
 export function startStreams(base: Base, parts: StreamParts): Streams {
   const { flags, log, events, controllerMetrics: metrics } = base
   const { pipeline } = parts
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }
   let reloads = 0
-  /** The error of the latest update, until one succeeds. */
+  /** The error of the latest update. A successful update clears it. */
   let lastError: string | undefined
   const onExit = (status: string): void => {
     log.error('the nginx for streams exited, restarting it', { status })
@@ -84,7 +89,8 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
   const sync = createStreamSync({
     nginx,
     wanted: () => pipeline.streams as WantedStreams,
-    // The first nginx knows the owner. While it is down or stuck, the streams go on.
+    // Only the HTTP nginx knows which controller owns it. If it is down or unresponsive, assume ownership, so that
+    // stream updates continue.
     isOwner: () => Promise.race([parts.push.isOwner(), sleep(1000, true, { ref: false })]).catch(() => true),
     reloadsPerSecond: flags['sync-rate-limit'],
     report,
@@ -92,7 +98,7 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
   return { ...sync, nginx, progress: () => ({ pid: nginx.pid, reloads, isSettled: sync.isSettled() }) }
 }
 
-/** What the Services and statuses of Gateways depend on. */
+/** Serializes the ports on which the Services and statuses of Gateways depend, for comparison. */
 function portsOf({ model }: WantedStreams): string {
   return JSON.stringify([
     model.stream.map(({ port }) => port),

@@ -1,4 +1,5 @@
-// Watch: the informers, and the other inputs of the pipeline.
+// The "watch" step of `serve`. Starts the informers and the two other changing inputs of the configuration: DNS names
+// and busy ports.
 
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
 import type { Base } from '../base.ts'
@@ -9,17 +10,17 @@ import { createLookUp } from '../names/look-up.ts'
 import { createNameResolver, type NameResolver } from '../names/name-resolver.ts'
 import { type BusyPorts, createBusyPorts } from '../nginx/busy-ports.ts'
 
-/** Everything that the configuration is made from. */
+/** The changing inputs from which the configuration is generated. */
 export interface Watched {
   readonly state: ClusterState
-  /** Resolves ExternalNames. */
+  /** Resolves ExternalName Services and the other host names that tenants supply. */
   readonly resolver: NameResolver
   readonly busyPorts: BusyPorts
-  /** All three, as the pipeline reads them. */
+  /** The three inputs above, combined into the interface that nginx-gen's pipeline reads. */
   readonly view: ClusterView
 }
 
-/** Starts the informers. Their caches are not synced yet. */
+/** Starts the informers, without waiting for their caches to sync. */
 export async function startWatching({ flags, cluster, log, shutdown }: Base, feedback: Feedback): Promise<Watched> {
   const namespace = flags['watch-namespace'] || undefined
   const state = await createClusterState({

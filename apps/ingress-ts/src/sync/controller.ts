@@ -1,4 +1,6 @@
-// Connects the synchronizer of nginx-gen to nginx, the cluster and the clock.
+// The sync controller, which `startApplying` creates. nginx-gen's `Synchronizer` decides when to push data, run `nginx
+// -t` and reload, but does no I/O. This file implements its side effects (`SyncPort`) with the real nginx, files,
+// cluster and clock.
 
 import { availableParallelism } from 'node:os'
 import { systemClock } from '@kubewire/daemon-kit'
@@ -9,28 +11,28 @@ import type { RunningNginx } from '../nginx/running-nginx.ts'
 import { createHandover, type NginxParts, retryPush } from './handover.ts'
 import type { StreamSync } from './stream-sync.ts'
 
-/** What the controller works with. */
+/** The dependencies of the controller. */
 export interface ControllerParts extends NginxParts {
   readonly pipeline: Pipeline
   readonly state: ClusterState
   readonly resolver: NameResolver
+  /** The nginx that a previous controller left running, if any. */
   readonly found: RunningNginx | undefined
   readonly report: (report: SyncReport) => void
   readonly streams: StreamSync & { progress(): object }
 }
 
-/** The running synchronizer. */
 export interface Controller {
   readonly synchronizer: Synchronizer
-  /** Starts a sync if anything depends on the object. */
+  /** Records a changed object, and starts a sync if the configuration depends on it. */
   note(change: Change): void
-  /** What `/syncz` shows. */
+  /** Returns the body of `/syncz`. */
   progress(): object
-  /** Lets the running command finish. */
+  /** Stops syncing, after the operation in progress has finished. */
   close(): Promise<void>
 }
 
-/** Creates the controller; nothing runs before the first event. */
+/** Creates the controller. It does nothing until the first change is noted. */
 export function createController(parts: ControllerParts): Controller {
   const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
@@ -54,7 +56,7 @@ export function createController(parts: ControllerParts): Controller {
     settle: async (names, hasStarted) => {
       if (hasStarted) streams.note()
       const following = names && resolver.follow(names)
-      // Before the start nothing is served, so waiting delays nobody.
+      // Wait for DNS only before nginx has started, when the wait delays no other update.
       if (!hasStarted) await following
       return (await state.settle()) || (!hasStarted && names !== undefined)
     },
@@ -65,7 +67,8 @@ export function createController(parts: ControllerParts): Controller {
     test: async (candidate) => {
       const file = candidates.pop() ?? `${files.candidateFile}.${candidateCount++}`
       try {
-        // A TLS port that gains an HTTPS listener moves here, and a reload fails on a port that is in use.
+        // A TLS port that gains an HTTPS listener moves from the TCP/UDP nginx to the HTTP nginx, whose reload would
+        // fail while the port is still in use.
         await streams.freePortsFor(candidate.text)
         await files.writeFiles(candidate.files)
         await files.writeCandidate(candidate.text, file)
@@ -83,7 +86,8 @@ export function createController(parts: ControllerParts): Controller {
     report: (report) => {
       if (report.kind === 'accepted') {
         syncs++
-        // Not before the first sync: an nginx that was taken over may hold the ports of the streams until then.
+        // The TCP/UDP nginx must not start before the first HTTP sync, because an nginx that was taken over may have
+        // its ports open until then.
         streams.note()
         if (streams.isSettled()) Object.assign(progress, { syncs, versions: renderedVersions })
       }
@@ -104,7 +108,8 @@ export function createController(parts: ControllerParts): Controller {
       if (pipeline.note(change)) synchronizer.dispatch({ kind: 'changed' })
     },
     progress: () => {
-      // A sync counts once both nginx have it. A change that nothing depends on starts none.
+      // A sync counts once both nginx instances have applied it. An irrelevant change starts no sync, so when idle,
+      // report the latest resource versions.
       if (synchronizer.state.phase === 'idle' && syncs > 0 && streams.isSettled())
         Object.assign(progress, { syncs, versions: state.seenVersions() })
       const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)

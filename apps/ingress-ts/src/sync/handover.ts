@@ -1,4 +1,6 @@
-// Gets a configuration and its routes into nginx: a start, or a reload of one that runs.
+// Loads a new configuration into the HTTP nginx by starting or reloading it, for controller.ts. The routing table is
+// handed over in a file that nginx reads together with nginx.conf. nginx-gen's `handoverSteps` chooses the steps and
+// their order; this file carries them out.
 
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
@@ -10,7 +12,7 @@ import { type DataPush, PushError, takenOver } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 
-/** The means to control nginx. */
+/** The handles for controlling the HTTP nginx. */
 export interface NginxParts {
   readonly files: NginxFiles
   readonly nginx: NginxProcess
@@ -19,19 +21,28 @@ export interface NginxParts {
   readonly log: Log
 }
 
-/** Old workers accept connections for 100 ms after the new ones start (ngx_master_process_cycle). */
+/**
+ * How long to wait until the old workers no longer accept connections. They do so for 100 ms after the new ones start
+ * (ngx_master_process_cycle).
+ */
 const oldWorkersMs = 500
-/** A master that fails to load tells nobody. A large configuration gets more time, by how long its test took. */
+/**
+ * Returns the timeout for loading a configuration, which is needed because nginx does not notify the controller of a
+ * failed reload. It grows with the duration of `nginx -t`.
+ */
 const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testMs / 1000)
 
-/** What a reload that is under way leaves for the new workers. */
+/** The routes and files of the reload in progress. `amendReload` can add to them. */
 interface Handed {
-  /** Lines of the routes file that are not written yet. */
+  /** The lines for the routes file, or `undefined` once that file has been written. */
   lines: string[] | undefined
   readonly files: Set<string>
 }
 
-/** Creates the functions that start or reload nginx. */
+/**
+ * Creates `reload`, which starts or reloads nginx, and `amendReload`, which adds later route changes to a reload in
+ * progress. `testMs` returns the duration of the last successful `nginx -t`.
+ */
 export function createHandover(
   parts: NginxParts,
   testMs: () => number = () => 0,
@@ -40,7 +51,10 @@ export function createHandover(
   const drainConnections = createDrain(parts)
   let previousFiles: ReadonlySet<string> = new Set()
   let current: Handed | undefined
-  /** After a reload that failed, the file no longer says what nginx runs. */
+  /**
+   * The configuration that nginx ran before the current attempt. It is kept after a failed reload, when nginx.conf no
+   * longer matches it.
+   */
   let textBefore: string | undefined
   const load = async (
     { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
@@ -87,7 +101,7 @@ export function createHandover(
         current = undefined
         for (const file of [files.routesFile, files.seedFile]) rmSync(file, { force: true })
       }
-      // The old workers may still read a password file.
+      // Keep the files of the previous configuration too, because the old workers may still read a password file.
       files.removeFilesExcept(new Set([...handed.files, ...previousFiles]))
       previousFiles = handed.files
     },
@@ -105,18 +119,22 @@ function linesOf(routes: DataChange['routes']): string[] {
   return Object.entries(routes).map((entry) => `${JSON.stringify(entry)}\n`)
 }
 
-/** A reload closes idle connections, and loses a request that is on its way. So responses first ask clients to reconnect. */
+/**
+ * Creates the function that drains keep-alive connections before a reload. A reload closes idle connections, which
+ * loses any request that a client has just sent on one. So for `--reload-drain`, nginx first responds with `Connection:
+ * close`.
+ */
 function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
   let drainsUntilMs = Number.NEGATIVE_INFINITY
   return async () => {
     const drainMs = flags['reload-drain']
     if (drainMs <= 0) return
     try {
-      // During the drain of the reload before, every client may be between two connections.
+      // During the previous reload's drain, all clients may be reconnecting, so a low connection count proves nothing.
       const isDraining = systemClock.nowMs() < drainsUntilMs
-      // This request is one of the connections.
+      // Skip the drain if the status request itself is the only connection.
       if (!isDraining && Number(/Active connections: (\d+)/.exec(await push.status())?.[1] ?? 0) <= 1) return
-      // The old workers go on for as long as the new ones take to start.
+      // Add a second, because the old workers keep serving while the new ones start.
       await push.drain(drainMs + 1000)
       drainsUntilMs = systemClock.nowMs() + drainMs + 1000
       await systemClock.sleep(drainMs)
@@ -126,7 +144,10 @@ function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
   }
 }
 
-/** Retries after 1 s, then 1.3 times as long each time (ingress-nginx 1.15, dynamic configuration back-off). */
+/**
+ * Runs a push, with up to `--dynamic-configuration-retries` retries. The delay starts at 1 s and grows by a factor of
+ * 1.3, as in ingress-nginx 1.15.
+ */
 export async function retryPush(
   parts: NginxParts,
   attempt: () => Promise<void>,
@@ -137,7 +158,7 @@ export async function retryPush(
     try {
       return await attempt()
     } catch (error) {
-      // The next sync restarts an nginx that has exited.
+      // Retrying is pointless if another controller has taken over, or if nginx has exited; the next sync restarts it.
       const isOver = parts.nginx.pid === undefined || (error instanceof PushError && error.status === takenOver)
       if (left <= 0 || isOver) throw error
       onRetry?.(error)

@@ -1,23 +1,25 @@
-// Keeps the nginx for streams at what the pipeline wants. It has loops of its own, so neither nginx waits for the other, and
-// an endpoint change waits for no reload.
+// Keeps the TCP/UDP nginx up to date with the generated configuration, independently of the HTTP nginx. `startStreams`
+// creates it. One loop writes the tables, which are files of endpoints that nginx reads for each new session. A second
+// loop starts, reloads and stops nginx, so an endpoint change never waits for a reload.
 
 import { type Clock, createSyncLoop, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import type { WantedStreams } from '@kubewire/nginx-gen/internal'
 import { listensOf } from '../nginx/busy-ports.ts'
 import type { StreamNginx } from '../nginx/stream-nginx.ts'
 
-/** What the loops work with. */
+/** The dependencies of the loops. */
 export interface StreamSyncParts {
   readonly nginx: StreamNginx
+  /** Returns the desired configuration and tables. The same object is returned until they change. */
   readonly wanted: () => WantedStreams
-  /** False once another controller has taken over. */
+  /** Resolves to false once another controller has taken over. */
   readonly isOwner: () => Promise<boolean>
   readonly reloadsPerSecond: number
   readonly report: (report: StreamReport) => void
   readonly clock?: Clock
 }
 
-/** What has happened. `accepted` means that nginx serves these streams. */
+/** An event of the sync loops. `accepted` means that nginx now serves these streams. */
 export type StreamReport =
   | { readonly kind: 'started' | 'reloaded' | 'stopped' }
   | { readonly kind: 'accepted'; readonly streams: WantedStreams }
@@ -25,15 +27,18 @@ export type StreamReport =
 
 /** The running loops. */
 export interface StreamSync {
-  /** Nothing happens before the first call. */
+  /** Starts a sync if the desired state has changed. The loops do nothing before the first call. */
   note(): void
-  /** To be called when nginx has exited by itself. */
+  /** Restarts nginx after it has exited unexpectedly. */
   noteExit(): void
-  /** Waits a while until nginx has given up the ports that this configuration of the other nginx listens on. */
+  /**
+   * Waits up to 15 s until the TCP/UDP nginx has released the ports that `text`, a configuration of the HTTP nginx,
+   * listens on.
+   */
   freePortsFor(text: string): Promise<void>
-  /** Whether nginx serves what is wanted. */
+  /** Reports whether nginx serves the desired state. */
   isSettled(): boolean
-  /** Why streams that should be served are not. */
+  /** Returns the reason why the health check should fail, or `undefined` if it should pass. */
   whyNotServing(): Promise<string | undefined>
   close(): Promise<void>
 }
@@ -42,10 +47,9 @@ const oldWorkersPollMs = 1000
 const portPollMs = 50
 const portLimitMs = 15_000
 
-/** Creates the loops. */
 export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const { nginx, wanted, report, clock = systemClock } = parts
-  /** What the tables were last written from. */
+  /** The desired state from which the tables were last written. */
   let written: WantedStreams | undefined
   let accepted: WantedStreams | undefined
   let hasExited = false
@@ -73,7 +77,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
     report({ kind })
   }
-  // An nginx that is quitting cannot get ports again, so it runs without any until its last session has ended.
+  // When no streams remain, nginx keeps running without ports until its last session has ended. Quitting earlier would
+  // block a new stream, because a quitting nginx cannot be reloaded.
   const stopWhenEmpty = async (signal: AbortSignal): Promise<void> => {
     const isUnused = (): boolean =>
       !signal.aborted && nginx.pid !== undefined && written?.hasStreams === false && isServed(written)
@@ -127,7 +132,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     isSettled: () => accepted !== undefined && accepted === wanted() && isServed(accepted),
     whyNotServing: async () => {
       if (accepted === undefined) return 'the streams are not served yet'
-      // A first stream that cannot be served, say on a port that is in use, must not take HTTP down with the Pod.
+      // Stay healthy if the first stream cannot be served, for example because its port is in use. Failing would
+      // restart the Pod and interrupt HTTP.
       if (!accepted.hasStreams || !wanted().hasStreams) return undefined
       if (hasExited || nginx.pid === undefined) return 'the nginx for streams is not running'
       return (await nginx.isAnswering()) ? undefined : 'the nginx for streams does not answer'

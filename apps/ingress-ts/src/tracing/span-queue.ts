@@ -1,17 +1,18 @@
-// The spans between nginx and the collector. The exporter is loaded with the first span, and replaced when its settings change.
+// Passes the OpenTelemetry spans that nginx's workers send to the exporter (spans.ts), and counts them. The exporter is
+// loaded when the first span arrives, and replaced when its ConfigMap settings change. `startReporting` creates the
+// queue.
 
 import type { Settings } from '@kubewire/nginx-gen'
 import type { Base } from '../base.ts'
 import type { BatchReader } from '../nginx/serve-batches.ts'
 import type { SpanExport, SpanRow } from './spans.ts'
 
-/** The queue. */
 export interface SpanQueue extends BatchReader<SpanRow> {
-  /** Exports what is waiting. */
+  /** Exports the queued spans, and shuts the exporter down. */
   close(): Promise<void>
 }
 
-/** Creates the queue. `settingsOf` has no result before the first sync. */
+/** Creates the queue. `settingsOf` returns `undefined` before the first sync, and spans are dropped until then. */
 export function createSpanQueue(
   { log, metrics, labels }: Pick<Base, 'log' | 'metrics' | 'labels'>,
   settingsOf: () => Settings | undefined,

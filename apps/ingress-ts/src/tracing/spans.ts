@@ -1,4 +1,5 @@
-// Exports spans by OTLP over gRPC. Import this file lazily: the OpenTelemetry packages are large.
+// Batches spans and exports them to an OpenTelemetry collector by OTLP over gRPC. span-queue.ts imports this file
+// lazily, because the OpenTelemetry packages are large.
 
 import { isIPv6 } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
@@ -28,7 +29,7 @@ export interface SpanRow {
   readonly attributes: Attributes
 }
 
-/** An exporter with its queue. */
+/** An exporter with a bounded queue. Spans that do not fit are dropped. */
 export interface SpanExport {
   add(rows: readonly SpanRow[]): void
   close(): Promise<void>
@@ -36,7 +37,7 @@ export interface SpanExport {
 
 type Span = Parameters<OTLPTraceExporter['export']>[0][number]
 
-/** Starts exporting, one batch at a time. `count` learns the fate of every span. */
+/** Creates an exporter that sends one batch at a time. Every span is reported to `count` as exported or dropped. */
 export function exportSpans(
   settings: Settings,
   { count, log }: { readonly count: (result: 'exported' | 'dropped', spans: number) => void; readonly log: Log },
@@ -97,7 +98,10 @@ export function exportSpans(
   }
 }
 
-/** The exporter calls a partial success a success, and gives the number of rejected spans only to its logger. */
+/**
+ * Calls `listener` with the number of spans that the collector rejected. The exporter treats a partial success as a
+ * success and only logs that number, so this installs a logger that parses it.
+ */
 function onPartialSuccess(listener: (rejectedSpans: number) => void): void {
   const ignore = (): void => {}
   const warn = (...parts: readonly unknown[]): void => {
