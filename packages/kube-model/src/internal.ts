@@ -1,4 +1,4 @@
-// Shared by Kubewire's own packages. Not covered by the compatibility promise.
+// Exports for Kubewire's own packages. They may change in any release.
 
 export { builtInVersions, byKind, groupOf, isOtherGroup } from './api-groups.ts'
 export { expectProblem } from './cases/expect-problem.ts'

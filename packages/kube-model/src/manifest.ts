@@ -1,4 +1,5 @@
-// YAML or JSON text → objects and problems with file and line.
+// The `/manifest` entry point: parses YAML or JSON manifests into objects, with the file and line of each object and
+// problem.
 
 import { decodeDocuments } from './decode/decode-documents.ts'
 import type { FieldPath, RepeatedKey } from './decode/document.ts'
@@ -10,16 +11,16 @@ export { decodeDocuments } from './decode/decode-documents.ts'
 export { decodeText } from './decode/decode-text.ts'
 export { type DecodedDocument, type FieldPath, manifestLimits } from './decode/document.ts'
 export { parseYaml, printYaml, type YamlDocument } from './decode/plain-yaml.ts'
-// How a folder of manifests is read.
+// Rules for reading a directory of manifests
 export { firstDeclarations, isManifestName, isWholeManifest } from './manifest-files.ts'
 
-/** One object of a manifest and where its document starts. */
+/** A parsed object, with the position at which its document starts. */
 export interface ManifestObject {
   readonly object: KubeObject
   readonly position: Position
-  /** The position of the field at a path, or of its nearest existing parent. */
+  /** Returns the position of a field, or of its nearest existing ancestor. */
   readonly positionOf: (path: FieldPath) => Position
-  /** The keys that are repeated with another value, if there are any. The object has the last value. */
+  /** The keys that are repeated with a different value, if any. The object has the last value. */
   readonly duplicateKeys?: readonly {
     readonly path: FieldPath
     readonly position: Position
@@ -27,10 +28,10 @@ export interface ManifestObject {
   }[]
 }
 
-/** What a manifest file holds. */
+/** The result of `parseManifests`. */
 export interface Manifests {
   readonly objects: readonly KubeObject[]
-  /** The same objects with their places, in the same order. */
+  /** The same objects with their positions, in the same order. */
   readonly placed: readonly ManifestObject[]
   readonly problems: readonly Problem[]
 }
@@ -71,7 +72,10 @@ export function parseManifests(text: string, fileName: string): Manifests {
   return { objects: placed.map((entry) => entry.object), placed, problems }
 }
 
-/** Lines are counted only as far as a position is asked for. */
+/**
+ * Returns a function that converts an offset to a line and column. Lines are indexed lazily, up to the requested
+ * offset.
+ */
 function positionFinder(text: string, file: string): (offset: number) => Position {
   const starts = [0]
   return (offset) => {
@@ -101,7 +105,7 @@ function flattenLists(value: unknown, way: FieldPath): readonly { readonly item:
   const { apiVersion, kind, items } = (value ?? {}) as { readonly [key: string]: unknown }
   if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, way }]
   if (!Array.isArray(items)) return items === null ? [] : [{ item: value, way }]
-  // The items of a ServiceList, as the API returns it, do not repeat their type.
+  // In a typed list from the API, such as a ServiceList, the items have no `kind` or `apiVersion`.
   const typed = (item: unknown): unknown =>
     kind !== 'List' && typeof item === 'object' && item !== null && !('kind' in item)
       ? { apiVersion, kind: kind.slice(0, -'List'.length), ...item }
@@ -109,7 +113,10 @@ function flattenLists(value: unknown, way: FieldPath): readonly { readonly item:
   return items.flatMap((item, at) => flattenLists(typed(item), [...way, 'items', at]))
 }
 
-/** The keys by the path of their item, and relative to it. Those of a `List` itself go to its first item. */
+/**
+ * Groups duplicate keys by the list item that contains them, with paths relative to that item. Duplicates in the `List`
+ * itself are assigned to its first item.
+ */
 function groupByItem(
   keys: readonly RepeatedKey[],
   items: readonly { readonly way: FieldPath }[],

@@ -1,6 +1,6 @@
-// Codes of the problems of this package; a retired code is never used again.
+// The codes of the problems that this package reports. A retired code is never reused.
 
-/** What each code means, one line each; `docs/errors.md` is generated from it. */
+/** The description of each code, from which `docs/errors.md` is generated. */
 export const modelProblemCodes = {
   MODEL_ASSUMED: 'The objects have Namespaces or IngressClasses, but lack one that is in use. It is assumed to exist.',
   MODEL_DUPLICATE_KEY:
@@ -18,7 +18,7 @@ export const modelProblemCodes = {
   MODEL_YAML: 'A document is not valid YAML or JSON, or exceeds an input limit. It is skipped.',
 } as const
 
-/** The code of a problem in reading objects. The last three are the assumptions of a preview. */
+/** The code of a problem found while reading objects. The `CLI_` codes report what `isPreview` assumed. */
 export type ModelProblemCode =
   | keyof typeof modelProblemCodes
   | 'CLI_ASSUMED_ADDRESS'

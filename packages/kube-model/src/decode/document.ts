@@ -1,28 +1,30 @@
-// What the YAML and JSON readers return, and the limits they share.
+// The result type and the input limits that the YAML and JSON decoders share.
 
-/** The path to a value: keys, and indexes of list elements. */
+/** The path to a value, as mapping keys and list indexes. */
 export type FieldPath = readonly (string | number)[]
 
-/** The last occurrence of a key, and an earlier one that has another value. */
+/** A duplicate mapping key: the offsets of its last occurrence and of an earlier one with a different value. */
 export interface RepeatedKey {
   readonly path: FieldPath
   readonly offset: number
   readonly earlierOffset: number
 }
 
-/** One document of a text, or why it cannot be read. Offsets count from the start of the text. */
+/**
+ * One decoded document, or the error that prevented decoding it. Offsets are relative to the start of the whole text.
+ */
 export type DecodedDocument =
   | {
       readonly value: unknown
       readonly offset: number
-      /** Where a field starts, or its nearest ancestor that exists. Computed on demand. */
+      /** Returns the offset of a field, or of its nearest existing ancestor. It is computed on demand. */
       readonly offsetOf: (path: FieldPath) => number
-      /** The keys that a mapping repeats with another value. Computed on demand. */
+      /** Returns the keys that a mapping repeats with a different value. They are computed on demand. */
       readonly repeatedKeys?: () => readonly RepeatedKey[]
     }
   | { readonly error: string; readonly offset: number }
 
-/** Input beyond these is rejected. */
+/** The limits on a manifest's size, nesting depth and alias expansion. Input that exceeds them is rejected. */
 export const manifestLimits: { readonly maxBytes: number; readonly maxDepth: number; readonly maxAliasNodes: number } =
   {
     maxBytes: 256 * 1024 * 1024,

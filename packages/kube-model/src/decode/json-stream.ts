@@ -1,10 +1,10 @@
-// One JSON object or several in a row, as jq prints them. `JSON.parse` makes the values; this file only finds where
-// they begin and end, so that no syntax tree is kept for a large dump.
+// Decodes one JSON object or several concatenated ones, as jq prints them, for `decodeDocuments`. `JSON.parse` builds
+// the values. This file only finds their boundaries and field offsets, so that a large dump needs no syntax tree.
 
 import { type DecodedDocument, type FieldPath, manifestLimits, type RepeatedKey, tooDeep } from './document.ts'
 import { repeatedYamlKeys } from './yaml-stream.ts'
 
-/** The documents of a JSON stream; the first error ends it. */
+/** Returns the documents of a JSON stream, stopping at the first error. */
 export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
   const members = new Map<number, Members>()
@@ -27,7 +27,7 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   return documents
 }
 
-/** Where each member of an object or array starts, and where its value does. */
+/** The offsets of each member of an object or array: `start` for its key, and `value` for its value. */
 type Members = ReadonlyMap<string | number, { readonly start: number; readonly value: number }>
 
 function offsetOf(text: string, root: number, path: FieldPath, known: Map<number, Members>): number {
@@ -56,6 +56,7 @@ function membersAt(text: string, open: number): Members {
   return members
 }
 
+/** Returns the offset at which the JSON value that begins at `start` ends, without validating it. */
 function endOfValue(text: string, start: number): number {
   let depth = 0
   for (let at = start; at < text.length; at++) {
@@ -94,7 +95,10 @@ function skipBlanks(text: string, start: number): number {
   return at
 }
 
-/** A text with more colons than its value has keys repeats a key. Only then is it parsed again, as YAML. */
+/**
+ * Finds duplicate keys. There are some only if the text has more colons outside strings than the value has keys, and
+ * only then is it parsed again, as YAML.
+ */
 function repeatedKeys(text: string, start: number, value: unknown): readonly RepeatedKey[] {
   let colons = 0
   for (let at = 0; at < text.length; at++) {
@@ -105,7 +109,7 @@ function repeatedKeys(text: string, start: number, value: unknown): readonly Rep
   try {
     return repeatedYamlKeys(text, start)
   } catch {
-    // Valid JSON stays readable where the YAML parser is stricter.
+    // The YAML parser rejects some valid JSON. Such a document is still used, without this check.
     return []
   }
 }

@@ -1,4 +1,5 @@
-// Where the fields of a YAML document start. Few documents are ever asked, so these are parsed a second time.
+// Finds the offset of a field in a YAML document, so that problems can show a line number. Few documents need this, so
+// yaml-stream.ts records no positions and the document is parsed again on demand.
 
 import { type LoadOptions, load } from 'js-yaml'
 import type { FieldPath } from './document.ts'
@@ -11,7 +12,10 @@ export interface YamlNode {
   value?: unknown
 }
 
-/** A lookup for a document that is known to parse. */
+/**
+ * Returns a function that gives the offset of a field, or of its nearest existing ancestor. The text must be valid
+ * YAML.
+ */
 export function yamlOffsets(text: string, options: LoadOptions): (path: FieldPath) => number {
   let root: YamlNode | undefined
   return (path) => {
@@ -34,7 +38,7 @@ export function yamlOffsets(text: string, options: LoadOptions): (path: FieldPat
   }
 }
 
-/** The first offset from `start` that is neither blank nor part of a comment. */
+/** Returns the first offset at or after `start` that is not whitespace or part of a comment. */
 export function skipComments(text: string, start: number): number {
   let at = start
   while (text.charCodeAt(at) <= 32 || text[at] === '#')
@@ -42,7 +46,7 @@ export function skipComments(text: string, start: number): number {
   return at
 }
 
-/** The syntax tree of a document that is known to parse. */
+/** Parses a document into a tree of nodes with offsets. The text must be valid YAML. */
 export function parseTree(text: string, options: LoadOptions): YamlNode {
   const root: YamlNode = { start: 0, end: text.length, children: [] }
   const open = [root]
@@ -61,7 +65,7 @@ export function parseTree(text: string, options: LoadOptions): YamlNode {
   return root
 }
 
-/** The parser tries each node as the first key of a mapping, and then reports it twice. */
+/** Skips wrapper nodes. js-yaml first tries each node as the key of a mapping, and so reports it twice. */
 export function unwrap(node: YamlNode): YamlNode {
   const [first] = node.children
   return first !== undefined && first.value === node.value ? unwrap(first) : node

@@ -1,5 +1,5 @@
-// YAML documents as kubectl reads them: split at `---` lines, each converted to what JSON can hold.
-// Source: k8s.io/apimachinery pkg/util/yaml (YAMLReader), sigs.k8s.io/yaml (YAMLToJSON).
+// Decodes YAML as kubectl does, for `decodeDocuments`: the text is split at `---` lines, and each document is converted
+// to JSON values. Source: k8s.io/apimachinery pkg/util/yaml (YAMLReader), sigs.k8s.io/yaml (YAMLToJSON).
 
 import { type LoadOptions, load, YAMLException } from 'js-yaml'
 import { deepEqual } from '../deep-equal.ts'
@@ -8,13 +8,13 @@ import { goYamlSchema, mergeKeyPrefix } from './go-yaml-schema.ts'
 import { findRepeatedKeys } from './repeated-keys.ts'
 import { parseTree, skipComments, yamlOffsets } from './yaml-offsets.ts'
 
-// `json`: of duplicate keys the last one wins.
+// With `json: true`, the last of duplicate keys wins.
 const options = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.maxDepth } as LoadOptions
 
-/** The documents of a text. An error in one does not affect the others. */
+/** Returns the documents of a text. An error in one document does not affect the others. */
 export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
-  // Without aliases a text has fewer values than characters.
+  // Limits alias expansion. Without aliases, a text has fewer values than characters.
   const budget = { nodes: text.length + manifestLimits.maxAliasNodes }
   let start = 0
   for (const { 0: line, index } of text.matchAll(/^---.*/gm)) {
@@ -48,7 +48,7 @@ function decodeDocument(text: string, start: number, budget: Budget): DecodedDoc
       ...(hasRepeatedKey && { repeatedKeys: () => repeatedYamlKeys(text, start, budget) }),
     }
   } catch (error) {
-    // An alias bomb has used up the budget of the documents after it.
+    // An alias bomb may have exhausted the shared budget, so restore some of it for the following documents.
     budget.nodes = Math.max(budget.nodes, 10_000)
     if (!(error instanceof YAMLException)) return { error: (error as Error).message, offset }
     const position = Math.min(error.mark?.position ?? 0, text.trimEnd().length)
@@ -56,7 +56,10 @@ function decodeDocument(text: string, start: number, budget: Budget): DecodedDoc
   }
 }
 
-/** Without `json`, js-yaml rejects a repeated key. So other valid documents are parsed only once. */
+/**
+ * Parses a document and detects duplicate keys, which js-yaml rejects with `json: false`. A valid document without
+ * duplicates is parsed only once.
+ */
 function loadDocument(text: string): { readonly loaded: unknown; readonly hasRepeatedKey: boolean } {
   try {
     return { loaded: load(text, { ...options, json: false }), hasRepeatedKey: false }
@@ -66,10 +69,10 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
 }
 
 /**
- * The keys that a document repeats with another value.
+ * Returns the keys that a document repeats with a different value.
  *
  * @param start - the offset of the document in its stream
- * @param budget - what is left for aliases, which may also expand in a value that was overridden
+ * @param budget - the remaining limit on alias expansion, which also applies to overridden values
  */
 export function repeatedYamlKeys(text: string, start: number, budget: Budget = { nodes: 0 }): readonly RepeatedKey[] {
   budget.nodes = Math.max(budget.nodes, 0) + 2 * text.length
@@ -77,14 +80,14 @@ export function repeatedYamlKeys(text: string, start: number, budget: Budget = {
     try {
       return deepEqual(toJson(a, 0, budget), toJson(b, 0, budget))
     } catch {
-      // The last value has been converted before, so the earlier one is different or too large.
+      // The last value was already converted successfully, so the earlier one is either different or too large.
       return false
     }
   }
   return findRepeatedKeys(parseTree(text, options), text, start, isEqual)
 }
 
-/** Expands aliases and merges. */
+/** Converts a parsed value to JSON, expanding aliases and merge keys. */
 function toJson(value: unknown, depth: number, budget: Budget): unknown {
   if (--budget.nodes < 0) throw new RangeError(`aliases expand to more than ${manifestLimits.maxAliasNodes} values`)
   if (depth > manifestLimits.maxDepth) throw new RangeError(`${tooDeep}, or an anchor contains itself`)
@@ -94,7 +97,7 @@ function toJson(value: unknown, depth: number, budget: Budget): unknown {
   if (Array.isArray(value)) return value.map((item) => toJson(item, depth + 1, budget))
   const entries: [string, unknown][] = []
   for (const [key, item] of Object.entries(value)) {
-    // How js-yaml names a key that is a mapping, as in an unrendered `{{ .Values.name }}`.
+    // js-yaml turns a key that is a mapping into this string, as happens with an unrendered `{{ .Values.name }}`.
     if (key === '[object Object]') throw new TypeError('a mapping is used as a key')
     const converted = toJson(item, depth + 1, budget)
     if (key.startsWith(mergeKeyPrefix)) for (const entry of mergedEntries(converted)) entries.push(entry)
@@ -103,7 +106,7 @@ function toJson(value: unknown, depth: number, budget: Budget): unknown {
   return Object.fromEntries(entries)
 }
 
-// In a list of mappings the first one wins.
+// Returns the entries that a `<<` key merges in. In a list of mappings, earlier ones take precedence.
 function mergedEntries(merged: unknown): readonly [string, unknown][] {
   return (Array.isArray(merged) ? merged.toReversed() : [merged]).flatMap((source: unknown) => {
     if (typeof source !== 'object' || source === null || Array.isArray(source))

@@ -1,4 +1,4 @@
-// The API server's checks of values.
+// Runs the API server's value validation on each object of a generator's input. Called by read-item.ts.
 
 import type { ApiObject } from '../api/api-object.ts'
 import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
@@ -15,7 +15,10 @@ import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
 import { noneOf, typeFault } from './object-faults.ts'
 
-/** Why an API server would reject an object that is usable and has its defaults. */
+/**
+ * Returns a warning for each reason why an API server would reject an object that the generator can still use. `stored`
+ * is the object with defaults applied.
+ */
 export function findInvalid(stored: KubeObject, decoded: Decoded): readonly Problem[] {
   return whyInvalid(stored, decoded).map(
     ({ field, message }): Problem => ({
@@ -40,7 +43,8 @@ function whyInvalid(object: KubeObject, { object: given, misfits }: Decoded): re
   const ofTypes = faults.flatMap((fault) =>
     fault ? { field: printFieldPath(fault.steps), message: fault.message } : [],
   )
-  // The checks of values rely on the types. They fill in their own defaults, except for `stringData`.
+  // The validators require correct types. They apply their own defaults, except that a Secret's `stringData` must
+  // already be merged.
   return misfits.length > 0
     ? ofTypes
     : [...ofTypes, ...checkMetadata(object), ...valueFaults(object.kind === 'Secret' ? object : given)]
@@ -56,7 +60,8 @@ function valueFaults(object: KubeObject): readonly ObjectFault[] {
     case 'IngressClass':
       return validateIngressClass(stored, undefined)
     default:
-      // A program without a cluster has its endpoints on its own machine.
+      // Loopback endpoints are allowed, because a program that runs without a cluster has its backends on the same
+      // host.
       return checkObject(object).filter(({ field }) => !isLoopbackEndpoint(object, field))
   }
 }

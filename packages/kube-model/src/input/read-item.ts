@@ -1,4 +1,8 @@
-// One object as an API server would store it, or why it is skipped. The result depends on nothing but the object.
+// Decodes, checks and defaults one object of a generator's input, for `readObjects`. The result is the object as an API
+// server would store it, or the reason why it is skipped. It does not depend on other objects, so it can be cached.
+//
+// A "protection" is a setting that restricts access, such as source ranges or authentication. An object whose
+// protection would be lost through a mistake is skipped.
 
 import { type Decoded, decodeNetworkObject, networkTypes, type StrayField } from '../api/decode-fields.ts'
 import type { JsonObject } from '../api/json.ts'
@@ -15,56 +19,60 @@ import { findInvalid } from './invalid-values.ts'
 import { type Fault, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
 
-/** What a generator finds of the protections of one object. */
+/** A generator's findings about one object's access restrictions. */
 export interface Protections {
   readonly isProtected: boolean
-  /** Protections that have no effect where they stand. The object is skipped. */
+  /** Restrictions that have no effect because they are misplaced or misspelt. They cause the object to be skipped. */
   readonly misplaced: readonly Fault[]
-  /** Other mistakes that could widen access. The object is skipped. */
+  /** Other mistakes that could widen access. They also cause the object to be skipped. */
   readonly mistakes?: readonly Fault[]
-  /** The fields that it has only under a wrong name or in a wrong place. */
+  /** The fields that the object has only under a wrong name or in a wrong position. */
   readonly lostFields?: readonly string[]
   readonly warnings?: readonly Problem[]
 }
 
-/** `undefined` for a kind that protects nothing. */
+/** Inspects an object's access restrictions. Returns `undefined` for a kind that has none. */
 export type FindProtections = (decoded: Decoded, given: KubeObject) => Protections | undefined
 
-/** What a generator looks for in each object. */
+/** The generator-specific checks to run on each object. */
 export interface Checks {
   readonly findProtections?: FindProtections
 }
 
-/** An object, or the text of a document, that could not be read. It may have been a protection. */
+/** An object or document that could not be read. It is kept because it may have been meant to restrict access. */
 export interface Unread {
   readonly source: KubeObject | string
-  /** The kind that was meant, where that can be told. */
+  /** The intended kind, if it can be determined. */
   readonly kind?: string | undefined
   readonly problem: Problem
   readonly protections?: Protections | undefined
 }
 
-/** It has either `object` or `unread`. */
+/** The result of reading one item. Exactly one of `object` and `unread` is set. */
 export interface Reading {
   readonly item: Item
   readonly identity: string
   readonly object?: KubeObject
   readonly unread?: Unread
   readonly problems: readonly Problem[]
-  /** Why an API server would reject the object, which is used all the same. */
+  /** Warnings that an API server would reject the object, although it is used here. */
   readonly invalid: readonly Problem[]
   readonly isProtected?: boolean
   readonly isOtherGroup?: boolean
 }
 
-/** @param at - its place in the source, which names it if nothing else does */
+/**
+ * Decodes, checks and defaults one object.
+ *
+ * @param at - the item's index in the input, which identifies it in problems if it has no name
+ */
 export function readItem(item: Item, at: number, { findProtections }: Checks): Reading {
   const given = typedObject(item)
   const kind = kindOf(given)
   const meant = meantKind(kind, given.apiVersion)
   const isOurs = meant !== undefined && !isOtherGroup(meant === given.kind ? given : { ...given, kind: meant })
   const decoded = isOurs ? decodeNetworkObject(given as JsonObject, meant) : undefined
-  // Only what the field tables do not describe can be of any depth.
+  // Only unknown or mistyped fields can be arbitrarily deep, so the size check is needed only if there are any.
   if (decoded === undefined || (decoded.unknown.length + decoded.misfits.length > 0 && whyTooLarge(given)))
     return readUndecoded(item, given, at)
 
@@ -120,7 +128,10 @@ function readUndecoded(item: Item, given: KubeObject, at: number): Reading {
   return { item, identity: identityOf(object), object, problems, invalid: [], isOtherGroup: isOther }
 }
 
-/** The kind that is decoded, also if it is misspelt. Beside that kind's own `apiVersion`, less likeness is needed. */
+/**
+ * Returns the kind to decode the object as, correcting a typo. Up to two edits are tolerated if `apiVersion` fits that
+ * kind, and otherwise one.
+ */
 function meantKind(kind: string | undefined, apiVersion: unknown): string | undefined {
   if (kind === undefined || builtInVersions.has(kind)) return networkTypes.has(kind ?? '') ? kind : undefined
   return [...networkTypes.keys()].find((known) =>
@@ -128,7 +139,7 @@ function meantKind(kind: string | undefined, apiVersion: unknown): string | unde
   )
 }
 
-/** An API server would draw the suffix at random. */
+/** Derives a name from `generateName`. The suffix is a hash of the object, whereas an API server picks it at random. */
 function withGeneratedName(object: KubeObject): KubeObject {
   const { name, generateName } = (object.metadata ?? {}) as JsonObject
   if (name !== undefined || typeof generateName !== 'string') return object
@@ -144,7 +155,7 @@ function errorOf({ positionOf }: Item, object: KubeObject, { steps, message }: F
 function strayProblem(item: Item, object: KubeObject, field: StrayField, isSkipped: boolean): Problem | undefined {
   const { steps, name } = field
   const meant = meantField(field)
-  // An object that has been in a cluster has the fields of that cluster's Kubernetes.
+  // An object with a UID came from a cluster, whose Kubernetes version may have newer fields. Report only likely typos.
   if (meant === undefined && (isSkipped || object.metadata?.uid !== undefined)) return undefined
   const message = `unknown field ${quoteFound(name)}${meant === undefined ? '' : `, did you mean ${meant}?`}`
   const problem = errorOf(item, object, { steps: [...steps, name], message }, 'the field is ignored')

@@ -1,5 +1,5 @@
-// The input of `generateRules`, `generateNginx` and `createResolver`. Their output carries real traffic, so no address
-// or endpoint is assumed, except for a preview.
+// Reads the input of `generateRules`, `generateNginx` and `createResolver` into validated objects with defaults. Their
+// output carries real traffic, so addresses and endpoints are inferred only with `isPreview`.
 
 import { parseFieldPath } from '../decode/field-path.ts'
 import { groupBy } from '../group-by.ts'
@@ -20,29 +20,33 @@ export { lostProtections } from './lost-protections.ts'
 export { type Fault, meantField } from './object-faults.ts'
 export type { FindProtections, Protections, Unread } from './read-item.ts'
 
-/** What `readObjects` found. */
+/** The result of `readObjects`. */
 export interface ReadObjects {
   readonly objects: readonly KubeObject[]
-  /** The custom resources that are named like a built-in kind. */
+  /** Custom resources that share their kind with a built-in one, such as Knative Services. */
   readonly others: readonly KubeObject[]
   readonly unread: readonly Unread[]
-  /** Includes those of `unread`. */
+  /** The problems found while reading, including those of `unread`. */
   readonly problems: readonly Problem[]
-  /** Why an API server would reject objects that are used. `completeProblems` adds them. */
+  /** Warnings about objects that are used although an API server would reject them. `completeProblems` reports them. */
   readonly invalid: readonly Problem[]
-  /** Objects have only been replaced since the result before, so their kinds and names are the same. */
+  /** True if objects were only updated since the previous result, with none added or removed. */
   readonly hasSameNames: boolean
-  /** There is no preview and no broken document, and no two objects have one name. */
+  /**
+   * True if there is no preview, no problem in the source text and no duplicate object. The fast path for updates
+   * requires this.
+   */
   readonly isPlain: boolean
   readonly readings: readonly Reading[]
   readonly texts: readonly ParsedText[]
 }
 
 /**
- * The objects as an API server would store them, and an error for each one that is unusable. The last version of an object
- * counts, also if it cannot be read: an earlier one may lack its protection.
+ * Returns the objects as an API server would store them, and an error for each unusable one. Of duplicates, the last
+ * counts even if it is unusable, because an earlier version may lack its access restrictions.
  *
- * @param before - a result for the same `checks`; the objects that it has by identity are not read again
+ * @param before - an earlier result for the same `checks`. Objects that are identical to its objects are not read
+ * again.
  */
 export function readObjects(
   source: ObjectSource,
@@ -63,7 +67,7 @@ export function readObjects(
     for (const problem of reading.problems) problems.push(problem)
     for (const problem of reading.invalid) invalid.push(problem)
     const earlier = latest.get(reading.identity)
-    // As in a cluster, a version that is rejected does not remove the protection of the one before it.
+    // As in a cluster, an invalid version must not replace an earlier one that restricts access.
     const isUsed = !(earlier?.isProtected && !reading.isProtected && isRejected(reading))
     const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
     if (duplicate) problems.push(duplicate)
@@ -92,7 +96,10 @@ export function readObjects(
   }
 }
 
-/** The objects after the usual change, in which faultless ones take the places of their earlier versions. */
+/**
+ * The fast path for the usual change, in which valid objects replace their earlier versions. Returns `undefined` for
+ * any other change.
+ */
 function replacedObjects(before: ReadObjects, readings: readonly Reading[]): readonly KubeObject[] | undefined {
   if (readings.length !== before.readings.length) return undefined
   const objects = [...before.objects]
@@ -113,11 +120,12 @@ function isRejected({ invalid, problems }: Reading): boolean {
   return invalid.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
 }
 
+/** Reads the items, reusing the earlier result for each item that is unchanged, even if it has moved. */
 function readItems(items: readonly Item[], known: readonly Reading[], checks: Checks): Reading[] {
   const moved = new Map<unknown, Reading>()
   const inPlace = known.map((reading, at) => {
     if (isSameItem(reading.item, items[at])) return reading
-    // An object without a kind is named by its place.
+    // The problem of an object without a kind may include its index, so that result cannot be reused at another index.
     if (reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(reading.item.given, reading)
     return undefined
   })
@@ -128,7 +136,10 @@ function readItems(items: readonly Item[], known: readonly Reading[], checks: Ch
   return items.map((item, at) => inPlace[at] ?? readMoved(item, at))
 }
 
-/** The problems of a call, then the invalid values that none of them names. Those of objects in a text get their line. */
+/**
+ * Returns a generator's problems, followed by the API validation warnings that they do not already cover. A problem
+ * about an object that was parsed from text gets its line number.
+ */
 export function completeProblems({ invalid, readings }: ReadObjects, found: readonly Problem[]): readonly Problem[] {
   const aboutValues = found.filter(({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT')
   const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))

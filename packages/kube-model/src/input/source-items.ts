@@ -1,4 +1,5 @@
-// The objects of a source one by one, each with what its surroundings say about it.
+// Flattens a generator's input (text, lists, stores or nested arrays) into single objects, each with its list type and
+// source position. Called by `readObjects`.
 
 import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
@@ -6,30 +7,30 @@ import type { Problem } from '../problem.ts'
 import { duplicateKeyProblems } from './duplicates.ts'
 import type { ObjectSource } from './object-source.ts'
 
-/** One object as it was given. */
+/** One input object, before any validation. */
 export interface Item {
   readonly given: AnyObject
-  /** The list response around it, whose items do not repeat their type. */
+  /** The kind of the list response that contained the object. Items of such a list have no `kind` of their own. */
   readonly listKind?: string | undefined
   readonly listVersion?: string | undefined
   readonly positionOf?: ManifestObject['positionOf'] | undefined
 }
 
-/** A text, and the documents in it that are no objects. */
+/** A parsed manifest text. `broken` has the documents that are not valid objects. */
 export interface ParsedText {
   readonly text: string
   readonly parsed: Manifests
   readonly broken: readonly { readonly source: string; readonly problem: Problem }[]
 }
 
-/** What a source holds. */
+/** The objects of an input, with its parsed texts and their problems. */
 export interface SourceItems {
   readonly items: Item[]
   readonly texts: ParsedText[]
   readonly problems: Problem[]
 }
 
-/** A text that is the same as in `known` is not parsed again. */
+/** Flattens an input into items. A text that equals the one at the same index in `known` is not parsed again. */
 export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = []): SourceItems {
   const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
   const open = new Set<object>()
@@ -55,7 +56,7 @@ export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = [
   const addAll = (parts: Uint8Array | Iterable<ObjectSource>): void => {
     if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
     else if (!open.has(parts)) {
-      // A list that contains itself adds nothing the second time.
+      // `open` guards against a list that contains itself.
       open.add(parts)
       for (const part of parts) add(part)
       open.delete(parts)
@@ -65,7 +66,7 @@ export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = [
   return { items, texts, problems }
 }
 
-/** Whether both would be read alike, if no object is changed in place. */
+/** Reports whether two items give the same result when read, assuming that objects are never mutated. */
 export function isSameItem(a: Item, b: Item | undefined): boolean {
   return (
     a.given === b?.given &&
@@ -75,7 +76,7 @@ export function isSameItem(a: Item, b: Item | undefined): boolean {
   )
 }
 
-/** The object with the type of its list. */
+/** Returns the item's object, with `kind` and `apiVersion` taken from its list if it has no kind. */
 export function typedObject({ given, listKind, listVersion }: Item): KubeObject {
   const kind = listKind?.replace(/List$/, '')
   return given.kind || !kind ? given : { ...given, kind, ...(listVersion && { apiVersion: listVersion }) }
@@ -88,7 +89,7 @@ function parseText(text: string, number: number): ParsedText {
   return { text, parsed, broken }
 }
 
-/** The YAML document that holds a line, counted from 1. */
+/** Returns the text of the YAML document that contains a 1-based line. */
 function documentAt(lines: readonly string[], line: number): string {
   let [start, end] = [line, line]
   while (start > 0 && !lines[start - 1]?.startsWith('---')) start--
