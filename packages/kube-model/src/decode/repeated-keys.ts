@@ -1,4 +1,5 @@
-// The keys that a mapping repeats with another value. kubectl takes the last value and reports nothing.
+// Finds the keys that a YAML mapping repeats with a different value, so that the tools can warn about them. kubectl
+// silently uses the last value. Called by yaml-stream.ts.
 
 import type { FieldPath, RepeatedKey } from './document.ts'
 import { mergeKeyPrefix } from './go-yaml-schema.ts'
@@ -10,7 +11,7 @@ interface Entry {
 }
 
 /**
- * One result for each such key. Values that were overridden are not searched.
+ * Returns one result for each duplicate key, in file order. Overridden values are not searched for further duplicates.
  *
  * @param start - the offset of `text` in its stream
  */
@@ -32,7 +33,7 @@ export function findRepeatedKeys(
       const last = entries.pop() as Entry
       const earlier = entries.find((entry) => !isEqual(entry.value.value, last.value.value))
       if (earlier) found.push({ path: [...path, name], offset: offsetOf(last), earlierOffset: offsetOf(earlier) })
-      // The keys under `<<` belong to the mapping around it.
+      // The keys under a merge key (`<<`) belong to the enclosing mapping.
       visit(last.value, name.startsWith(mergeKeyPrefix) ? path : [...path, name])
     }
   }
@@ -40,7 +41,10 @@ export function findRepeatedKeys(
   return found.sort((a, b) => a.offset - b.offset)
 }
 
-/** Keys and values do not always alternate: in `{ a, b: 1 }` the first key has no value. */
+/**
+ * Groups a mapping's entries by key. Key and value nodes do not always alternate: in `{ a, b: 1 }`, the first key has
+ * no value.
+ */
 function entriesByKey(children: readonly YamlNode[], text: string): ReadonlyMap<string, Entry[]> {
   const byKey = new Map<string, Entry[]>()
   for (let at = 0; at < children.length; at++) {

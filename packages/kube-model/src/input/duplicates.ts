@@ -1,4 +1,5 @@
-// Warnings about input that overrides other input: a repeated key, and a second object of the same name.
+// Builds warnings about input that overrides other input: a duplicate mapping key, or a second object with the same
+// name. Used when reading manifests and a generator's input.
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { deepEqual } from '../deep-equal.ts'
@@ -8,7 +9,7 @@ import { withDefaultNamespace } from '../objects/scope.ts'
 import { type Position, type Problem, quoteFound } from '../problem.ts'
 import type { Reading } from './read-item.ts'
 
-/** A warning for each key that the object's document repeats with another value. */
+/** Returns a warning for each key that the object's document repeats with a different value. */
 export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObject): readonly Problem[] {
   return duplicateKeys.map(({ path, position, earlier }) => {
     const hint = path.length === 1 && ['kind', 'metadata'].includes(String(path[0])) ? ' (is a --- missing?)' : ''
@@ -24,10 +25,13 @@ export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObj
   })
 }
 
-/** A warning if two readings of one kind, namespace and name differ. One that is unreadable has its own error. */
+/**
+ * Returns a warning if two objects with the same kind, namespace and name differ. An unreadable object gets none,
+ * because it already has an error.
+ */
 export function duplicateObjectProblem(earlier: Reading, later: Reading, isLaterUsed: boolean): Problem | undefined {
   if (earlier.object === undefined || !later.object?.metadata?.name) return undefined
-  // The items of client-node's lists have no apiVersion.
+  // Ignore `apiVersion`, which the items of client-node's lists lack.
   if (deepEqual({ ...earlier.object, apiVersion: '' }, { ...later.object, apiVersion: '' })) return undefined
   const [first, position] = [earlier, later].map(({ item }) => item.positionOf?.([]))
   return {
