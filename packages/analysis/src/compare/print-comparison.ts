@@ -1,4 +1,4 @@
-// A comparison as text, Markdown or JSON.
+// Formats the result of `dns compare`, `proxy compare` or `ingress compare` as text, Markdown or JSON.
 
 import { escapeLine, groupBy } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
@@ -7,7 +7,10 @@ import type { CauseGroup, Comparison, Witness } from './comparison.ts'
 
 const titles = { different: 'Different', notCompared: 'Not compared' } as const
 
-/** JSON has every question. Text and Markdown have one for each host or Service under each cause, unless `isVerbose`. */
+/**
+ * Formats a comparison. JSON lists every sample that differs or was not compared. Unless `isVerbose` is set, text and
+ * Markdown show at most one sample for each host or Service under each cause.
+ */
 export function printComparison(result: Comparison, format: 'text' | 'markdown' | 'json', isVerbose = false): string {
   if (format === 'json') return printJson(result)
   const { counts, unit, limits, read, changes } = result
@@ -32,7 +35,7 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
   ].join('')
 }
 
-/** Those with the same two answers share one example. */
+/** Merges samples that have the same pair of results into one example, which names the others. */
 function merged(witnesses: readonly Witness[]): readonly Witness[] {
   return [...groupBy(witnesses, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
     ([first, ...others]) => {

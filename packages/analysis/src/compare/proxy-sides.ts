@@ -1,4 +1,5 @@
-// The Service rules of one IP family, in either mode, as something to send packets through.
+// Wraps an iptables ruleset or an nftables table of one IP family in a common interface, so that `proxy compare` can
+// simulate packets in either proxy mode.
 
 import {
   chainNames,
@@ -15,34 +16,37 @@ import { soleDestination } from '@kubewire/iptables-gen/internal'
 import type { Cidr } from '@kubewire/kube-model'
 import { type Fate, fateOf } from './packet-fate.ts'
 
-/** Both ends are included. */
+/** An inclusive range of IP addresses. */
 export type AddressRange = Pick<Cidr, 'first' | 'last'>
 
-/** What one side does with a packet. */
+/** What one ruleset does with a packet. */
 export interface PacketAnswer {
   readonly fate: Fate
-  /** For how long the client stays with its endpoint; 0 without session affinity. */
+  /** The session affinity timeout, or 0 without session affinity. */
   readonly affinitySeconds: number
-  /** The ranges that its source was checked against: those of a load balancer, and the Pod network. */
+  /** The ranges that the packet's source was checked against: load balancer source ranges and the Pod network. */
   readonly sourceRanges: readonly AddressRange[]
-  /** A rule or condition on its way that is not understood. */
+  /** A rule or condition that the packet reached and the simulator does not understand. */
   readonly unknown: string | undefined
 }
 
-/** A destination for which there is a rule. A node port has no address. */
+/** A destination that has a Service rule. `address` is undefined for a node port. */
 export interface RuleTarget {
   readonly protocol: string
   readonly address: string | undefined
   readonly port: number
 }
 
-/** One side of `proxy compare`. */
+/** One of the two rulesets of `proxy compare`. `targets` lists its destinations, and `ask` simulates a packet. */
 export interface ProxySide {
   readonly targets: () => readonly RuleTarget[]
   readonly ask: (packet: Packet, machine: Machine) => PacketAnswer
 }
 
-/** The proxy's chains alone: the rules of a CNI or a firewall stay when the proxy is replaced. */
+/**
+ * Wraps an iptables ruleset. Only kube-proxy's chains are simulated, because the rules of a CNI plugin or firewall stay
+ * in place when the proxy is replaced.
+ */
 export function iptablesSide(whole: Ruleset): ProxySide {
   const isOwn = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
   const tables = Object.entries(whole.tables).map(([table, chains = new Map()]) => {
@@ -66,7 +70,7 @@ export function iptablesSide(whole: Ruleset): ProxySide {
       const matchesIn = (prefix: RegExp): Rule['matches'] =>
         entered.flatMap((chain) => (prefix.test(chain) ? natRules(chain).flatMap(({ matches }) => matches) : []))
       return {
-        // The two modes reject with different ICMP messages.
+        // Ignore the ICMP message of a reject, which differs between iptables and nftables mode.
         fate: fateOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
         affinitySeconds: matchesIn(/^KUBE-SV[CL]-/).find((match) => match.kind === 'recent')?.seconds ?? 0,
         sourceRanges: matchesIn(/^KUBE-(?:FW|EXT|SV[CL])-/).flatMap((match) =>
@@ -82,7 +86,7 @@ function jumpOf(rule: Rule | undefined): string {
   return rule?.target?.kind === 'jump' ? rule.target.chain : ''
 }
 
-/** The table `kube-proxy`. */
+/** Wraps the nftables table `kube-proxy`. */
 export function nftablesSide(table: TraceableTable): ProxySide {
   const keysOf = (map: string): readonly (readonly string[])[] =>
     table.maps.get(map)?.elements.map(({ key }) => key.split(' . ')) ?? []
@@ -103,7 +107,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
         affinitySeconds: table.sets.get(affinity ?? '')?.timeoutSeconds ?? 0,
         sourceRanges: rules.flatMap(({ when, action }) => {
           const drops = action.kind === 'verdict' && action.verdict.kind === 'drop'
-          // Any other single address is that of an endpoint, which is masqueraded on its way to itself.
+          // Outside a drop rule, a single address is an endpoint's hairpin masquerade rule and not a source range.
           return when.flatMap(rangesOf).filter(({ first, last }) => drops || first !== last)
         }),
         unknown: rules.flatMap((rule) => (rule.action.kind === 'unread' && 'text' in rule ? rule.text : []))[0],

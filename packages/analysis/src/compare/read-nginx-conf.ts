@@ -1,4 +1,5 @@
-// ingress-nginx's nginx.conf, for `ingress compare`: its tree, the requests that it suggests, and what its Lua does.
+// Reads the nginx.conf of a running ingress-nginx for `ingress compare`. It parses the file, detects the version,
+// derives sample requests, and replaces the controller's Lua code with equivalents that the simulator can run.
 
 import { printProblem } from '@kubewire/kube-model'
 import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
@@ -8,9 +9,10 @@ import { InputError } from '../errors.ts'
 import type { Dump } from './comparison.ts'
 
 /**
- * Reads the file. Its calls of Lua files become blocks, which the simulator hands to `upstreamLua`.
+ * Parses the file. Directives that call ingress-nginx's Lua files become Lua blocks, which the simulator passes to
+ * `upstreamLua`.
  *
- * @throws InputError when it is cut off, or ingress-nginx did not write it
+ * @throws InputError if the file is truncated, or was not written by ingress-nginx
  */
 export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
   const { value: tree, problems } = parseConfig(text, fileName)
@@ -34,7 +36,7 @@ const rewriteCode = 'lua_ingress.rewrite('
 function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
   const { name, args, children, code } = node
   if (code !== undefined) return readInlineLua(node, code.replaceAll(/\s/g, ''))
-  // It would hide the target of a snippet's own proxy_pass.
+  // Drop this placeholder, which would hide the target of a snippet's own `proxy_pass`.
   if (name === 'set' && args.join(' ') === '$proxy_upstream_name -') return []
   const runs = (file: string): boolean =>
     name.endsWith('_by_lua_file') && args.some((arg) => arg.endsWith(`/${file}.lua`))
@@ -46,7 +48,9 @@ function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
   return { ...node, children: [...children.flatMap(withLuaBlocks), ...slashlessUri] }
 }
 
-/** Before 1.12 the code stands in the file. It is read without its white space. */
+/**
+ * Converts an inline Lua block, which versions before 1.12 use instead of Lua files. `code` has all whitespace removed.
+ */
 function readInlineLua(node: SourceNode, code: string): SourceNode | readonly SourceNode[] {
   const set = (...args: readonly string[]): SourceNode => ({ name: 'set', args, children: [], source: node.source })
   const [, host, port = ''] = /redirectScheme,"([^"]+)",(?:"(:\d+)",)?request_uri\)$/.exec(code) ?? []
@@ -55,12 +59,12 @@ function readInlineLua(node: SourceNode, code: string): SourceNode | readonly So
   return authPath === undefined ? { ...node, code } : [set('$auth_path', authPath), { ...node, code: 'kubewire.ask()' }]
 }
 
-/** The value that Lua code of the file gives to a field. */
+/** Returns the value that whitespace-free Lua code assigns to a table field: `{ssl_redirect=true}` gives `"true"`. */
 export function luaValue(code: string | undefined, field: string): string | undefined {
   return new RegExp(`[{,.]${field}="?([^",}]*)`).exec(code ?? '')?.[1]
 }
 
-/** The versions whose template can have written the file. */
+/** Infers the range of ingress-nginx versions that could have generated the file. `until` is exclusive. */
 export function versionsOf(nodes: readonly SourceNode[]): {
   readonly name: string
   readonly since: string
@@ -81,14 +85,17 @@ const slashlessUri = sourceTree(
   parseConfig('map $request_uri $slashless_uri { "~^(.*)/$" $1; default $request_uri; }', '').value,
 )
 
-/** Whether a Lua block is one of the controllers' own, whose effect is simulated. */
+/**
+ * Reports whether a Lua block comes from ingress-nginx or ingress-ts itself, so that the simulator knows its effect.
+ */
 export function isKnownScript({ code = '' }: SourceNode): boolean {
   return code.includes(rewriteCode) || code.trim().startsWith('kubewire.')
 }
 
 /**
- * ingress-nginx's redirect to HTTPS, by the twin of our own. The certificates and the status code are not in its
- * nginx.conf, so they are those of the model. Before 1.12 the settings are arguments of the call, since then variables.
+ * Simulates the HTTPS redirect of ingress-nginx with the TypeScript copy of Kubewire's Lua code. The certificates and
+ * the redirect status are not in the running nginx.conf, so they come from `model`. Before 1.12 the redirect settings
+ * are arguments of the Lua call; later versions use nginx variables.
  */
 export function upstreamLua(model: Model, httpsPort: number): LuaPort {
   return (code, state) => {
@@ -105,12 +112,15 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
   }
 }
 
-/** The server blocks of a configuration. */
+/** Returns the `server` blocks inside the `http` block. */
 export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
   return inForce([httpLevel(nodes)], 'server')
 }
 
-/** Every name and location of the file, so that a host or path that only it has is asked for too. */
+/**
+ * Returns a sample for every server name and location in the file, so that hosts and paths missing from Kubewire's
+ * configuration are compared too.
+ */
 export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
   return serversOf(nodes).flatMap(({ children }) => {
     const names = inForce([children], 'server_name')
@@ -130,7 +140,7 @@ export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
   })
 }
 
-/** `from-to-www-redirect` on a rule without a host gives a name that no client sends. */
+/** Excludes `www._`, which `from-to-www-redirect` generates for a rule without a host, and which no client sends. */
 function isHostName(name: string): boolean {
   return name !== 'www._'
 }

@@ -1,4 +1,5 @@
-// A node's saved rules, for `proxy compare`. Unlike a trace, a comparison needs them whole.
+// Parses the rules saved from a node, for `proxy compare`. Unlike `proxy explain`, it rejects incomplete input, because
+// missing rules would be reported as differences.
 
 import { chainNames, isNftRuleset, parseNftRuleset } from '@kubewire/iptables-gen'
 import { groupBy, type IpFamily, printProblem } from '@kubewire/kube-model'
@@ -8,10 +9,10 @@ import type { Dump } from './comparison.ts'
 import { iptablesSide, nftablesSide, type ProxySide } from './proxy-sides.ts'
 
 /**
- * The proxy's rules for each family that has them, from the output of `nft list ruleset`, or of `iptables-save` and
- * `ip6tables-save` one after the other.
+ * Returns kube-proxy's rules for each IP family that has any. Accepts the output of `nft list ruleset`, or the
+ * concatenated output of `iptables-save` and `ip6tables-save`.
  *
- * @throws InputError when the text is empty or cut off, or has no rules of the proxy
+ * @throws InputError if the text is empty or truncated, or has no kube-proxy rules
  */
 export function readRules(rules: Dump): ReadonlyMap<IpFamily, ProxySide> {
   const sides = new Map(isNftRuleset(rules.text) ? nftablesSides(rules) : iptablesSides(rules))

@@ -1,13 +1,16 @@
-// A request whose Ingresses or routes have no age is followed for each order in which they may have been created.
+// Handles conflicting Ingresses or routes that have no `creationTimestamp`, as in manifest files. The oldest object
+// wins a conflict, so `explain` follows the request for the other possible creation orders too.
 import { otherAgeOrders, undatedContenders } from '../input/age-orders.ts'
 import { nameOfObject } from '../input/environments.ts'
 import { either, type Hop, unknown, verdictOf } from './hop.ts'
 import type { Scene } from './scene.ts'
 
 /**
- * `unknown` if the orders differ. The backends of every order count as arrivals.
+ * Runs `followIn` for each possible creation order, and combines the resulting hops. The verdict is `unknown` if the
+ * orders disagree. The backends of every order are added to `scene.arrivals`.
  *
- * @param compared - `verdict` asks only whether a way is open, whichever backend it leads to
+ * @param compared - With `verdict`, orders that all succeed but reach different backends only add a note. With
+ * `verdict-and-backends`, they make the verdict `unknown`.
  */
 export function atAnyAge(
   scene: Scene,

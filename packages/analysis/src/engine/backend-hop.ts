@@ -1,4 +1,5 @@
-// The Service port that an Ingress, a route or a ConfigMap names.
+// The `backend` step of `explain`: resolves the Service and port that an Ingress, a route or a `tcp-services` or
+// `udp-services` ConfigMap refers to.
 
 import { keyOf, printRef } from '@kubewire/kube-model'
 import { nameOfObject } from '../input/environments.ts'
@@ -9,7 +10,10 @@ import { fails } from './hop.ts'
 import { type Legs, next, type Plan } from './plan.ts'
 import { missing, type Scene } from './scene.ts'
 
-/** From a controller to the endpoints of a backend. */
+/**
+ * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop that
+ * suggests a similar one.
+ */
 export function backendHop(scene: Scene, { from, reference }: Legs['backend']): Plan {
   const { owner, field, service: ref, port, protocol = 'TCP' } = reference
   const service = scene.snapshot.services.get(ref.name, ref.namespace)
@@ -62,7 +66,10 @@ export function backendHop(scene: Scene, { from, reference }: Legs['backend']): 
   return [next('service', { from, service, port: found?.port ?? Number(port), protocol, via: 'endpoints' })]
 }
 
-/** The owner of a reference with another value in it. An entry of a ConfigMap has no fields. */
+/**
+ * Returns a candidate fix that sets `key` of the backend reference to `value`. Returns none for a ConfigMap entry,
+ * which is a string without fields.
+ */
 function editsOf(
   { input }: Scene,
   { owner, field }: BackendReference,

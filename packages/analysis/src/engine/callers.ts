@@ -1,4 +1,5 @@
-// Who may call the ports of one Service, in few words: whole namespaces where all their workloads agree.
+// Summarizes which Pods NetworkPolicy allows to connect to each port of a Service. Workloads are grouped by namespace
+// where they all get the same result.
 
 import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
@@ -8,36 +9,39 @@ import { type Access, accessOf, type Callee, calleesOf, clientsOf } from './conn
 import { peerOf, type Scene, sceneOf } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
-/** Clients for which NetworkPolicy says the same. */
+/** A group of clients that NetworkPolicy treats alike. */
 export interface Callers {
-  /** `any Pod`, `no Pod`, `namespace shop`, or one workload. */
+  /** A label such as `any Pod`, `no Pod`, `other Pods`, `namespace shop` or `shop/tea`. */
   readonly name: string
   readonly access: Access
-  /** Set if they are the namespace of `example`, or that workload alone. */
+  /** Whether the group is the whole namespace of `example`, or only that workload. Absent for wider groups. */
   readonly scope?: 'namespace' | 'workload'
-  /** One of them, if the input has any. */
+  /** A member of the group, if the input has one. */
   readonly example: ObjectRef | undefined
 }
 
-/** Ports of a Service that have the same callers. */
+/** Ports of a Service that allow the same clients. */
 export interface CalledPorts {
-  /** Such as `80/TCP`. */
+  /** For example `80/TCP`. */
   readonly ports: readonly string[]
   readonly callers: readonly Callers[]
 }
 
-/** What is known of a Service without asking about one connection. */
+/** The workloads behind a Service, and the clients that may connect to its ports. */
 export interface ServiceCallers {
-  /** The workloads that its selector finds. */
+  /** The workloads that the Service selects. */
   readonly workloads: readonly ObjectRef[]
-  /** Empty if it has neither a selector nor endpoints. */
+  /** Empty if the Service has neither a selector nor endpoints. */
   readonly called: readonly CalledPorts[]
 }
 
-/** A Pod without labels, in a namespace that no policy names. */
+/** Represents every Pod that is not in the input: it has no labels, and no policy names its namespace. */
 const stranger: KnownPod = { ...usualDnsPod, namespace: '(another)', labels: {} }
 
-/** Returns a function, because all Services of a large cluster take a while. */
+/**
+ * Returns a function that summarizes one Service. The work is done on demand, because summarizing every Service of a
+ * large cluster is slow.
+ */
 export function callersOfServices(input: Input): (service: ObjectRef) => ServiceCallers {
   const scene = sceneOf(input, {})
   const callees = groupBy(calleesOf(scene).values(), ({ subject }) => subject)
@@ -58,7 +62,7 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
   }
 }
 
-/** The ports of a Service whose endpoints are no Pods of the input. */
+/** Returns the ports of a Service whose endpoints are not Pods of the input. */
 function addressCallees(scene: Scene, ref: ObjectRef): readonly Callee[] {
   const service = scene.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return []
@@ -69,7 +73,10 @@ function addressCallees(scene: Scene, ref: ObjectRef): readonly Callee[] {
   })
 }
 
-/** Replicas differ in nothing that a policy can see, so one stands for all. A workload goes before its Pods. */
+/**
+ * Returns the clients sorted by reference, with one Pod for each set of replicas, because a policy cannot distinguish
+ * replicas.
+ */
 function distinctClients(scene: Scene): readonly KnownPod[] {
   const pods = [...clientsOf(scene).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
   const keyOf = ({ ref, object, namespace, labels }: KnownPod): string =>

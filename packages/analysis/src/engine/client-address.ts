@@ -1,4 +1,5 @@
-// Which address nginx sees: the client's own, or that of the node which forwards its connection.
+// Determines whether nginx sees the client's address or that of the node which forwards the connection (SNAT).
+// `explain`, `diff` and `lint` use it to warn that source ranges may be checked against the wrong address.
 // Source: "Using Source IP" in the Kubernetes documentation.
 
 import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
@@ -25,13 +26,17 @@ const servicesByGateway = oncePer(({ snapshot, objects }: Objects) =>
   }),
 )
 
-/** The load balancers and node ports in front of a controller, or of one of its Gateways. */
+/** Returns the LoadBalancer and NodePort Services of `gateway`, or those of the controller if the Gateway has none. */
 export function frontServices(input: Objects, { options }: Model, gateway?: ObjectRef): readonly Service[] {
   const services = servicesByGateway(input)(options)
   return (gateway && services.get(printRef(gateway))) ?? services.get('controller') ?? []
 }
 
-/** Those behind which nginx sees a node's address. A load balancer that connects straight to Pods passes kube-proxy by. */
+/**
+ * Returns the Services behind which nginx sees a node's address instead of the client's. Excludes AWS load balancers
+ * with IP targets, which bypass kube-proxy. Returns none if nginx takes the address from the PROXY protocol or a
+ * header.
+ */
 export function replacingAddress(services: readonly Service[], { settings }: Model): readonly Service[] {
   if (settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip']) return []
   return services.filter(
@@ -41,7 +46,9 @@ export function replacingAddress(services: readonly Service[], { settings }: Mod
   )
 }
 
-/** Only a doubt, since some network plugins keep the address. */
+/**
+ * Returns the warning for such a Service. It says "may", because some network plugins preserve the client's address.
+ */
 export function printAddressDoubt(service: Service): string {
   return `source ranges may see a node's address in place of the client's, since Service ${keyOf(service)} has externalTrafficPolicy: Cluster`
 }

@@ -1,4 +1,5 @@
-// Whether nginx admits a client, by its address and its credentials. It is the same for an Ingress and a route.
+// Checks a client's address and credentials against nginx's access controls, and reports the result as hops (steps of
+// the connection) for `explain`. Ingresses and HTTPRoutes share this code.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
@@ -12,7 +13,7 @@ import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
 import type { Scene } from './scene.ts'
 
-/** The field that sets a protection. */
+/** Returns the object and field that configure an access control. */
 export type PlaceOf = (protection: Credential['kind'] | 'allow list' | 'deny list') => Pick<Trouble, 'object' | 'field'>
 
 const withEveryBackend = oncePer((model: Model) =>
@@ -23,13 +24,16 @@ const withEveryBackend = oncePer((model: Model) =>
   ),
 )
 
-/** What to simulate. With credentials, it gets to every check: nginx would answer 503 first for a backend without endpoints. */
+/**
+ * Returns the model and request to simulate. If the client's credentials are known, every backend gets an endpoint,
+ * because nginx would otherwise answer 503 before it runs the access checks.
+ */
 export function simulationOf(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
   const asked = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }
   return request.credentials ? [withEveryBackend(model), withPassword(asked)] : [model, asked]
 }
 
-/** A hop for the source ranges and one for the login, where they keep the client out or may. */
+/** Returns a hop for the source ranges and one for authentication, each only if it denies the client or might. */
 export function clientHops(access: Access, decision: Decision, request: WebRequest, placeOf: PlaceOf): readonly Hop[] {
   const { clientIp, credentials } = request
   const { allowed, denied } = access.protections
@@ -49,7 +53,7 @@ export function clientHops(access: Access, decision: Decision, request: WebReque
   return [fails('route', { ...place, what, fix: "allow the client's range" }), ...login]
 }
 
-/** A hop if the client is known to lack a credential. */
+/** Returns a failing hop if the client is known to lack a required credential. */
 export function loginHops(login: Login, { credentials }: WebRequest, placeOf: PlaceOf): readonly Hop[] {
   const missing = credentials && unmetDemand(login, credentials)
   if (missing === undefined) return []
@@ -59,7 +63,7 @@ export function loginHops(login: Login, { credentials }: WebRequest, placeOf: Pl
   ]
 }
 
-/** A note if source ranges apply to an address that may not be the client's. */
+/** Adds a note if source ranges are configured but nginx may see a node's address instead of the client's. */
 export function noteReplacedAddress(
   { input, notes }: Scene,
   model: Model,

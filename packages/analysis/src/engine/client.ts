@@ -1,37 +1,41 @@
-// A client, and what a protection can ask of it: where it is, its address, and its credentials.
+// Models an external client (network, address and credentials) and the authentication that a route requires of it.
+// Shared by `explain`, `diff` and `ingress compare`.
 
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { oncePer } from '../input/knows.ts'
 import { isPrivate } from './scene.ts'
 
-/** Somebody outside the cluster. */
+/** A client outside the cluster. */
 export interface Client {
   readonly address: string
-  /** It can reach internal load balancers. */
+  /** True if the client can reach internal load balancers. */
   readonly isOnPrivateNetwork: boolean
   readonly credentials: readonly Credential[]
 }
 
-/** A proof that a client can show. */
+/** A password, session or certificate that a client can present. */
 export interface Credential {
   readonly kind: 'basic authentication' | 'external authentication' | 'client certificate'
-  /** Tells it from others of its kind: the digest of a password, or the URL of the service that accepts it. Without one, it is valid everywhere. */
+  /**
+   * Identifies the credential: the digest of a password, or the URL of the auth service that accepts a session. A
+   * credential without an `id` satisfies every requirement of its kind.
+   */
   readonly id?: string
 }
 
-/** A proof that a way in asks for. Any of the accepted credentials will do. */
+/** An authentication requirement. Any one of the credential IDs in `accepts` satisfies it. */
 export interface Demand {
   readonly kind: Credential['kind']
   readonly accepts: readonly string[]
 }
 
-/** An address on the internet. */
+/** The address of the sample client on the internet. */
 export const outsideAddress = '192.0.2.99'
-/** One address of each private network. */
+/** One sample address from each RFC 1918 range. */
 export const privateAddresses: readonly string[] = ['10.0.0.1', '172.16.0.1', '192.168.0.1']
 
-/** An address is a range of one. */
+/** Parses a list of CIDRs and single addresses, skipping invalid entries. The result is cached for each array. */
 export const parsedRanges: (ranges: readonly string[]) => readonly Cidr[] = oncePer(
   (ranges: readonly string[]): readonly Cidr[] =>
     ranges.flatMap(
@@ -39,24 +43,27 @@ export const parsedRanges: (ranges: readonly string[]) => readonly Cidr[] = once
     ),
 )
 
-/** Whether a list of addresses and CIDRs holds an address. An entry that is neither holds nothing. */
+/** Reports whether a list of addresses and CIDRs contains `address`. Invalid entries match nothing. */
 export function isListed(ranges: readonly string[], address: string): boolean {
   const ip = parseIp(address)
   return ip !== undefined && parsedRanges(ranges).some((range) => contains(range, ip))
 }
 
-/** Whether `explain` takes a client at this address to be on the private network. */
+/**
+ * Reports whether an address is in a private range. `explain` assumes that such a client can reach internal load
+ * balancers.
+ */
 export function isPrivateAddress(address: string): boolean {
   const ip = parseIp(address)
   return ip !== undefined && isPrivate(ip)
 }
 
-/** Whether a demand accepts a credential. */
+/** Reports whether a credential satisfies a requirement. */
 export function meets({ kind, id }: Credential, demand: Demand): boolean {
   return demand.kind === kind && (id === undefined || demand.accepts.includes(id))
 }
 
-/** Such as `192.0.2.99 with a password`. */
+/** Describes a client, for example `192.0.2.99 with a password`. */
 export function printClient({ address, isOnPrivateNetwork, credentials }: Client): string {
   const place = isOnPrivateNetwork ? `${address} on the private network` : address
   if (credentials.length === 0) return `${place} without credentials`
@@ -68,14 +75,19 @@ function printCredential({ kind, id }: Credential): string {
   return kind === 'basic authentication' ? 'a password' : 'a client certificate'
 }
 
-/** All that a way in asks a client to prove. */
+/** All authentication requirements of a route. */
 export interface Login {
   readonly demands?: readonly Demand[]
-  /** A password or a session suffices where both are demanded. A certificate is still needed. */
+  /**
+   * nginx's `satisfy any`: if both a password and a session are required, either is enough. A required client
+   * certificate is still needed.
+   */
   readonly satisfiesAny?: boolean | undefined
 }
 
-/** The demand that keeps a client with these credentials out. */
+/**
+ * Returns the first requirement that denies a client with these credentials, or undefined if the client is admitted.
+ */
 export function unmetDemand(
   { demands = [], satisfiesAny }: Login,
   credentials: readonly Credential[],
@@ -86,7 +98,7 @@ export function unmetDemand(
   return unmet.find((demand) => !(isLoggedIn && isReplaceable(demand)))
 }
 
-/** What becomes of a request that does not meet a demand. */
+/** Describes what happens to a request that does not satisfy a requirement. */
 export function printDemand({ kind, accepts }: Demand): string {
   if (kind === 'external authentication') return `is refused by ${accepts.join(' and ')}`
   return kind === 'basic authentication' ? 'answers 401 without a valid password' : 'requires a client certificate'
@@ -99,7 +111,11 @@ const credentialWords = {
 } as const
 const credentialKinds = Object.keys(credentialWords) as Credential['kind'][]
 
-/** @throws ArgumentError unless these are the words of `Question.credentials` */
+/**
+ * Parses the values of `Question.credentials`, such as `['password', 'session=URL']`.
+ *
+ * @throws ArgumentError if a value is not recognized
+ */
 export function parseCredentials(words: readonly string[]): readonly Credential[] {
   if (words.join() === 'none') return []
   return words.flatMap((word): readonly Credential[] => {
@@ -112,7 +128,10 @@ export function parseCredentials(words: readonly string[]): readonly Credential[
   })
 }
 
-/** The reverse. No word names one password among several. */
+/**
+ * Formats credentials for `parseCredentials`. The ID of a password is lost, because that syntax cannot name a specific
+ * password.
+ */
 export function printCredentials(credentials: readonly Credential[]): readonly string[] {
   if (credentials.length === 0) return ['none']
   return credentials.map(({ kind, id }) =>

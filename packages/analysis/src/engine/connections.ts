@@ -1,27 +1,31 @@
-// Who may call whom, for all pairs at once. It asks what the policy hop asks, about the endpoints that the Service hop
-// finds, and omits the rest of the path.
+// Evaluates NetworkPolicy between any workload and any Service port, for callers such as `diff` that need all pairs. It
+// uses the same endpoints and policy decisions as `explain`, but skips the rest of the path, such as DNS and
+// kube-proxy.
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { allMatch, type Peer, usualDnsPod } from '../policy/network-policy.ts'
 import { peerOf, type Scene } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
-/** A port of a Service, the cluster's DNS or the internet. */
+/** A destination of connections: a Service port, the cluster DNS or the internet. */
 export interface Callee {
   readonly subject: string
-  /** Such as `TCP 80`. */
+  /** The protocol and port, for example `TCP 80`. */
   readonly name: string
   readonly protocol: string
-  /** One for each workload behind it. */
+  /** One endpoint for each workload behind the destination. */
   readonly ends: readonly { readonly peer: Peer; readonly port: number }[]
   readonly isExposed?: boolean
   readonly service?: Service
 }
 
-/** What NetworkPolicy says about a client and a callee. */
+/**
+ * Whether NetworkPolicy allows a client to reach a destination. `partly allowed` means that only some endpoints are
+ * allowed.
+ */
 export type Access = 'allowed' | 'denied' | 'partly allowed' | 'not known'
 
-/** Every egress rule is also tried against these. */
+/** The cluster DNS and the internet, which are checked for every client in addition to the Services. */
 export const commonCallees: ReadonlyMap<string, Callee> = new Map([
   ['dns', { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', ends: [{ peer: peerOf(usualDnsPod), port: 53 }] }],
   [
@@ -30,12 +34,12 @@ export const commonCallees: ReadonlyMap<string, Callee> = new Map([
   ],
 ])
 
-/** One Pod for each workload, by name. */
+/** Returns the Pods and workloads of the input, keyed by `printRef`. */
 export function clientsOf({ pods }: Scene): ReadonlyMap<string, KnownPod> {
   return new Map(pods.all.map((pod) => [printRef(pod.ref), pod]))
 }
 
-/** The Service ports that lead to Pods, by subject and name, and the common callees. */
+/** Returns the Service ports that lead to Pods, keyed by Service and port, together with `commonCallees`. */
 export function calleesOf(scene: Scene): ReadonlyMap<string, Callee> {
   const callees = new Map<string, Callee>()
   for (const service of sortedObjects(scene.snapshot.services)) {
@@ -51,7 +55,7 @@ export function calleesOf(scene: Scene): ReadonlyMap<string, Callee> {
   return new Map([...callees, ...commonCallees])
 }
 
-/** Whether the policies on both sides let a client call. */
+/** Evaluates the client's egress policies and the ingress policies of each endpoint. */
 export function accessOf({ policies }: Scene, from: Peer, { ends, protocol }: Callee): Access {
   const matches = ends.map(({ peer: to, port }) => {
     const isElsewhere = to.kind === 'pod' && to.pod === usualDnsPod
@@ -70,7 +74,10 @@ function endsOf(scene: Scene, service: Service, port: ServicePort): Callee['ends
   return [...new Map(ends.map((end) => [keyOf(end), end])).values()]
 }
 
-/** Without a ready endpoint: the workloads that the selector matches, or a Pod with its labels, as an operator makes. */
+/**
+ * Returns the expected endpoints of a Service that has no ready one: the workloads that its selector matches. If there
+ * are none, assumes a Pod with the selector's labels, such as an operator would create.
+ */
 function expectedEnds({ pods }: Scene, service: Service, { port, targetPort = port }: ServicePort): Callee['ends'] {
   const { selector: labels = {}, type } = service.spec ?? {}
   if (Object.keys(labels).length === 0 || type === 'ExternalName') return []

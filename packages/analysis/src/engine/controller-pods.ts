@@ -1,4 +1,4 @@
-// The Pods and Services of an ingress controller, as far as the input has them.
+// Finds the Pods and Services of an ingress controller or Gateway in the input, by their labels and command-line flags.
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { oncePer } from '../input/knows.ts'
@@ -7,6 +7,7 @@ import type { Scene } from './scene.ts'
 
 const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
 
+/** Excludes the Jobs, admission webhooks and default backends that a controller's chart also installs. */
 function isServing({ ref, labels }: KnownPod): boolean {
   return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
 }
@@ -21,7 +22,12 @@ const nginxPods = oncePer((pods: readonly KnownPod[]) =>
     ),
 )
 
-/** @param name - that of its class */
+/**
+ * Returns the controller Pods for an Ingress class. Besides ingress-nginx and ingress-ts, recognizes Traefik, HAProxy,
+ * Kong and APISIX.
+ *
+ * @param name - The name of the Ingress class.
+ */
 export function controllerPods(
   { pods, snapshot }: Pick<Scene, 'pods' | 'snapshot'>,
   name: string,
@@ -47,7 +53,7 @@ export function controllerPods(
   )
 }
 
-/** The Services that take clients to a controller's Pods. */
+/** Returns the Services that select a controller's Pods, except its webhook and metrics Services. */
 export function servicesOf({ snapshot }: Pick<Scene, 'snapshot'>, pods: readonly KnownPod[]): readonly Service[] {
   return [...snapshot.services].filter((service) => {
     const selector = Object.entries(service.spec?.selector ?? {})
@@ -57,7 +63,7 @@ export function servicesOf({ snapshot }: Pick<Scene, 'snapshot'>, pods: readonly
   })
 }
 
-/** The Gateway that a controller has created this Service for. */
+/** Returns the Gateway for which a controller created this Service, according to the Service's labels. */
 export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
   const { labels = {}, namespace = '' } = metadata ?? {}
   const name = nameLabels.map((key) => labels[key]).find(Boolean)
@@ -66,7 +72,7 @@ export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
     : { kind: 'Gateway', namespace: labels['gateway.envoyproxy.io/owning-gateway-namespace'] ?? namespace, name }
 }
 
-/** The labels that name the Gateway of a Service or Pod. */
+/** The labels whose value is the name of the Gateway that a Service or Pod belongs to. */
 export const nameLabels: readonly string[] = [
   'gateway.networking.k8s.io/gateway-name',
   'gateway.envoyproxy.io/owning-gateway-name',

@@ -1,4 +1,5 @@
-// What a controller demands of a client. `diff` and `explain` both read it here.
+// Derives the authentication requirements of a request from its nginx simulation, or from an HTTPRoute's filters.
+// Shared by `diff` and `explain`.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { RouteFilter } from '@kubewire/kube-model/gateway'
@@ -7,21 +8,28 @@ import { type GatewayTrace, type Protections, protectionsOf } from '@kubewire/ng
 import type { Branch } from '@kubewire/nginx-gen/internal'
 import type { Demand, Login } from './client.ts'
 
-/** What applies to one simulated request. The demands are those on a client at the simulated address. */
+/**
+ * The access controls that apply to one simulated request. `demands` is valid only for the simulated client address,
+ * because an allowed address can replace authentication.
+ */
 export interface Access extends Login {
   readonly protections: Protections
-  /** As nginx's `ssl_verify_client`. */
+  /** The value of nginx's `ssl_verify_client`. */
   readonly certificateMode: string
 }
 
-/** Reads a branch that was simulated with `forSimulation` and `withPassword`. */
+/**
+ * Extracts the access controls from a simulation result. The model must come from `forSimulation` and the request from
+ * `withPassword`, so that the simulation reaches every check.
+ */
 export function accessOf(
   model: Model,
   { scheme }: SimulatedRequest,
   { trace, decision, features = model.plain, target }: Branch,
   gateway?: GatewayTrace,
 ): Access {
-  // `no-auth-locations` goes by the path of the location. For the prefix `/a`, that is `/a` or `/a/`.
+  // `no-auth-locations` is matched against the path of the nginx location, which is `/a` or `/a/` for the Prefix path
+  // `/a`.
   const path = gateway ? trace.variables['location_path'] : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
   const protections = protectionsOf(model, features, path ?? '', target)
   const { passwords, authUrl, satisfiesAny } = protections
@@ -31,13 +39,14 @@ export function accessOf(
   const certificateMode = ofListener ?? clientAuth?.verifyClient ?? 'off'
   const facts = new Set(trace.steps.map(({ fact }) => fact))
   const demands: Demand[] = []
-  // nginx verifies a certificate only on a TLS connection, but compares its name on any.
+  // nginx verifies a certificate only on a TLS connection, but checks the certificate's name on plain HTTP too.
   if (
     !facts.has('passthrough') &&
     (clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https'))
   )
     demands.push({ kind: 'client certificate', accepts: ['a certificate'] })
-  // The trace names only the check that decides, and none if the address suffices or a snippet turns them off.
+  // The trace records only the deciding check, so the other configured checks are added here. It records none if the
+  // client's address is enough or a snippet disables them.
   const isChecked = facts.has('needs-password') || facts.has('needs-subrequest') || facts.has('address-denied')
   if (facts.has('needs-password') || (isChecked && passwords !== undefined))
     demands.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
@@ -46,7 +55,10 @@ export function accessOf(
   return { demands, satisfiesAny, protections, certificateMode }
 }
 
-/** By the specification, for a Gateway that is not simulated. */
+/**
+ * Returns the requirement of an ExternalAuth filter as the Gateway API specifies it, for a Gateway whose controller is
+ * not simulated.
+ */
 export function demandOf({ externalAuth }: RouteFilter, route: ObjectRef): readonly Demand[] {
   if (externalAuth === undefined) return []
   const { name, namespace = route.namespace, port } = externalAuth.backendRef ?? {}
@@ -54,17 +66,21 @@ export function demandOf({ externalAuth }: RouteFilter, route: ObjectRef): reado
   return [{ kind: 'external authentication', accepts: [url] }]
 }
 
-/** The simulation stops at a missing password. Whether the client has a valid one is decided later. */
+/**
+ * Adds a dummy `Authorization` header, because the simulation stops at a missing password. The client's real
+ * credentials are checked afterwards.
+ */
 export function withPassword(request: SimulatedRequest): SimulatedRequest {
   return { ...request, headers: { authorization: 'Basic x', ...request.headers } }
 }
 
-/** It also matches the simulated client, which has no certificate. */
+/** A certificate name pattern that matches even the simulated client, which has no certificate. */
 const anyName = '.*'
 
 /**
- * A model in which a simulated client can get to the backend: every backend that `exists` has an endpoint, and the name that a
- * certificate must have is `anyName`. It keeps only the servers that `isWanted`, since they are all rendered.
+ * Returns a copy of the model in which a simulated request can reach its backend. Every backend that passes `exists`
+ * gets an endpoint, and any certificate name is accepted. Only the servers that pass `isWanted` are kept, because the
+ * simulation renders every server of the model.
  */
 export function forSimulation(
   model: Model,

@@ -1,4 +1,6 @@
-// Who gets a connection to an address or name: a Service, a Gateway, an ingress controller, a Pod, or something outside.
+// The steps of `explain` that determine what receives a connection to a Service reference, an IP address or a public
+// name: a Service, a Gateway, an ingress controller, a Pod, or a host outside the cluster. Each step returns a `Plan`
+// of results and next steps. An `Entrance` is an Ingress class or Gateway that could take the request.
 
 import { contains, joinHostPort, keyOf, parseCidr, type Service } from '@kubewire/kube-model'
 import { closestNamed } from '@kubewire/kube-model/internal'
@@ -26,7 +28,10 @@ import {
 } from './scene.ts'
 import { closerClaimHop, entrancesFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
 
-/** To `svc/NAMESPACE/NAME:PORT`, by the address that such a client would use. */
+/**
+ * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
+ * balancer or node port, if the Service has one.
+ */
 export function namedServiceHop(scene: Scene, { from, target, namespace: preferred }: Legs['namedService']): Plan {
   const { host, port, protocol } = target
   const { name, namespace, service } = namedService(scene, from, host, preferred)
@@ -67,7 +72,10 @@ export function namedServiceHop(scene: Scene, { from, target, namespace: preferr
   })
 }
 
-/** The Service that a client means by `[NAMESPACE/]NAME`. */
+/**
+ * Resolves `[NAMESPACE/]NAME` to a Service. Without a namespace, tries the client Pod's namespace (`preferred` for
+ * other clients), and then the only Service of that name in any namespace.
+ */
 export function namedService(
   { snapshot }: Scene,
   from: Peer,
@@ -85,7 +93,7 @@ export function namedService(
   }
 }
 
-/** To the Service, node port, controller or Pod that has an address. */
+/** Handles an IP address, and continues to the Service, node port, controller or Pod that owns it. */
 export function addressHop(scene: Scene, leg: Legs['address']): Plan {
   const { from, target, ip, named } = leg
   const isLoopback = ['127.0.0.0/8', '::1/128']
@@ -135,7 +143,10 @@ export function addressHop(scene: Scene, leg: Legs['address']): Plan {
   return [after(way, (hops) => hops.map((hop) => (isDoubted(hop) ? unmapped : hop)))]
 }
 
-/** A client's own loopback address leads to a cluster only by a port mapping, as with kind, which no object shows. */
+/**
+ * Handles a loopback address on a client that is not a Pod. It reaches the cluster only through a port mapping, as with
+ * kind. No object shows such a mapping, so the verdict is `unknown`.
+ */
 function throughPortMapping(scene: Scene, { from, target }: Legs['address']): Plan {
   const request = requestTo(from, target)
   const doubt = unknown('client', {
@@ -150,7 +161,7 @@ function throughPortMapping(scene: Scene, { from, target }: Legs['address']): Pl
   return [doubt, oneOf([way, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
 }
 
-/** The Service port that has this node port. */
+/** Finds the Service port whose node port is the request's port. */
 function atNodePort({ snapshot }: Scene, { port, protocol }: WebRequest): Omit<ServiceCall, 'from'> | undefined {
   for (const service of snapshot.services) {
     const found = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
@@ -159,7 +170,11 @@ function atNodePort({ snapshot }: Scene, { port, protocol }: WebRequest): Omit<S
   return undefined
 }
 
-/** Those with a listener on the port. Without any, those that lack one, unless something else may have the port. */
+/**
+ * Returns the Ingress classes and Gateways that have this address and listen on the port. If none listens, returns all
+ * that have the address, so that the missing listener is reported, unless a Service or node shares the address
+ * (`isShared`).
+ */
 function atAddress(
   entrances: readonly Entrance[],
   address: string,
@@ -173,7 +188,10 @@ function atAddress(
   return listening.length > 0 || isShared ? listening : addressed
 }
 
-/** To a name that the cluster's DNS does not answer. */
+/**
+ * Handles a name that the cluster DNS does not answer, and continues to the Ingress class, Gateway or Service that
+ * publishes it.
+ */
 export function publicNameHop(scene: Scene, { from, target, name }: Legs['publicName']): Plan {
   const request = requestTo(from, target)
   const { port, protocol } = request
@@ -183,7 +201,8 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
   const published = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
   const all = entrancesFor(scene, request)
   const addressed = atAddress(all, name, port, published !== undefined)
-  // A rule without a host takes what is sent to the controller, which a Pod's request for just any name is not.
+  // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
+  // not sent to the controller, so such rules are not considered for it.
   const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
   const entrances = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
   if (
@@ -203,7 +222,7 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
   if (entrances.length > 0) {
     assume(scene, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
     const way = [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
-    // Public DNS may as well point at the other product.
+    // If another product's routing object also names the host, public DNS may point at that product instead.
     const vendor = addressed.length === 0 ? vendorHop(scene, request.host, otherRoutes(scene.input.objects)) : undefined
     if (vendor) return [after(way, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
     const closer = entrances.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(scene, request.host)

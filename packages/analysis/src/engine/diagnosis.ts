@@ -1,4 +1,5 @@
-// From a question to its hops, and from hops to the result that every tool reads.
+// The top level of the `explain` engine. It follows the connection that a `Question` describes, producing one hop for
+// each step (DNS, Service, NetworkPolicy and so on), and summarizes the hops as a `Diagnosis`.
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
@@ -14,7 +15,10 @@ import { type Question, readClients, readTarget } from './read-question.ts'
 import { isOutsider, type Scene } from './scene.ts'
 import { mostOpen, publishedWays } from './ways-in.ts'
 
-/** The hops of a question; several client Pods are followed one by one. */
+/**
+ * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed
+ * separately and the results are combined.
+ */
 export async function followQuestion(
   scene: Scene,
   question: Question,
@@ -40,7 +44,7 @@ export async function followQuestion(
       ? namedService(scene, first, target.host, namespace)
       : {}
   if (service === undefined) return hops
-  // From outside, a Service that an Ingress or route publishes is reached there.
+  // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
   const way = mostOpen(publishedWays(scene, service, target.port, (one) => followPublished(scene, first, one)))
   if (way === undefined || verdictOf(way.hops) === 'fails') return hops
   scene.notes.add(`from outside, the way to the Service is ${way.name}`)
@@ -48,7 +52,10 @@ export async function followQuestion(
   return way.hops
 }
 
-/** What could not be read or rendered may be the very policy or Service that decides. */
+/**
+ * Weakens the verdict to `unknown` where input that could not be read or rendered may contain the deciding policy or
+ * Service.
+ */
 export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
   const doubted = (doubt: Hop): readonly Hop[] => [
     doubt,
@@ -66,12 +73,16 @@ export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop
     field: problem.path,
     fix: 'correct it, or leave it out with --exclude',
   })
-  // The overlay may also repair what fails in its base.
+  // The unrendered overlay may also fix a failure in its base, so failures become `unknown` too.
   if (problem.code === 'CLI_NOT_RENDERED') return doubted(doubt)
   return verdictOf(hops) === 'reaches' ? [...hops, doubt] : hops
 }
 
-/** Sums hops up. */
+/**
+ * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes.
+ *
+ * @param asked - A description of the connection, which starts the summary line.
+ */
 export function diagnosisOf(
   { input, notes, unobserved, arrivals }: Scene,
   asked: string,

@@ -1,4 +1,6 @@
-// From a name to addresses: the way to the cluster's DNS Pods, the Pod's search list, and the Corefile.
+// The DNS step of `explain`. It checks that the client's query reaches the DNS Pods, and interprets the simulated
+// lookup from look-up.ts. If the name does not resolve, it finds the cause in the Service, the Pod's search list or the
+// Corefile.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import { corefileOf } from '../input/cluster-dns.ts'
@@ -14,10 +16,12 @@ import { whyNoBackend } from './no-backend.ts'
 import { after, type Legs, next, type Plan, split } from './plan.ts'
 import { isNode, isOutsider, isPrivate, missing, peerOf, type Scene } from './scene.ts'
 
-/** Every cluster has it. */
+/** The API server's Service, which every cluster has even if the input omits it. */
 const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 
-/** From a name to its addresses, or to the resolvers outside. */
+/**
+ * Resolves the destination's name, and continues to its addresses or, for an external name, to the `publicName` step.
+ */
 export function nameHop(scene: Scene, leg: Legs['name']): Plan {
   const { from, target, lookup } = leg
   const { host: name } = target
@@ -54,7 +58,10 @@ export function nameHop(scene: Scene, leg: Legs['name']): Plan {
   return [...wayToDns(scene, pod), after([], () => answered(scene, leg, meant))]
 }
 
-/** What the answer of the cluster's DNS means. */
+/**
+ * Turns the result of the lookup into a hop and the next step. `meant` is the Service that the name appears to refer
+ * to.
+ */
 function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: ObjectRef | undefined): Plan {
   const { steps, addresses, found, openAlias, isForwarded, names, namespace, zone } = lookup
   const { host: name } = target
@@ -124,7 +131,7 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
   return done(whyNoRecord(scene, name, meant, names, zone, from.kind === 'pod' ? from.pod : undefined))
 }
 
-/** A hop if the name is that of a Service here, but for its domain. */
+/** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */
 function inOtherDomain({ snapshot, options }: Scene, name: string, zone: string): Hop | undefined {
   const [, service = '', namespace, domain = ''] = /([^.]+)\.([^.]+)\.svc\.(.+?)\.?$/.exec(name) ?? []
   const isKnown =
@@ -135,7 +142,8 @@ function inOtherDomain({ snapshot, options }: Scene, name: string, zone: string)
     (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/).some((word) => word.replace(/\.$/, '') === domain)
   )
     return undefined
-  // Any other domain may be that of another cluster, or the Corefile may only be assumed.
+  // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile
+  // that is not in the input.
   return (domain === 'cluster.local' ? fails : unknown)('dns', {
     what: `the cluster's domain is ${zone.slice(0, -1)}, not ${domain}`,
     object: { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' },
@@ -144,12 +152,15 @@ function inOtherDomain({ snapshot, options }: Scene, name: string, zone: string)
   })
 }
 
-/** Whether k8s_gateway answered NXDOMAIN in this step. */
+/** Reports whether the k8s_gateway plugin answered NXDOMAIN in this step or a nested one. */
 export function isDeniedByGateway({ name, result, steps = [] }: Explanation): boolean {
   return (name === 'k8s_gateway' && result === 'NXDOMAIN') || steps.some(isDeniedByGateway)
 }
 
-/** Manifests have no status, which is where k8s_gateway finds addresses. */
+/**
+ * Returns the hop for a name that k8s_gateway cannot resolve. The plugin reads addresses from `status`, which manifest
+ * files lack, so the failure is certain only for a live cluster.
+ */
 function withoutGatewayAddress({ input }: Scene, name: string, object: ObjectRef): Hop {
   const trouble = { what: `k8s_gateway has no object with an address for ${name}`, object, field: 'data.Corefile' }
   return input.isCluster
@@ -157,6 +168,10 @@ function withoutGatewayAddress({ input }: Scene, name: string, object: ObjectRef
     : unknown('dns', { ...trouble, fix: 'read the objects from the cluster, which have a status' })
 }
 
+/**
+ * Explains why the name of a Service, or of one of its Pods, has no address. `names` are the queries that the search
+ * list produced.
+ */
 function whyNoRecord(
   scene: Scene,
   name: string,
@@ -229,7 +244,10 @@ function whyNoRecord(
   })
 }
 
-/** The Service that a name is meant for; `undefined` for a name outside the cluster. */
+/**
+ * Guesses which Service a name refers to, even if that Service does not exist. Returns undefined for a name outside the
+ * cluster.
+ */
 function serviceMeant(scene: Scene, name: string, namespace: string, zone: string): ObjectRef | undefined {
   const { snapshot, pods } = scene
   const bare = name.toLowerCase().replace(/\.$/, '')
@@ -255,7 +273,7 @@ function serviceMeant(scene: Scene, name: string, namespace: string, zone: strin
     : undefined
 }
 
-/** Whether an Ingress or route names this host. */
+/** Reports whether an Ingress or route lists exactly this host. */
 export function isRouted({ snapshot }: Pick<Scene, 'snapshot'>, host: string): boolean {
   return (
     [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
@@ -267,7 +285,7 @@ function podSpecField({ ref }: KnownPod): string {
   return { Pod: 'spec', CronJob: 'spec.jobTemplate.spec.template.spec' }[ref.kind] ?? 'spec.template.spec'
 }
 
-/** The hop for the name of a Service, from a Pod that asks other name servers. */
+/** Returns the hop for a Service name that is looked up by a Pod which does not use the cluster DNS. */
 export function withoutClusterDns(pod: KnownPod): Hop {
   const { dnsPolicy = 'ClusterFirst', hostNetwork } = pod.spec
   const field = `${podSpecField(pod)}.dnsPolicy`
@@ -280,12 +298,12 @@ export function withoutClusterDns(pod: KnownPod): Hop {
     fix,
     edits: [{ text: fix, object: withField(pod.object, field, wanted) }],
   }
-  // A private name server may be the cluster's own, at an address that the input does not show.
+  // A name server with a private address may be the cluster DNS, at an address that the input does not show.
   const server = parseIp(pod.spec.dnsConfig?.nameservers?.[0] ?? '')
   return (dnsPolicy === 'None' && server !== undefined && isPrivate(server) ? unknown : fails)('dns', trouble)
 }
 
-/** One hop if queries may not get to the DNS Pods; else none. */
+/** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */
 function wayToDns(scene: Scene, pod: KnownPod): Plan {
   const from = peerOf(pod)
   const service = scene.snapshot.services.get('kube-dns', 'kube-system')
@@ -303,7 +321,11 @@ function wayToDns(scene: Scene, pod: KnownPod): Plan {
   return [after([query], (hops) => queryHops(scene, pod, decidingHop(hops), isKnown === true))]
 }
 
-/** @param isKnown - the DNS Pods are in the input */
+/**
+ * Converts the hop that blocks the DNS query, if any, into a `dns` hop.
+ *
+ * @param isKnown - True if the input shows the DNS Pods, so that their labels need not be assumed.
+ */
 function queryHops(scene: Scene, pod: KnownPod, hop: Hop | undefined, isKnown: boolean): readonly Hop[] {
   if (hop === undefined) return []
   const lookup = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
@@ -314,7 +336,7 @@ function queryHops(scene: Scene, pod: KnownPod, hop: Hop | undefined, isKnown: b
   )
     return [doubt('NodeLocal DNSCache may answer it instead; try the lookup')]
   if (isKnown || hop.verdict !== 'fails') return [lookup]
-  // A rule for port 53 of other peers may be right for this cluster's DNS.
+  // An egress rule that allows a DNS port to other peers may match this cluster's real DNS Pods.
   const isElsewhere = scene.policies
     .isolating(pod, 'egress')
     .flatMap((policy) => rulesOf(policy, 'egress') ?? [])

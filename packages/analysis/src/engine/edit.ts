@@ -1,16 +1,16 @@
-// A fix as a change to objects, so that it can be tried before it is offered.
+// Represents a suggested fix as a changed object, so that `explain` can simulate the fix before it offers it.
 import type { KubeObject } from '@kubewire/kube-model'
 import { parseFieldPath } from '@kubewire/kube-model/internal'
 
-/** One possible fix. */
+/** A candidate fix. */
 export interface Edit {
-  /** What the user is told to do. */
+  /** The instruction that is shown to the user. */
   readonly text: string
   /** The changed or new object. */
   readonly object: KubeObject
 }
 
-/** A copy of an object with another value in a field such as `spec.ports[0].targetPort`. */
+/** Returns a copy of an object in which a field, such as `spec.ports[0].targetPort`, is set to `value`. */
 export function withField(object: KubeObject, field: string, value: unknown): KubeObject {
   const set = (part: unknown, [key, ...rest]: readonly (string | number)[]): unknown => {
     if (key === undefined) return value
@@ -20,7 +20,7 @@ export function withField(object: KubeObject, field: string, value: unknown): Ku
   return set(object, parseFieldPath(field)) as KubeObject
 }
 
-/** A value as YAML on one line. */
+/** Prints a value as YAML in flow style, on one line. */
 export function printFlowYaml(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(printFlowYaml).join(', ')}]`
   if (typeof value === 'object' && value !== null)

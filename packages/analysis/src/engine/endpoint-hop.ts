@@ -1,4 +1,5 @@
-// The Pod or address that gets a connection: whether it is the end, and whether anything listens there.
+// The `endpoint` step of `explain`, which handles the Pod or address that receives a connection. If it is an ingress
+// controller, the path continues. Otherwise the step checks whether anything is likely to listen on the port.
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, lacksPort } from '../input/pod-index.ts'
 import { printLabels } from '../input/selector-miss.ts'
@@ -11,7 +12,10 @@ import type { Legs, Plan, ServiceCall } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
 import { assume, nameOf, portOf, type Scene } from './scene.ts'
 
-/** One Pod or address, after the policies. */
+/**
+ * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Records a final destination in
+ * `scene.arrivals`.
+ */
 export function endpointHop(scene: Scene, { flow, call }: Legs['endpoint']): Plan {
   const { to, port, protocol } = flow
   const pod = to.kind === 'pod' ? to.pod : undefined
@@ -34,7 +38,7 @@ export function endpointHop(scene: Scene, { flow, call }: Legs['endpoint']): Pla
   return doubts.length > 0 ? doubts : [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
 }
 
-/** A hop if a policy may select an endpoint whose Pod is not in the input. */
+/** Returns an `unknown` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
 function unseenHops(scene: Scene, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
   const { namespace } = refOf(service)
   const policy = scene.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
@@ -92,7 +96,10 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
   })
 }
 
-/** If other selected Pods do have the port, the selector is at fault. */
+/**
+ * Attributes a missing port to the Service's selector if other selected Pods do have the port, and suggests narrower
+ * selectors.
+ */
 function wideSelector(
   { pods }: Scene,
   stray: KnownPod,
@@ -103,7 +110,8 @@ function wideSelector(
   const { meant, strays } = strayPods(pods, service, port)
   const [first] = meant
   if (first === undefined || !strays.includes(stray)) return undefined
-  // A canary that omits the optional list of ports listens where the others do.
+  // Declaring ports is optional. A Pod that runs the same program without declaring any, such as a canary, is assumed
+  // to listen like the others.
   if (!lacksPort(stray, port) && meant.some((pod) => runsSameProgram(stray, pod, port))) return undefined
   const narrower: readonly Labels[] = Object.entries(first.labels)
     .filter(([key, value]) => stray.labels[key] !== value && meant.every(({ labels }) => labels[key] === value))
@@ -120,7 +128,10 @@ function wideSelector(
   }
 }
 
-/** The argument that binds the port to loopback, in the container that declares it or the only one. */
+/**
+ * Returns the command-line argument that binds the port to loopback, such as `--bind 127.0.0.1`. Searches the container
+ * that declares the port, or the Pod's only container.
+ */
 function loopbackArgument({ spec: { containers = [] } }: KnownPod, port: number): string | undefined {
   const owners = containers.filter(
     ({ ports }) => containers.length === 1 || ports?.some((one) => one.containerPort === port),

@@ -1,4 +1,5 @@
-// What the Ingress and Gateway hops have in common: a request, the controller in front, and the way to a backend.
+// Types and helpers that the Ingress and Gateway steps of `explain` share: the request, the Service in front of a
+// controller, and a reference to a backend.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
@@ -7,47 +8,55 @@ import type { Credential } from './client.ts'
 import { servicesOf } from './controller-pods.ts'
 import { portOf, type Scene } from './scene.ts'
 
-/** A connection, with the HTTP request that it carries or may carry. `host` has no port. */
+/** A connection, with the HTTP request that it carries or may carry. `host` does not include a port. */
 export interface WebRequest extends SimulatedRequest {
   /** TCP, UDP or SCTP. */
   readonly protocol: string
-  /** The client named a port, not a URL, so the request is a guess. */
+  /** True if the user gave `HOST:PORT` or a Service instead of a URL, so that the HTTP fields are guesses. */
   readonly isOpaque: boolean
   readonly scheme: 'http' | 'https'
-  /** The host of the URL, if it is not `host`. A probe uses it for TLS, and a prediction uses `host`. */
+  /**
+   * The host of the HTTPS URL, if it differs from `host`. `--probe` uses it as the TLS server name, whereas the
+   * simulation uses `host`.
+   */
   readonly serverName?: string | undefined
   readonly port: number
-  /** The port that the client uses, where the controller's Service maps it to `port`. */
+  /** The port that the client connects to, if the controller's Service maps it to a different `port`. */
   readonly publicPort?: number
   readonly path: string
-  /** `undefined` if the address that the controller sees is not known. */
+  /** The client address that the controller sees, or undefined if it is not known. */
   readonly clientIp: Ip | undefined
-  /** Absent if they are not known. */
+  /** The client's credentials. Absent if they are not known. */
   readonly credentials?: readonly Credential[]
 }
 
-/** Whether a connection is taken to be HTTP even if no listener says so. */
+/**
+ * Reports whether a connection is assumed to be HTTP regardless of listeners: it was given as a URL, or uses TCP port
+ * 80 or 443.
+ */
 export function isHttp({ isOpaque, port, protocol }: WebRequest): boolean {
   return !isOpaque || (protocol === 'TCP' && (port === 80 || port === 443))
 }
 
-/** A key of the ConfigMap of ingress-nginx or ingress-ts, as the cause of a hop. */
+/** Returns the object and field for a key of the controller's ConfigMap, to report as the cause of a failure. */
 export function settingOf({ options }: Model, key: string): { readonly object: ObjectRef; readonly field: string } {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}` }
 }
 
-/** The field of an Ingress or route that names a backend. */
+/** A reference to a Service port, with the object (`owner`) and field that contain it. */
 export interface BackendReference {
   readonly owner: ObjectRef
   readonly field: string
   readonly service: ObjectRef
   readonly port: string | number | undefined
-  /** Default `TCP`. */
+  /** Defaults to `TCP`. */
   readonly protocol?: string
 }
 
-/** The Service through which clients reach these Pods on a port; one that is exposed comes first. */
+/**
+ * Returns the Service through which clients reach these controller Pods on a port, preferring one of type LoadBalancer.
+ */
 export function frontService(
   scene: Scene,
   pods: readonly KnownPod[],

@@ -1,4 +1,6 @@
-// What stops a connection at a Gateway before any rule: listeners, attachment, reported status and vendor policies.
+// The checks that `explain` makes at a Gateway, apart from matching route rules: listeners, route attachment, source
+// ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
+// `unknown`, and nothing if it passes.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
@@ -21,17 +23,21 @@ import { settingOf, type WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
 import { missing, type Scene } from './scene.ts'
 
-/** A Gateway, as one connection meets it. */
+/** A Gateway, with the routes that are relevant to one connection. */
 export interface Parent {
   readonly gateway: ResolvedGateway
-  /** Those that name it and may take the connection, attached or not. */
+  /** The routes that refer to the Gateway and could take the connection, whether or not the Gateway accepts them. */
   readonly routes: readonly ResolvedRoute[]
-  /** Set if ingress-ts serves it. */
+  /** The nginx model, if ingress-ts serves the Gateway. */
   readonly model: Model | undefined
+  /** True if routes refer to the Gateway but it is not in the input. */
   readonly isAssumed: boolean
 }
 
-/** A hop if the listener carries no traffic. */
+/**
+ * Returns a hop if the listener cannot carry traffic: it is invalid, is not programmed, or lacks its Gateway,
+ * GatewayClass or TLS Secret.
+ */
 export function listenerHops(
   scene: Scene,
   { gateway, model, routes, isAssumed }: Parent,
@@ -65,7 +71,7 @@ export function listenerHops(
   const [absent] = secrets.filter(
     ({ name, namespace }) => name !== vendorCertificate && !scene.snapshot.secrets.get(name, namespace),
   )
-  // In files, cert-manager or a secret store may still create it.
+  // A Secret that is missing from manifest files may still be created by cert-manager or a secret store.
   if (absent !== undefined && scene.input.isCluster && scene.knows('Secret', absent.namespace))
     return [missing(scene, 'route', absent, { object: ref, field: 'spec.listeners', fix: 'create the TLS Secret' })]
   const className = gateway.object.spec?.gatewayClassName ?? ''
@@ -85,7 +91,7 @@ export function listenerHops(
   return statusHops(scene, gateway.ref, listener)
 }
 
-/** What the controller itself has written about the Gateway and the listener. */
+/** Returns a hop if the Gateway's status says that it, or the listener, is not accepted or not programmed. */
 function statusHops({ snapshot }: Scene, gateway: ObjectRef, { ref, object }: ResolvedListener): readonly Hop[] {
   type Status = { readonly conditions?: readonly Condition[] }
   const { status } = ((snapshot as GatewaySnapshot).gateways?.get(gateway.name, gateway.namespace) ?? {}) as {
@@ -106,15 +112,16 @@ function statusHops({ snapshot }: Scene, gateway: ObjectRef, { ref, object }: Re
   if (reported === undefined) return []
   const { type, reason, message } = reported
   const what = `${printRef(gateway)} has ${type}=${reported.status} (${reason}): ${message}`
-  // With this reason, the other listeners may work.
+  // `ListenersNotValid` may concern other listeners, so this one may still work.
   const isCertain = reported.status === 'False' && reason !== 'ListenersNotValid'
   return [(isCertain ? fails : unknown)('route', { what, object: gateway, field: 'status.conditions', fix })]
 }
 
 /**
- * A hop if source ranges may deny the client: those of the Gateway's load balancer, of its parameters, or of ingress-ts's ConfigMap.
+ * Returns a hop for each list of source ranges that denies the client or might. The lists come from the Gateway's load
+ * balancer, the Gateway's parameters and the ConfigMap of ingress-ts.
  *
- * @param hasService - the Service hop has already applied the ranges of the load balancer
+ * @param hasService - True if the Gateway has a Service, whose step has already applied the load balancer's ranges.
  */
 export function sourceRangeHops(
   { snapshot }: Scene,
@@ -127,7 +134,7 @@ export function sourceRangeHops(
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
   const access = written && gatewayAccess(snapshot, written)
   const own = model && access
-  // Another check or the rule may admit a client that is not listed.
+  // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
   const mayBeExempt = own?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
   const lists = [
     {
@@ -175,7 +182,9 @@ export function sourceRangeHops(
   })
 }
 
-/** A hop if the Gateway's parameters or ingress-ts's ConfigMap ask for authentication. */
+/**
+ * Returns an `unknown` hop for each authentication setting in the Gateway's parameters or the ConfigMap of ingress-ts.
+ */
 export function authenticationHops({ snapshot }: Scene, { gateway, model }: Parent): readonly Hop[] {
   if (model === undefined) return []
   const doubt = (setting: string, place: Pick<Trouble, 'object' | 'field'>): Hop =>
@@ -192,7 +201,7 @@ export function authenticationHops({ snapshot }: Scene, { gateway, model }: Pare
   ]
 }
 
-/** The hop for a connection that no listener takes. */
+/** Returns the hop for a connection that matches no listener. `wanted` is the listener protocol that it needs. */
 export function noListener(scene: Scene, parent: Parent, { port, protocol, host }: WebRequest, wanted: string): Hop {
   const { ref: object, listeners } = parent.gateway
   const foreign = listeners.find(
@@ -219,7 +228,7 @@ export function noListener(scene: Scene, parent: Parent, { port, protocol, host 
   )
 }
 
-/** The hop for a route that the Gateway does not accept. */
+/** Returns a hop if the Gateway does not accept the route, and undefined otherwise. */
 export function notAttached(scene: Scene, { gateway, model }: Parent, route: ResolvedRoute): Hop | undefined {
   const keys = [gateway, ...gateway.listenerSets].map(({ ref }) => printRef(ref))
   const accepted = route.parents
@@ -245,7 +254,7 @@ export function notAttached(scene: Scene, { gateway, model }: Parent, route: Res
   return (model !== undefined || isSpecReason(fault.reason) ? fails : unknown)('route', trouble)
 }
 
-/** What the controller itself has written about the route. */
+/** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */
 export function reportedFault(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
   const { status } = (route ?? {}) as {
     readonly status?: {
@@ -273,7 +282,10 @@ export function reportedFault(route: GatewayRoute | undefined, gateway: ObjectRe
   ]
 }
 
-/** Policies that attach to these objects. Those that may deny make the verdict unknown; others are noted. */
+/**
+ * Checks the vendor-specific policies attached to `targets`, which are not evaluated. A policy that looks like access
+ * control yields an `unknown` hop. Other policies and vendor annotations only add a note.
+ */
 export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): readonly Hop[] {
   const annotations = targets.flatMap((ref) => vendorAnnotations(writtenTarget(scene.snapshot, ref)))
   if (annotations.length > 0) scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)

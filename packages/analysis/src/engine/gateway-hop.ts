@@ -1,4 +1,6 @@
-// The Gateways that claim a connection: as ingress-ts serves them for its classes, and by the specification for all others.
+// Finds the Gateways that could take a connection in `explain`, ranks them by how closely they match the host, and
+// picks the listener. Gateways of ingress-ts's classes are simulated; all others are evaluated by the Gateway API
+// specification.
 
 import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -24,20 +26,20 @@ import type { Entrance, RouteResult } from './plan.ts'
 import { publishedNames, type Scene } from './scene.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 
-/** The rank of a Gateway that has no claim to the host, and gets the connection only at its own address. */
+/** The rank of a Gateway that does not serve the host. It gets only connections that are sent to its own address. */
 export const unclaimed = 4
 
-// ingress-ts keeps these labels if only its image was swapped in.
+// Selects ingress-ts Pods that run under the ingress-nginx chart, with only the image replaced.
 const underUpstreamChart = {
   matchLabels: { 'app.kubernetes.io/name': 'ingress-nginx' },
   matchExpressions: [
     { key: 'app.kubernetes.io/component', operator: 'NotIn', values: ['admission-webhook', 'default-backend'] },
   ],
 }
-// Cilium, MetalLB and kube-vip assign the addresses that these name.
+// The annotations with which Cilium, MetalLB and kube-vip are asked for specific load balancer addresses.
 const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
 
-/** One entrance for each Gateway. */
+/** Returns an `Entrance` (a candidate to receive the request) for each Gateway. */
 export function gatewayEntrances(scene: Scene, model: Model, request: WebRequest): readonly Entrance[] {
   const own = model.gateway?.resolution
   const others = resolveOtherGateways(scene.snapshot, own)
@@ -72,7 +74,7 @@ function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], 
   const written = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const className = written?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
-  // Traefik's listeners name the ports of its Pods, to which its chart's Service maps 80 and 443.
+  // Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
   const atListener = (one: WebRequest): WebRequest =>
     isTraefik && !gateway.listeners.some(({ object }) => object.port === one.port)
       ? { ...one, port: { 80: 8000, 443: 8443 }[one.port] ?? one.port, publicPort: one.port }
@@ -104,9 +106,9 @@ function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], 
     gateway: { ref: gateway.ref, services },
     privacy: { ...gatewayAccess(snapshot, written ?? { metadata: gateway.ref }), object: gateway.ref },
     carries: port.carries,
-    // After a redirect, the request is another one.
+    // Use `next` and not `request`, because they differ after a redirect.
     route: (from, next) => {
-      // With credentials, the simulation of the request applies the lists of nginx.
+      // If the credentials are known, the request is simulated, and the simulation applies nginx's source ranges.
       const isSimulated = next.credentials !== undefined && port.carries === 'requests'
       const access = sourceRangeHops(
         scene,
@@ -130,16 +132,17 @@ function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebR
   if (carries === undefined && !isHttp(request))
     return { hops: [noListener(scene, { ...parent, routes: [] }, request, protocol)] }
   const web = claiming(parent, host, ['HTTPRoute', 'GRPCRoute'])
-  // A TLSRoute that did not attach may be why nothing serves the host.
+  // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
   const routes = web.length === 0 && request.scheme === 'https' ? claiming(parent, host, ['TLSRoute']) : web
   const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
   const scheme = isOpaque && listener ? ofListener : request.scheme
   return throughHttpRoutes(scene, { ...parent, routes }, from, { ...request, scheme })
 }
 
+/** What a Gateway does on the port of a connection. */
 interface PortUse {
   readonly carries: Entrance['carries']
-  /** The one whose hostname fits best. */
+  /** The listener whose hostname matches most specifically. */
   readonly listener: ResolvedListener | undefined
 }
 
@@ -151,7 +154,7 @@ function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
   const protocols = protocol === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [protocol]
   const usable = gateway.listeners.filter(({ object }) => protocols.includes(object.protocol))
   if (isAssumed) {
-    // Only the routes say something about the listeners of a Gateway that is not in the input.
+    // The Gateway is not in the input, so its listeners can only be inferred from the routes.
     const listener = usable.find((one) =>
       one.object.protocol === 'TLS'
         ? hasName(one) && (isOpaque || scheme === 'https')
@@ -170,7 +173,10 @@ function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
   return { listener, carries: onPort.length === 0 ? undefined : isStream ? 'streams' : 'requests' }
 }
 
-/** The routes of these kinds that name the host. One without a hostname needs a listener for it. */
+/**
+ * Returns the routes of these kinds whose hostnames match the host. A route without hostnames counts only if a listener
+ * matches the host.
+ */
 function claiming({ gateway, routes }: Parent, host: string, kinds: readonly string[]): readonly ResolvedRoute[] {
   const names = coveringHostnames(host)
   const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
@@ -182,6 +188,10 @@ function claiming({ gateway, routes }: Parent, host: string, kinds: readonly str
   )
 }
 
+/**
+ * Ranks how closely a Gateway matches the host; lower is closer. See `Entrance.rank`. A match by only a listener, or by
+ * a route of the wrong kind for the port, costs 1.5.
+ */
 function rankOf(parent: Parent, { carries, listener }: PortUse, request: WebRequest): number {
   if (carries === undefined && !isHttp(request)) return unclaimed
   const { host, protocol } = request
@@ -196,7 +206,7 @@ function rankOf(parent: Parent, { carries, listener }: PortUse, request: WebRequ
   }
   const [web, tls] = [rankBy('HTTPRoute', 'GRPCRoute'), rankBy('TLSRoute')]
   const byListener = ofListeners.includes(host) ? 1.5 : unclaimed
-  // A TCP or UDP listener takes every name that points at the Gateway.
+  // A TCP or UDP listener accepts any name that resolves to the Gateway.
   if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, 2)
   const [fitting, other] = carries === 'streams' ? [tls, web] : [web, tls]
   return Math.min(fitting, other + 1.5, byListener)

@@ -1,4 +1,6 @@
-// What the TLS handshake decides before a controller reads the request: the certificate, and at times the route.
+// Describes two TLS problems for `explain` and `--probe`: a server name (SNI) that differs from the Host header, and a
+// missing TLS Secret. The handshake selects the certificate, and sometimes the route, before the controller reads the
+// request.
 
 import { type Ingress, parseIp, refOf } from '@kubewire/kube-model'
 import type { WebRequest } from './entrance.ts'
@@ -6,7 +8,7 @@ import type { Trouble } from './hop.ts'
 import { hostRank } from './ingress-rules.ts'
 import type { Scene } from './scene.ts'
 
-/** For a client whose URL does not have the name in its Host header. */
+/** Returns the explanation and fix for a client whose URL has a different host than its Host header. */
 export function otherServerName(serverName: string, host: string, port: number): Pick<Trouble, 'what' | 'fix'> {
   const isAddress = parseIp(serverName) !== undefined
   const url = `https://${host}${port === 443 ? '' : `:${port}`}/`
@@ -16,14 +18,19 @@ export function otherServerName(serverName: string, host: string, port: number):
   }
 }
 
-/** A prediction takes the Host header as the server name, which most clients do not. */
+/**
+ * Adds a note if the URL's host differs from the Host header. The simulation uses the Host header as the TLS server
+ * name, but most clients use the URL's host.
+ */
 export function noteServerName({ notes }: Scene, { serverName, host, port, publicPort }: WebRequest): void {
   if (serverName === undefined) return
   const { what, fix } = otherServerName(serverName, host, publicPort ?? port)
   notes.add(`the TLS server name is taken to be ${host}. With curl, ${what}; ${fix}`)
 }
 
-/** If the Ingress names a Secret for the host that is known not to exist. Only the names of Secrets are read. */
+/**
+ * Returns a failure if the Ingress's TLS Secret for the host is known not to exist. Only the names of Secrets are read.
+ */
 export function missingTlsSecret({ snapshot, knows }: Scene, ingress: Ingress, host: string): Trouble | undefined {
   const object = refOf(ingress, 'Ingress')
   const { namespace } = object

@@ -1,23 +1,27 @@
-// The result of `explain`: a list of hops, and how hops and alternative paths add up to a verdict.
+// The result types of `explain`. A connection's path is a list of hops, each one step such as DNS or a NetworkPolicy
+// check. This file also builds hops, and combines hops and alternative paths into one verdict.
 
 import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
 import type { Edit } from './edit.ts'
 
-/** `partly` means that some connections arrive and others do not; `unknown`, that the input does not decide it. */
+/**
+ * Whether a connection arrives. `partly` means that some connections arrive and others do not. `unknown` means that the
+ * input is not enough to decide.
+ */
 export type Verdict = 'reaches' | 'fails' | 'partly' | 'unknown'
 
-/** Why a connection fails, or why that is not known. */
+/** Why a connection fails, or why its outcome is unknown. */
 export interface Cause {
   /** The object to fix, or the one that is missing. Absent if no object is involved. */
   readonly object?: ObjectRef
   /** The path of the field, such as `spec.selector`; empty for the whole object. */
   readonly field: string
   readonly message: string
-  /** Where the field is in the files. */
+  /** The field's position in the manifest files. */
   readonly position?: Position
 }
 
-/** One step of a connection. */
+/** One step of a connection, such as the DNS lookup, a Service or a NetworkPolicy check. */
 export interface Hop {
   readonly stage: 'client' | 'dns' | 'service' | 'egress' | 'ingress' | 'route' | 'backend'
   /** `reaches` if the connection gets past this hop. */
@@ -25,56 +29,56 @@ export interface Hop {
   /** What happens here, in one line. */
   readonly what: string
   readonly objects: readonly ObjectRef[]
-  /** The details: queries, rules or directives. */
+  /** The DNS queries, rules or nginx directives that led to the verdict. */
   readonly steps?: readonly Explanation[]
   readonly cause?: Cause
-  /** What to change or, for `unknown`, what would decide it. */
+  /** What to change or, if the verdict is `unknown`, how to find out. */
   readonly fix?: string
-  /** For `unknown`: some endpoints, backends or clients certainly fail, and the others are not known. */
+  /** True if the verdict is `unknown` but some endpoints, backends or clients certainly fail. */
   readonly failsForSome?: boolean
-  /** It asks for a password, a session or a client certificate. */
+  /** True if this hop requires a password, a session or a client certificate. */
   readonly needsLogin?: boolean
-  /** The source ranges that deny the client, or may. */
+  /** The source ranges that deny the client, or might. */
   readonly ranges?: readonly string[]
 }
 
-/** Where a connection may end. */
+/** A backend that may receive the connection. */
 export interface Arrival {
-  /** The Service through which it gets there. */
+  /** The Service through which the connection arrives. */
   readonly service?: ObjectRef
-  /** The Pod, or on files its workload. Absent if it is not in the input. */
+  /** The Pod or, for manifest files, its workload. Absent if it is not in the input. */
   readonly workload?: ObjectRef
   readonly port: number
 }
 
-/** Something that no object shows. */
+/** A condition that the connection depends on and that the objects cannot confirm. */
 export interface Assumption {
   readonly what: string
-  /** A shell command that shows whether it holds. */
+  /** A shell command that checks the condition. */
   readonly check: string
 }
 
-/** The answer of `explain`. */
+/** The result of `explain`. `printDiagnosis` formats it as text. */
 export interface Diagnosis {
   readonly verdict: Verdict
-  /** The question and its answer in one line. */
+  /** The connection and its outcome in one line. */
   readonly summary: string
   /** Absent if the verdict is `reaches`. */
   readonly cause?: Cause
-  /** What to change or, for `unknown`, what would decide it. */
+  /** What to change or, if the verdict is `unknown`, how to find out. */
   readonly fix?: string
   readonly hops: readonly Hop[]
-  /** Every backend that may get the connection; empty if it fails. */
+  /** Every backend that may receive the connection. Empty if the verdict is `fails`. */
   readonly backends?: readonly Arrival[]
-  /** For `reaches`: what could still fail on this path, the most likely first. */
+  /** If the verdict is `reaches`, what could still fail on this path, the most likely first. */
   readonly assumptions?: readonly Assumption[]
   /** What was assumed, and what was not evaluated. */
   readonly notes: readonly string[]
-  /** The notes that a real connection would settle, each with the stage and the objects that it is about. */
+  /** The notes whose assumption a real connection would confirm or refute, each with its stage and objects. */
   readonly unobserved?: readonly (Pick<Hop, 'stage' | 'objects'> & { readonly note: string })[]
 }
 
-/** A hop that the connection gets past. */
+/** Creates a hop that the connection gets past. */
 export function passes(
   stage: Hop['stage'],
   what: string,
@@ -84,23 +88,23 @@ export function passes(
   return { stage, verdict: 'reaches', what, objects, ...(steps.length > 0 ? { steps } : {}) }
 }
 
-/** What is wrong at a hop. */
+/** The description of a hop that fails or is unknown: what is wrong, in which object and field, and how to fix it. */
 export interface Trouble extends Pick<Hop, 'needsLogin' | 'ranges'> {
   readonly what: string
   readonly object?: ObjectRef | undefined
   readonly field?: string
-  /** Default: `what`. */
+  /** The message of the cause. Defaults to `what`. */
   readonly message?: string
   readonly fix: string
-  /** Fixes to try, the best first. `fix` is offered if there is none. */
+  /** Candidate fixes to simulate, the best first. Without any, `fix` is offered. */
   readonly edits?: readonly Edit[]
   readonly steps?: readonly Explanation[]
 }
 
-/** A hop before its fixes have been tried. */
+/** A hop whose candidate fixes have not been simulated yet. */
 export type UntriedHop = Hop & Pick<Trouble, 'edits'>
 
-/** A hop at which the connection ends. */
+/** Creates a hop at which the connection fails. */
 export function fails(stage: Hop['stage'], trouble: Trouble): UntriedHop {
   const { what, object, field = '', message = what, fix, edits = [], steps, needsLogin, ranges } = trouble
   const cause = { ...(object === undefined ? {} : { object }), field, message }
@@ -115,30 +119,36 @@ export function fails(stage: Hop['stage'], trouble: Trouble): UntriedHop {
   }
 }
 
-/** A hop that the input does not decide. */
+/** Creates a hop whose outcome cannot be determined from the input. */
 export function unknown(stage: Hop['stage'], trouble: Trouble): Hop {
   return { ...fails(stage, trouble), verdict: 'unknown' }
 }
 
-/** The hop that decides a path: a certain failure outweighs any doubt. */
+/**
+ * Returns the hop that determines a path's verdict: the first that is `fails`, else `unknown`, else `partly`. Returns
+ * undefined if every hop passes.
+ */
 export function decidingHop(hops: readonly Hop[]): Hop | undefined {
   return (['fails', 'unknown', 'partly'] as const)
     .map((verdict) => hops.find((hop) => hop.verdict === verdict))
     .find(Boolean)
 }
 
-/** The failures besides the deciding one, such as a second policy that denies the connection. */
+/** Returns the failing hops other than the deciding one, such as a second policy that denies the connection. */
 export function furtherFailures(hops: readonly Hop[]): readonly Hop[] {
   const deciding = decidingHop(hops)
   return hops.filter((hop) => hop !== deciding && (hop.verdict === 'fails' || hop.verdict === 'partly'))
 }
 
-/** The verdict of a path. */
+/** Returns the verdict of the deciding hop, or `reaches` if every hop passes. */
 export function verdictOf(hops: readonly Hop[]): Verdict {
   return decidingHop(hops)?.verdict ?? 'reaches'
 }
 
-/** The Services to which an Ingress or route leads a request, as `svc/NAMESPACE/NAME`; also those that the input lacks. */
+/**
+ * Returns the Services to which an Ingress or route sends the request, as `svc/NAMESPACE/NAME`. Includes Services that
+ * are not in the input.
+ */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
   const behind = hops.slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1).flatMap(({ objects }) => objects)
   const services = [
@@ -148,12 +158,17 @@ export function routedServices({ verdict, hops, backends = [] }: Diagnosis): rea
   return verdict === 'fails' ? [] : services.map(({ namespace, name }) => `svc/${namespace}/${name}`)
 }
 
-/** Appends the rest of a path, unless it has ended. */
+/** Appends `rest()` to a path, unless the path has already failed. */
 export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): readonly (Hop | T)[] {
   return verdictOf(hops) === 'fails' ? hops : [...hops, ...rest()]
 }
 
-/** One path for several that share the connections: the worst, with a failure weakened to what holds for all. */
+/**
+ * Combines paths that each carry a share of the connections, such as one for each endpoint, and returns the worst. If
+ * only some fail, the failure becomes `partly`, or `unknown` if all the others are unknown.
+ *
+ * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
+ */
 export function shared(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
   const having = (verdict: Verdict): readonly (readonly Hop[])[] => paths.filter((hops) => verdictOf(hops) === verdict)
   const [failing] = having('fails')
@@ -175,7 +190,10 @@ export function shared(paths: readonly (readonly Hop[])[], noun: string): readon
   )
 }
 
-/** One path for several of which the input does not say which is taken. */
+/**
+ * Combines alternative paths when the input does not show which one is taken. If their verdicts differ, returns the
+ * worst path with its failures changed to `unknown`.
+ */
 export function either(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
   const [first = []] = paths
   if (paths.every((hops) => verdictOf(hops) === verdictOf(first))) return first

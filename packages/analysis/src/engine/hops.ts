@@ -1,4 +1,5 @@
-// Every hop of a connection, and the loop that follows them. See docs/adding-a-hop.md.
+// The main loop of `explain`, and its table of steps. Each step returns a `Plan`: the hops (results) that it found, and
+// the steps to run next. See docs/adding-a-hop.md.
 import { backendHop } from './backend-hop.ts'
 import { addressHop, namedServiceHop, publicNameHop } from './destination.ts'
 import { nameHop } from './dns-hop.ts'
@@ -10,31 +11,34 @@ import type { Scene } from './scene.ts'
 import { serviceHop } from './service-hop.ts'
 import { entranceHop, routeHop } from './web-hops.ts'
 
-/** In the order in which a connection meets them. From `backend`, it meets `service` and the rest again. */
+/**
+ * The steps, in the order in which a connection reaches them. After `backend`, the connection goes through `service`
+ * and the later steps again.
+ */
 const hops: { readonly [Name in keyof Legs]: (scene: Scene, given: Legs[Name]) => Plan } = {
-  /** `svc/NAMESPACE/NAME`: by which of its addresses the client would connect. */
+  /** Chooses the address that the client would use for `svc/NAMESPACE/NAME`. */
   namedService: namedServiceHop,
-  /** The DNS query, the search list and the Corefile. */
+  /** Evaluates the DNS query, the search list and the Corefile. */
   name: nameHop,
-  /** A name that the cluster's DNS does not answer: who publishes it. */
+  /** Finds the object that publishes a name which the cluster DNS does not answer. */
   publicName: publicNameHop,
-  /** Who has an address. */
+  /** Finds the owner of an IP address. */
   address: addressHop,
-  /** From a client to the Pods of an ingress controller or Gateway. */
+  /** Takes the client to the Pods of an ingress controller or Gateway. */
   entrance: entranceHop,
-  /** kube-proxy's rules, and the endpoints. */
+  /** Applies kube-proxy's rules, and finds the endpoints. */
   service: serviceHop,
-  /** NetworkPolicy. */
+  /** Applies NetworkPolicy. */
   policy: policyHop,
-  /** The Pod or address that gets the connection. */
+  /** Checks the Pod or address that receives the connection. */
   endpoint: endpointHop,
-  /** What a controller does with the request. */
+  /** Routes the request in the controller. */
   route: routeHop,
-  /** The Service port that a rule names. */
+  /** Resolves the Service port that a rule refers to. */
   backend: backendHop,
 }
 
-/** Follows a plan until it ends or fails. `onLeg` is called before each hop, depth first. */
+/** Runs a plan depth first until it ends or fails, and returns the hops. `onLeg` is called before each step. */
 export function follow(scene: Scene, plan: Plan, onLeg?: (leg: Leg) => void): readonly Hop[] {
   const path: Hop[] = []
   const ahead = [...plan]
@@ -53,7 +57,10 @@ function take<Name extends keyof Legs>(scene: Scene, { hop, given }: Leg<Name>):
   return hops[hop](scene, given)
 }
 
-/** Policies that deny the DNS query often deny the connection too, so that path goes on. */
+/**
+ * Reports whether a hop ends the path. A DNS query that a NetworkPolicy denies does not, because the same policies
+ * often deny the connection too, and both need fixing.
+ */
 function endsPath({ verdict, stage, cause }: Hop): boolean {
   return verdict === 'fails' && !(stage === 'dns' && cause?.object?.kind === 'NetworkPolicy')
 }

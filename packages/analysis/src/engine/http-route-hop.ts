@@ -1,4 +1,5 @@
-// A request through an HTTP or HTTPS listener and its routes.
+// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `explain`. Called from
+// gateway-hop.ts.
 
 import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -31,7 +32,7 @@ import { printBackendRefs, toRouteBackends } from './route-backends.ts'
 import type { Scene } from './scene.ts'
 import { modifiedPath, sentByRule } from './sent-request.ts'
 
-/** The hops from the listener on. */
+/** Picks the listener and the matching rule, checks access, and continues to the rule's redirect or backends. */
 export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
   const { gateway, routes, isAssumed, model } = parent
   const object = gateway.ref
@@ -65,7 +66,7 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
           field: claim ? 'spec.parentRefs' : '',
           fix: 'attach a route to that listener, or use another scheme',
         }
-    // A catch-all route, such as a redirect to HTTPS, usually lives with the Gateway.
+    // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.
     const isCertain = attached !== undefined || scene.knows('HTTPRoute')
     return {
       hops: [
@@ -121,7 +122,10 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
   }
 }
 
-/** Whether the rule admits the client; `undefined` if its credentials or the meaning of a filter are not known. */
+/**
+ * Returns the hops at which the rule denies the client; none if it admits the client. Returns undefined if the client's
+ * credentials or the effect of a filter are not known.
+ */
 function admissionHops(
   scene: Scene,
   { gateway, model }: Parent,
@@ -146,7 +150,10 @@ function admissionHops(
   return request.credentials && paths.every((hops) => hops !== undefined) ? shared(paths, 'backends') : undefined
 }
 
-/** Source: the field documentation of HTTPRequestRedirectFilter. Without a scheme, the port stays too. */
+/**
+ * Computes the URL of a RequestRedirect filter. If the filter sets neither scheme nor port, the request's port is kept.
+ * Source: the field documentation of HTTPRequestRedirectFilter.
+ */
 function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
   const { scheme = request.scheme, hostname = request.host } = redirect
   const usual = scheme === 'https' ? 443 : 80
@@ -154,6 +161,7 @@ function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebR
   return `${scheme}://${hostname}${port === usual ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`
 }
 
+/** Describes the rule's filters whose effect is not evaluated. */
 function vendorFilters({
   filters = [],
   backendRefs = [],

@@ -1,4 +1,4 @@
-// Which rule of the HTTPRoutes and GRPCRoutes of a listener matches a request.
+// Matches a request against the HTTPRoute and GRPCRoute rules of a Gateway's listeners. Used by `explain` and `diff`.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -13,7 +13,11 @@ import type { Model } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import type { WebRequest } from './entrance.ts'
 
-/** The rule that gets the request. */
+/**
+ * Returns the rule that receives the request. Uses the ingress-ts simulation if `model` is given, and otherwise the
+ * precedence in the Gateway API specification. `isRegex` means that the choice depends on a regular expression that was
+ * not evaluated.
+ */
 export function chooseRule(
   listeners: readonly ResolvedListener[],
   request: WebRequest,
@@ -46,7 +50,10 @@ export function chooseRule(
   return undefined
 }
 
-/** A regular expression is never run: it may match unless its literal start rules that out. */
+/**
+ * Reports whether a request may satisfy a match. Regular expressions are not run: they count as matching, unless the
+ * literal prefix of a path expression rules that out.
+ */
 function mayMatch(
   { pathType, path, pathSuffix = '', method, headers, queryParams }: ResolvedMatch,
   request: WebRequest,

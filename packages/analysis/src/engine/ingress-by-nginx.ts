@@ -1,4 +1,5 @@
-// A request to an Ingress of ingress-nginx or ingress-ts, through the nginx simulation.
+// Follows a request to an Ingress of ingress-nginx or ingress-ts for `explain`, by simulating the generated nginx
+// configuration. For other controllers, see ingress-by-spec.ts.
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
@@ -19,7 +20,12 @@ import { next, type Plan, split } from './plan.ts'
 import type { Scene } from './scene.ts'
 import { limitsOf, sentByNginx } from './sent-request.ts'
 
-/** Simulates the request. */
+/**
+ * Simulates the request, and returns its hops and the next steps.
+ *
+ * @param ingresses - The Ingresses of this class that match the host.
+ * @param first - The Ingress with the closest host match, which is reported if no location belongs to an Ingress.
+ */
 export function throughNginx(
   scene: Scene,
   controller: Controller,
@@ -29,7 +35,7 @@ export function throughNginx(
   request: WebRequest,
 ): RouteResult {
   const { value: model, problems } = controller.translation
-  // The controller's Service maps its ports to nginx's.
+  // Drop the request's port, because the controller's Service maps it to nginx's own.
   const [simulated, { port: _, ...asked }] = simulationOf(model, request)
   const branch = askIngresses(simulated, asked, problems)
   const { trace, decision } = branch
@@ -93,7 +99,10 @@ export function throughNginx(
   }
 }
 
-/** The simulation has chosen the backend. A rule only says which field names it. */
+/**
+ * Finds the Ingress rule that refers to the backend which the simulation chose, so that the report can point at its
+ * field.
+ */
 function ruleNaming(
   { name }: Backend,
   ingresses: readonly Ingress[],
@@ -115,13 +124,13 @@ function toTarget(
   { service, port }: Backend,
   rule: Rule | undefined,
 ): Plan {
-  // ingress-nginx also accepts the targetPort.
+  // ingress-nginx also accepts the Service's `targetPort` as the backend port.
   const ports = (service && scene.snapshot.services.get(service.name, service.namespace)?.spec?.ports) ?? []
   const servicePort =
     ports.find((one) => String(one.port) === port || one.name === port) ??
     ports.find((one) => String(one.targetPort) === port)
   if (rule !== undefined) return toBackend(from, rule, servicePort?.port)
-  // Only the annotation default-backend gives a location a backend that no rule names.
+  // A backend that no rule refers to can only come from the `default-backend` annotation.
   const field = `metadata.annotations["${nginx}default-backend"]`
   scene.notes.add(`the backend of ${printRef(owner)} has no endpoint, so its default-backend annotation applies`)
   return [
@@ -132,7 +141,10 @@ function toTarget(
   ]
 }
 
-/** A hop if the controller rejects an Ingress of the host. One that other settings would admit may have the path. */
+/**
+ * Returns a hop if the controller rejects one of the host's Ingresses. Prefers an `unknown` hop, because an Ingress
+ * that the real settings accept may serve the path.
+ */
 function rejectedHop(scene: Scene, { translation }: Controller, ingresses: readonly Ingress[]): Hop | undefined {
   const names = new Set(ingresses.map((one) => printRef(refOf(one))))
   const hops = translation.refused
@@ -157,7 +169,7 @@ function noServedPath(
 ): Hop {
   const accepted = new Set(translation.accepted.map(printRef))
   const served = ingresses.filter((one) => accepted.has(printRef(refOf(one))))
-  // nginx chooses one server by host, and never tries the paths of a less specific one.
+  // nginx selects one `server` by host, and does not fall back to the paths of a less specific one.
   const rank = (rule: Rule): number => hostRank(rule.host, request.host) ?? Number.POSITIVE_INFINITY
   const rules = rulesIn(served).filter(({ pathType }) => pathType !== 'default')
   const best = rules.reduce((min, rule) => Math.min(min, rank(rule)), Number.POSITIVE_INFINITY)
@@ -169,7 +181,10 @@ const withoutOwnership = oncePer(
   ({ snapshot, options }: Controller): Model => translateInput(snapshot, { ...options, hostOwnership: false }).value,
 )
 
-/** A hop if an Ingress would serve the request without `--host-ownership`. */
+/**
+ * Returns a failing hop if an Ingress would serve the request, but `--host-ownership` gives the host to another
+ * namespace.
+ */
 function displacedHop(controller: Controller, request: SimulatedRequest): Hop | undefined {
   const lost = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
   if (!controller.options.hostOwnership || lost.length === 0) return undefined
@@ -189,7 +204,7 @@ function displacedHop(controller: Controller, request: SimulatedRequest): Hop | 
   )
 }
 
-/** The name that nginx has for the backend of a rule. */
+/** Returns the nginx upstream name for the backend of a rule: `NAMESPACE-SERVICE-PORT`. */
 export function upstreamOf({ ingress, backend }: Rule): string {
   const { name, port } = backend?.service ?? {}
   return `${ingress.metadata?.namespace}-${name}-${port?.name || port?.number}`

@@ -1,4 +1,5 @@
-// A request to an Ingress of another controller, by what the specification guarantees.
+// Routes a request to an Ingress whose controller is not simulated, using only what the Ingress specification
+// guarantees. Used by `explain` and `diff`.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
@@ -9,7 +10,10 @@ import { hostRank, noPath, type Rule, rulesIn, toBackend } from './ingress-rules
 import type { RouteResult } from './plan.ts'
 import type { Scene } from './scene.ts'
 
-/** Follows the request to the backend of its rule. */
+/**
+ * Follows the request to the backend of the matching rule. Implementation-specific paths, and annotations that may
+ * affect routing or access, yield `unknown` hops.
+ */
 export function bySpecification(
   scene: Scene,
   ingresses: readonly Ingress[],
@@ -27,7 +31,8 @@ export function bySpecification(
     scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')} of ${printRef(object)}`)
   if (rule === undefined) {
     const hop = noPath(first, rules, request)
-    // Traefik, for one, matches a Prefix as a string.
+    // Some controllers match more than the specification does. Traefik, for example, compares a Prefix path as a string
+    // and not by segment.
     const mayMatch =
       rules.some((one) => one.pathType !== 'Exact' && path.startsWith(one.path)) ||
       annotations.some((key) => /regex|matcher|app-root|redirect-|conditions/.test(key))
@@ -75,7 +80,7 @@ export function bySpecification(
 }
 
 /**
- * The rules that match a request, or may, the one that takes it first.
+ * Returns the rules that match a request or might, in order of precedence.
  *
  * Source: the `pathType` and `host` documentation of networking.k8s.io/v1 Ingress.
  */
@@ -96,7 +101,10 @@ export function matchingRules(rules: readonly Rule[], host: string, path: string
     )
 }
 
-/** Under a vendor's annotation a path may be a pattern, whatever its type. */
+/**
+ * Reports whether the controller might treat the rule's path as a pattern. A vendor annotation can have that effect for
+ * any `pathType`.
+ */
 function mayBePattern(rule: Rule, path: string): boolean {
   return (
     rule.path !== path &&

@@ -1,4 +1,5 @@
-// The Ingress classes that claim a host, and the controller of each.
+// Finds the Ingress classes that serve a host, for `explain`, and checks that each has a controller. Classes of
+// ingress-nginx and ingress-ts are simulated; all others are evaluated by the Ingress specification.
 
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -18,7 +19,7 @@ import { withOwnDefaults } from './older-nginx.ts'
 import type { Entrance } from './plan.ts'
 import type { Scene } from './scene.ts'
 
-/** One entrance for each class that has an Ingress for the host. */
+/** Returns an `Entrance` (a candidate to receive the request) for each class that has an Ingress for the host. */
 export function ingressEntrances(scene: Scene, main: Controller, host: string): readonly Entrance[] {
   const index = ingressesByName(scene.snapshot.ingresses)
   const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
@@ -52,7 +53,10 @@ export function ingressEntrances(scene: Scene, main: Controller, host: string): 
   })
 }
 
-/** Under `undefined` are those with a claim that is no exact name. */
+/**
+ * Indexes Ingresses by exact host name. Wildcards, regular expressions and rules without a host are under the key
+ * `undefined`.
+ */
 const ingressesByName = oncePer((ingresses: Scene['snapshot']['ingresses']) =>
   groupBy(
     sortedObjects(ingresses).flatMap((ingress, order) => claimsOf(ingress).map((claim) => ({ ingress, order, claim }))),
@@ -60,7 +64,10 @@ const ingressesByName = oncePer((ingresses: Scene['snapshot']['ingresses']) =>
   ),
 )
 
-/** 0 for an exact name, 1 for a wildcard or regex, 2 for an Ingress without a host. A TLS entry alone takes no request. */
+/**
+ * Ranks how closely an Ingress matches the host: 0 for an exact name, 1 for a wildcard or regex, 2 for a rule without a
+ * host, and undefined for no match. Hosts that appear only under `spec.tls` do not count.
+ */
 function rankOf(ingress: Ingress, host: string): number | undefined {
   const ranks = claimsOf(ingress)
     .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
@@ -68,6 +75,7 @@ function rankOf(ingress: Ingress, host: string): number | undefined {
   return ranks.length === 0 ? undefined : Math.min(...ranks)
 }
 
+/** Returns the simulated controller for a class, or undefined if the class belongs to another product. */
 function nginxController(
   scene: Scene,
   main: Controller,
@@ -84,11 +92,11 @@ function nginxController(
     : undefined
 }
 
-/** A hop if the cluster shows neither an address for the Ingress nor a controller that would give it one. */
+/** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
 function statusHop(scene: Scene, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
   if (!scene.input.isCluster || pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length) return []
   const isMentioned = (pod: KnownPod): boolean => [pod.name, ...wordsOf(pod)].some((word) => word.includes(name))
-  // The controllers of GKE run outside the cluster, and have no IngressClass.
+  // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
   const isCertain =
     scene.knows('Pod') &&
     scene.knows('IngressClass') &&
@@ -106,7 +114,9 @@ function statusHop(scene: Scene, name: string, ingress: Ingress, pods: readonly 
   ]
 }
 
-/** A hop if no controller may take the Ingress. */
+/**
+ * Returns a hop if the Ingress has no class or names a missing IngressClass, so that possibly no controller serves it.
+ */
 function classHop(scene: Scene, name: string, ingress: Ingress, main: Controller): readonly Hop[] {
   const classes = scene.input.objects
     .filter(({ kind }) => kind === 'IngressClass')

@@ -1,4 +1,5 @@
-// The paths of Ingresses, and the way from one to its backend.
+// Flattens Ingresses into one `Rule` for each path, and builds the steps of `explain` from a rule to its backend.
+// `diff` uses the rules too.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import type { Peer } from '../policy/network-policy.ts'
@@ -9,7 +10,7 @@ import { next, type Plan } from './plan.ts'
 /** The prefix of ingress-nginx's annotations. */
 export const nginx = 'nginx.ingress.kubernetes.io/'
 
-/** A path or default backend of an Ingress. */
+/** One path or the default backend of an Ingress. A default backend has the `pathType` `default`. */
 export interface Rule {
   readonly ingress: Ingress
   readonly host: string
@@ -19,13 +20,16 @@ export interface Rule {
   readonly backend: IngressBackend | undefined
 }
 
-/** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host; `undefined` if it does not match. */
+/**
+ * Ranks how closely a rule's host matches: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and
+ * undefined for no match.
+ */
 export function hostRank(pattern: string, host: string): number | undefined {
   const rank = [host, host.replace(/^[^.]+/, '*'), ''].indexOf(pattern)
   return rank < 0 ? undefined : rank
 }
 
-/** Every path and default backend. */
+/** Returns every path and default backend of the Ingresses. */
 export function rulesIn(ingresses: readonly Ingress[]): readonly Rule[] {
   return ingresses.flatMap((ingress) => [
     ...(ingress.spec?.rules ?? []).flatMap(({ host = '', http }, r) =>
@@ -53,7 +57,10 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly Rule[] {
   ])
 }
 
-/** The hops from the controller to the backend of a rule. */
+/**
+ * Returns the plan that continues from the controller to a rule's Service. A backend that is not a Service yields an
+ * `unknown` hop.
+ */
 export function toBackend(from: Peer, { ingress, field, backend, pathType }: Rule, servicePort?: number): Plan {
   const owner = refOf(ingress, 'Ingress')
   const { name, port } = backend?.service ?? {}
@@ -72,7 +79,7 @@ export function toBackend(from: Peer, { ingress, field, backend, pathType }: Rul
   return [next('backend', { from, reference })]
 }
 
-/** The hop for a request that no path matches. */
+/** Returns the failing hop for a request that matches no path, with a list of the host's paths. */
 export function noPath(first: Ingress, rules: readonly Rule[], { path, host }: WebRequest): Hop {
   const paths = [
     ...new Set(

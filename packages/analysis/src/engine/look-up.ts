@@ -1,4 +1,5 @@
-// A client's search list and the Corefile, run by the DNS simulator. It is the only part of a path that is asynchronous.
+// Simulates a client's DNS lookup for `explain`: expands the name with the Pod's search list, and runs the queries
+// against the Corefile. This is the only asynchronous part, so it runs before the other steps.
 import { explainQuery, type Listener, printRecord, queryOf, typeNumber } from '@kubewire/dns-core'
 import {
   type ClusterSnapshot,
@@ -16,17 +17,21 @@ import { searchNames } from '../layers/search-list.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { isNode, isOutsider, type Scene } from './scene.ts'
 
-/** What the cluster's DNS answers to a client. */
+/** The result of a simulated lookup in the cluster DNS. */
 export interface Lookup extends Walk {
-  /** The cluster domain, with a final dot. */
+  /** The cluster domain, with a trailing dot. */
   readonly zone: string
-  /** The namespace of short names. */
+  /** The namespace in which unqualified names are resolved. */
   readonly namespace: string
-  /** The names that the client asks for, in order. */
+  /** The names that the search list produces, in query order. */
   readonly names: readonly string[]
 }
 
-/** Resolves a name as the client would. A client that does not use the cluster's DNS asks for nothing. */
+/**
+ * Resolves a name as the client would. The result is empty if the client does not use the cluster DNS.
+ *
+ * @param fallback - The namespace to use if the client is not a Pod.
+ */
 export async function lookUp(scene: Scene, from: Peer, name: string, fallback: string): Promise<Lookup> {
   const corefile = scene.options.corefile ?? corefileOf(scene.snapshot)
   const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
@@ -43,11 +48,14 @@ export async function lookUp(scene: Scene, from: Peer, name: string, fallback: s
 interface Walk {
   readonly steps: readonly Explanation[]
   readonly addresses: readonly Ip[]
+  /** The name from the search list that got an answer, or an empty string. */
   readonly found: string
+  /** The target of a CNAME that the cluster DNS did not resolve to an address. */
   readonly openAlias?: string | undefined
   readonly isForwarded: boolean
 }
 
+/** Queries each name in turn, until one has an address or an unresolved CNAME. */
 async function walk(
   scene: Scene,
   names: readonly string[],
@@ -101,7 +109,10 @@ async function ask(
   return { explanation, addresses: texts.sort().flatMap((text) => parseIp(text) ?? []) }
 }
 
-/** RBAC may hide the Namespaces, without which the kubernetes plugin answers nothing. */
+/**
+ * Adds a Namespace for every Service. RBAC may hide the real Namespaces, and the `kubernetes` plugin answers nothing
+ * without them.
+ */
 function withNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
   const used = [...snapshot.services].map((service) => ({
     kind: 'Namespace',

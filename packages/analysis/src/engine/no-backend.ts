@@ -1,4 +1,5 @@
-// Why a Service port has no ready endpoint: the selector, the workload, the Pod or the port.
+// Explains why a Service port has no ready endpoint: a wrong selector, a workload without Pods, a Pod that is not
+// ready, or a mismatched port name. Used by `explain` and `--probe`.
 
 import { type KubeObject, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { howToKnow } from '../input/knows.ts'
@@ -9,7 +10,7 @@ import { withField } from './edit.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import type { Scene } from './scene.ts'
 
-/** The hop that ends the connection, or says that the Pods are not known. */
+/** Returns a failing hop with the cause, or an `unknown` hop if the input may lack the Pods or EndpointSlices. */
 export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')
   const { namespace = 'default' } = object
@@ -72,7 +73,7 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       })
     }
     if (hidesSlices) return notKnown('EndpointSlice', 'its EndpointSlices cannot be read')
-    // The files' own slices, or the controller, have not caught up with the Pods.
+    // The EndpointSlices in the files, or the EndpointSlice controller, are out of date with the Pods.
     const message = `${printRef(ready.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
     if (ready.ref.kind === 'Pod')
       return fails('backend', {
@@ -121,7 +122,7 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       ? []
       : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
   const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
-  // A Pod that runs shows the labels that it was given at run time.
+  // The missing label may be set at run time. Only a real Pod object, and not a template, would show it.
   if (isSetLater && !scene.input.isCluster && !(miss.pod.ref.kind === 'Pod' && scene.knows('Pod', namespace)))
     return unknown('backend', {
       what: `the endpoints of ${printRef(object)} are not known`,
@@ -172,7 +173,7 @@ interface PodStatus {
   }[]
 }
 
-/** The state of a Pod that is not ready, much as kubectl shows it. */
+/** Describes why a Pod is not ready, in terms similar to kubectl's. */
 export function stateOf(pod: KubeObject): string {
   if (pod.metadata?.deletionTimestamp !== undefined) return 'it is terminating'
   const {

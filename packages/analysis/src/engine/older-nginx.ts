@@ -1,4 +1,5 @@
-// Older releases of ingress-nginx accept what the current defaults reject.
+// Applies the snippet defaults of the ingress-nginx version that the cluster runs, for `explain`. Older releases accept
+// snippet annotations that the current defaults reject.
 import type { Controller } from '../input/find-controller.ts'
 import { oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -8,10 +9,13 @@ import type { Scene } from './scene.ts'
 
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
-/** By the number of former defaults that apply. */
+/** Caches the variants of each controller, keyed by the number of older defaults that they apply. */
 const olderOf = oncePer((_: Controller) => new Map<number, Controller>())
 
-/** The controller with the defaults of the release that its Pods run. */
+/**
+ * Returns the controller with the snippet defaults of the release that its Pods run, and adds a note if they differ
+ * from the current ones.
+ */
 export function withOwnDefaults(
   { input, notes }: Scene,
   controller: Controller,

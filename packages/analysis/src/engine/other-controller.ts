@@ -1,4 +1,5 @@
-// For the traces of ingress-nginx's configuration: a request for a host that another controller serves.
+// The fallback of `ingress explain` for a host that the simulated nginx does not serve. It follows the request through
+// the other Ingress class or Gateway with the `explain` engine.
 
 import { printRef } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
@@ -11,7 +12,10 @@ import { follow } from './hops.ts'
 import { sceneOf } from './scene.ts'
 import { entrancesFor, throughBest, toRoutes } from './web-hops.ts'
 
-/** `undefined` unless only another class or Gateway than those of the model, or a stream route, takes the host. */
+/**
+ * Explains a request whose host is served only by a class or Gateway outside `model`, or by a TLS, TCP or UDP route.
+ * Returns undefined otherwise, or if the caller chose an Ingress class.
+ */
 export function explainOtherController(
   input: Input,
   model: Model,

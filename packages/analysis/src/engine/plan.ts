@@ -1,4 +1,5 @@
-// What a hop returns: its findings, and where the connection goes next. Only the loop in hops.ts takes it there.
+// Defines the `Plan` that each step of `explain` returns. A plan lists finished hops (results), steps still to run
+// (`Leg`) and branches (`Fork`). Steps never call each other; `follow` in hops.ts runs the plan.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Privacy } from '../input/access.ts'
@@ -9,12 +10,12 @@ import { either, type Hop, shared } from './hop.ts'
 import type { Lookup } from './look-up.ts'
 import type { Target } from './read-question.ts'
 
-/** What each hop is given. */
+/** The input of each step, by step name. */
 export interface Legs {
   readonly namedService: { readonly from: Peer; readonly target: Target; readonly namespace: string }
   readonly name: { readonly from: Peer; readonly target: Target; readonly lookup: Lookup }
   readonly publicName: { readonly from: Peer; readonly target: Target; readonly name: string }
-  /** `named` is the Service whose name resolved to the address. */
+  /** `named` is the Service whose DNS name resolved to the address. */
   readonly address: {
     readonly from: Peer
     readonly target: Target
@@ -29,7 +30,7 @@ export interface Legs {
     readonly call?: ServiceCall | undefined
   }
   readonly endpoint: { readonly flow: Flow; readonly call?: ServiceCall | undefined }
-  /** `visited` are the requests that have redirected to this one. */
+  /** `visited` lists the earlier requests of a redirect chain. */
   readonly route: {
     readonly entrance: Entrance
     readonly controller: Peer
@@ -43,119 +44,146 @@ export interface Legs {
 export interface ServiceCall {
   readonly from: Peer
   readonly service: Service
-  /** The Service's port, also where the client uses its node port. */
+  /** The Service's `port`, even if the client connects to the node port. */
   readonly port: number
   readonly protocol: string
-  /** `endpoints` is a proxy that connects to them itself. */
+  /**
+   * How the client addresses the Service. `endpoints` means that it connects to the endpoints directly, as an ingress
+   * controller does.
+   */
   readonly via: 'clusterIP' | 'loadBalancer' | 'nodePort' | 'endpoints'
-  /** The address, if the client uses a certain one. */
+  /** The destination address, if the client uses a specific one. */
   readonly ip?: Ip | undefined
-  /** The node whose rules the packet meets, if that is given. Default: that of the client or of the address. */
+  /**
+   * The node whose kube-proxy rules apply. Defaults to the node that owns the node port's address, or else the client's
+   * node.
+   */
   readonly node?: string
-  /** Absent if the endpoint is the end of the path. */
+  /** What the endpoint does with the connection. Absent if the path ends at the endpoint. */
   readonly purpose?: Purpose
 }
 
-/** What an endpoint is asked to do. */
+/** The role of a Service's endpoints in a path: DNS server, known controller, or possible controller. */
 export type Purpose =
   | { readonly kind: 'dns' }
-  /** The endpoints are the controller of this entrance. */
+  /** The endpoints are the controller of this Ingress class or Gateway. */
   | { readonly kind: 'entrance'; readonly entrance: Entrance; readonly request: WebRequest }
-  /** The endpoints may be some controller. `hasHost` is false for `svc/NAME`, by which no rule can be chosen. */
+  /**
+   * The endpoints may turn out to be a controller. `hasHost` is false for a `svc/NAME` destination without a Host
+   * header, for which no HTTP rule can be chosen.
+   */
   | { readonly kind: 'request'; readonly request: WebRequest; readonly hasHost: boolean }
 
-/** One Ingress class or Gateway that has a claim to the request's host. */
+/** An Ingress class or Gateway that could receive a request. */
 export interface Entrance {
-  /** Such as `the controller of class nginx`. */
+  /** A description for messages, such as `the controller of class nginx`. */
   readonly name: string
-  /** It names a class or Gateway that the nginx simulation was not made for. */
+  /** True for a class or Gateway that the main simulated controller does not serve. */
   readonly isOther: boolean
-  /** It is served by the simulated controller, on that controller's own address. */
+  /** True if the main simulated controller serves it on that controller's own address. */
   readonly isShared: boolean
-  /** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host; more for a weaker claim. */
+  /**
+   * How closely it matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and higher for
+   * weaker matches.
+   */
   readonly rank: number
-  /** The controller's Pods, as far as the input has them. */
+  /** The controller's Pods that are in the input. */
   readonly pods: readonly KnownPod[]
-  /** Its addresses and host names, from status and spec. */
+  /** Its IP addresses and host names, from `status` and `spec`. */
   readonly addresses: readonly string[]
-  /** The Gateway, and the Services that its controller has created for it. */
+  /** The Gateway, and the Services that its controller created for it. */
   readonly gateway?: { readonly ref: ObjectRef; readonly services: readonly Service[] }
-  /** Whether its load balancer is private, and the object that says so. */
+  /** Whether its load balancer is internal, and the object that configures this. */
   readonly privacy?: Privacy & { readonly object: ObjectRef }
-  /** What it does on the port; `undefined` if it has no listener there. */
+  /**
+   * Whether the port serves HTTP requests or TLS, TCP or UDP streams. Undefined if there is no listener on the port.
+   */
   readonly carries: 'requests' | 'streams' | undefined
-  /** The hops from the controller on. */
+  /** Routes a request that has arrived at the controller. */
   route(controller: Peer, request: WebRequest): RouteResult
 }
 
 /** What a controller does with a request. */
 export interface RouteResult {
   readonly hops: Plan
-  /** The URL of a redirect. */
+  /** The target URL, if the response is a redirect. */
   readonly location?: string | undefined
-  /** What a backend gets, if that is known. */
+  /** Returns the request that a backend Service receives. Absent if that is not known. */
   sends?(service: Service): SentRequest
   readonly limits?: ResponseLimits | undefined
 }
 
-/** Beyond these, nginx answers 502 or 504 in place of the backend. */
+/** The limits on a backend's response. nginx answers 502 or 504 if one is exceeded. */
 export interface ResponseLimits {
-  /** `proxy-buffer-size`. */
+  /** The maximum size of the response headers, from `proxy-buffer-size`. */
   readonly headerBytes: number
-  /** `proxy-read-timeout`. */
+  /** The read timeout, from `proxy-read-timeout`. */
   readonly readSeconds: number
 }
 
-/** What a controller sends to a backend. `tcp` stands for any protocol other than HTTP/1.1, such as gRPC or FastCGI. */
+/**
+ * The request that a controller sends to a backend. `tcp` represents any protocol other than HTTP/1.1, such as gRPC or
+ * FastCGI.
+ */
 export interface SentRequest {
   readonly kind: 'http' | 'https' | 'tcp'
   readonly host: string
   readonly path: string
 }
 
-/** The way to one hop. */
+/** A step that is still to be run, with its input. */
 export interface Leg<Name extends keyof Legs = keyof Legs> {
   readonly hop: Name
   readonly given: Legs[Name]
 }
 
-/** Several ways that are each followed to their end. `join` says how the connection goes on. */
+/**
+ * Branches that are each followed to their end. `join` then combines their hops into the plan that continues the path.
+ */
 export interface Fork {
   readonly branches: readonly Plan[]
   join(paths: readonly (readonly Hop[])[]): Plan
 }
 
-/** In order. After a failure, no further leg or fork is followed. */
+/** The items of a path, in order. After a failing hop, `follow` runs no further step or fork. */
 export type Plan = readonly (Hop | Leg | Fork)[]
 
-/** On to a hop. */
+/** Creates the plan item that runs the step `hop` with the input `given`. */
 export function next<Name extends keyof Legs>(hop: Name, given: Legs[Name]): Leg {
   return { hop, given }
 }
 
-/** Ways that each get some of the connections. */
+/**
+ * Creates a fork whose branches each get a share of the connections. `noun` names the branches in messages, such as
+ * `endpoints`.
+ */
 export function split(branches: readonly Plan[], noun: string): Fork {
   return { branches, join: (paths) => shared(paths, noun) }
 }
 
-/** Ways of which the input does not say which is taken. */
+/**
+ * Creates a fork for alternatives when the input does not show which one applies. If their verdicts differ, the result
+ * is `unknown`, with `what` and `fix` as its explanation.
+ */
 export function oneOf(branches: readonly Plan[], what: string, fix: string): Fork {
   return { branches, join: (paths) => either(paths, what, fix) }
 }
 
-/** Follows a plan, and goes on with what `then` makes of its hops. */
+/** Creates a fork that runs `plan`, and continues with the plan that `then` builds from its hops. */
 export function after(plan: Plan, then: (hops: readonly Hop[]) => Plan): Fork {
   return { branches: [plan], join: ([hops = []]) => then(hops) }
 }
 
 /**
- * The policies on both sides of a flow, and then its destination.
+ * Returns the plan that checks the client's egress policies and the destination's ingress policies, and then the
+ * destination itself.
  *
- * @param seenAs - the client that the destination's policies see, if SNAT replaces its address
+ * @param seenAs - The source that the ingress policies see, if SNAT replaces the client's address.
  */
 export function toEndpoint(flow: Flow, call?: ServiceCall, seenAs?: Peer): Plan {
   const { from, to } = flow
-  // A Pod cannot block itself. Through a Service, plugins differ.
+  // NetworkPolicy cannot block a Pod's connection to itself. Through a cluster IP, that depends on the network plugin,
+  // so the policies are still checked.
   const isSelf = from.kind === 'pod' && to.kind === 'pod' && from.pod === to.pod
   const isExempt = isSelf && (call === undefined || call.service.spec?.clusterIP === 'None')
   const policies =

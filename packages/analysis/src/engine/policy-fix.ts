@@ -1,4 +1,5 @@
-// The NetworkPolicy change that allows one connection and no other.
+// Builds the narrow NetworkPolicy change that allows a denied connection. policy-hop.ts offers it as the fix in
+// `explain`.
 
 import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -8,9 +9,10 @@ import type { Trouble } from './hop.ts'
 import { nameOf, type Scene } from './scene.ts'
 
 /**
- * A rule for the policy if it selects only the Pod's workload, else a policy of its own.
+ * Returns a fix that allows only this connection. It adds a rule to `policy` if that selects only the Pod's workload,
+ * and creates a new policy otherwise.
  *
- * @param serviceSelector - that of the destination's Service, so that the fix covers all its endpoints
+ * @param serviceSelector - The selector of the destination's Service, so that the fix covers all its endpoints.
  */
 export function allowOnly(
   scene: Scene,
@@ -29,7 +31,7 @@ export function allowOnly(
     end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : labelsFor(scene, pod)
   const { namespace } = own.pod
   const peer = peerFor(other, namespace, (pod) => labelsOf(other, pod))
-  // A truncated DNS response is asked for again over TCP.
+  // DNS clients retry over TCP after a truncated response.
   const protocols = port === 53 && protocol === 'UDP' ? ['UDP', 'TCP'] : [protocol]
   const rule = {
     [direction === 'egress' ? 'to' : 'from']: [peer],
@@ -45,7 +47,7 @@ export function allowOnly(
     policyTypes: [direction === 'egress' ? 'Egress' : 'Ingress'],
     [direction]: [rule],
   }
-  // No real policy has this name.
+  // The name is invalid in Kubernetes, so it cannot collide with a real policy.
   const added = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
@@ -59,7 +61,7 @@ export function allowOnly(
           object: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),
         }
       : { text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`, object: added }
-  // What stands in for a name cannot be tried.
+  // A fix that contains a placeholder, such as ITS-NAMESPACE, cannot be simulated.
   const placeholder = /ITS-[A-Z]+/.exec(printFlowYaml(peer))?.[0]
   if (placeholder === undefined) return { fix: edit.text, edits: [edit] }
   return { fix: `not tried, since ${placeholder} of ${nameOf(other)} is not in the input: ${edit.text}` }
@@ -76,7 +78,7 @@ function peerFor(other: Peer, namespace: string, labelsOf: (pod: KnownPod) => La
   return other.pod.namespace === namespace ? { podSelector } : { ...inNamespace(other.pod.namespace), podSelector }
 }
 
-/** Those that survive a rollout, the ones that name the application first. */
+/** Returns the Pod's labels that stay the same across rollouts, starting with those that name the application. */
 function stableLabels({ labels }: KnownPod): readonly (readonly [string, string])[] {
   const isName = (key: string): number => Number(/^(?:app|name|k8s-app|app\.kubernetes\.io\/name)$/.test(key))
   return Object.entries(labels)
@@ -84,7 +86,7 @@ function stableLabels({ labels }: KnownPod): readonly (readonly [string, string]
     .sort(([a], [b]) => isName(b) - isName(a))
 }
 
-/** As many labels as it takes to tell the Pod from the others of its namespace. */
+/** Picks the stable labels that are needed to distinguish the Pod from the others in its namespace. */
 function labelsFor({ pods }: Scene, pod: KnownPod): Labels {
   let chosen: Labels = {}
   let count = Number.POSITIVE_INFINITY

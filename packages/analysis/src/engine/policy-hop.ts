@@ -1,4 +1,5 @@
-// The two policy hops of a connection, with the policy that is closest to allowing it as the cause of a denial.
+// The NetworkPolicy step of `explain`. If a connection is denied, it reports the policy that comes closest to allowing
+// it as the cause.
 
 import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
 import { type KnownPod, misspeltLabel } from '../input/pod-index.ts'
@@ -19,12 +20,15 @@ import type { Legs, ServiceCall } from './plan.ts'
 import { allowOnly } from './policy-fix.ts'
 import { nameOf, type Scene } from './scene.ts'
 
-/** Egress from the client, then ingress to the destination. Both are reported, since both may need a fix. */
+/**
+ * Checks egress from the client, then ingress to the destination. Both results are reported, because both may need a
+ * fix.
+ */
 export function policyHop(scene: Scene, { flow, directions, call }: Legs['policy']): readonly Hop[] {
   return directions.flatMap((direction) => oneSide(scene, flow, direction, call))
 }
 
-/** No hop if that end is not a known Pod. */
+/** Checks one direction. Returns no hop if the end that the policies would select is not a Pod of the input. */
 function oneSide(scene: Scene, flow: Flow, direction: Direction, call: ServiceCall | undefined): readonly Hop[] {
   const [own, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
   if (own.kind !== 'pod') return []
@@ -55,6 +59,10 @@ function oneSide(scene: Scene, flow: Flow, direction: Direction, call: ServiceCa
   return [passes(direction, `${printRef(ref)} ${allowing.rule.path} allows ${traffic}`, [ref], steps)]
 }
 
+/**
+ * Finds the most likely cause of a denial. In order: a typo in a `podSelector`, a rule with the wrong port, a rule with
+ * the wrong peer, or no rule at all.
+ */
 function denial(
   scene: Scene,
   flow: Flow,
@@ -64,9 +72,9 @@ function denial(
   traffic: string,
   call: ServiceCall | undefined,
 ): Trouble {
-  // The port before DNAT, which policies often name by mistake.
+  // The port before DNAT. Policies often list it by mistake instead of the Pod's port.
   const servicePort = call?.port
-  // A change to what is written comes first, since it is probably what was meant.
+  // Corrections to an existing policy come before a new rule, because they are probably what the author intended.
   const fixes = (policy: NetworkPolicy | undefined, ...first: readonly Edit[]): Pick<Trouble, 'fix' | 'edits'> => {
     const { fix, edits = [] } = allowOnly(scene, flow, direction, policy, call?.service.spec?.selector)
     return { fix, edits: [...first, ...edits] }
@@ -103,7 +111,8 @@ function denial(
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)
   const namesServicePort = wrongPort?.rule.ports.some(({ port }) => port === servicePort)
-  // A rule for all namespaces, such as one for metrics, says less about the intent than one for this port.
+  // A rule that is open to all namespaces, such as one for metrics, is less likely to be meant for this connection than
+  // a rule for this port.
   const namesClient = wrongPort?.rule.peers.some(
     ({ ipBlock, podSelector, namespaceSelector }) => ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
   )

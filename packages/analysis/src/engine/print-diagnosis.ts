@@ -1,4 +1,5 @@
-// A diagnosis as text: the verdict, the cause, the fix, and a line for each hop.
+// Formats the result of `explain` as text: the verdict, the cause, the fix, and one line for each step of the
+// connection.
 
 import { escapeLine, printExplanation, printRef } from '@kubewire/kube-model'
 import { type Cause, type Diagnosis, furtherFailures } from './hop.ts'

@@ -1,4 +1,5 @@
-// A connection to a Service, and on through its endpoints if they are an ingress controller or a Gateway.
+// Lets `explain` continue through a Service whose endpoints are an ingress controller or a Gateway, instead of stopping
+// at the controller's Pods. An `Entrance` is an Ingress class or Gateway that could take the request.
 
 import { printRef } from '@kubewire/kube-model'
 import { type KnownPod, wordsOf } from '../input/pod-index.ts'
@@ -13,7 +14,7 @@ import type { Target } from './read-question.ts'
 import { peerOf, portOf, type Scene } from './scene.ts'
 import { entrancesFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
 
-/** What a controller would get. */
+/** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
 export function requestTo(from: Peer, target: Target): WebRequest {
   const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
   const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
@@ -27,12 +28,12 @@ export function requestTo(from: Peer, target: Target): WebRequest {
     protocol,
     isOpaque: request === undefined,
     ...(target.credentials && { credentials: target.credentials }),
-    // A Pod's address may be replaced on the way through a load balancer.
+    // A Pod's address may be replaced when it passes through a load balancer, so it counts as unknown.
     clientIp: from.kind === 'address' ? from.ip : undefined,
   }
 }
 
-/** On to a Service, with the request that its endpoints get. */
+/** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
 export function toService(scene: Scene, target: Target, call: ServiceCall): Plan {
   const { from, service, port, protocol, via } = call
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
@@ -44,11 +45,12 @@ export function toService(scene: Scene, target: Target, call: ServiceCall): Plan
   if (entrance === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
   const way = [next('service', entrance.carries ? { ...call, purpose: { kind: 'entrance', entrance, request } } : call)]
   if (portOf(service, port, protocol)) return way
-  // The controller derives the Service's ports from the listeners, so the Gateway is what to fix.
+  // The Service lacks the port. The controller derives its ports from the listeners, so report the Gateway's failure if
+  // there is one.
   return [after([toRoutes(entrance, entrance.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : way))]
 }
 
-/** What an endpoint does with the connection; `undefined` if it is the end. */
+/** Returns the plan that continues from an endpoint, or undefined if the endpoint is the final destination. */
 export function beyondEndpoint(
   scene: Scene,
   pod: KnownPod | undefined,
@@ -70,7 +72,7 @@ function throughController(scene: Scene, pod: KnownPod, request: WebRequest, has
   const entrances = entrancesOf(scene, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
   const claims = entrances.filter(({ rank, carries }) => rank < unclaimed && (isWebPort || carries !== undefined))
-  // ingress-ts serves a Gateway that has a Service only there.
+  // If a Gateway of ingress-ts has its own Service, it is served only through that Service.
   const elsewhere = claims.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
   const here = claims.filter((one) => !elsewhere.includes(one))
   const own = here.filter(({ pods }) => pods.includes(pod))
@@ -88,7 +90,10 @@ function throughController(scene: Scene, pod: KnownPod, request: WebRequest, has
   ]
 }
 
-/** The `tcp-services` and `udp-services` of ingress-nginx and ingress-ts: `PORT: NAMESPACE/SERVICE:PORT`. */
+/**
+ * Follows a TCP or UDP port that ingress-nginx or ingress-ts forwards through its `tcp-services` or `udp-services`
+ * ConfigMap. Entries have the form `PORT: NAMESPACE/SERVICE:PORT`.
+ */
 function throughConfigMap(scene: Scene, pod: KnownPod, request: WebRequest): Plan | undefined {
   const { port, protocol } = request
   const flag = `--${protocol.toLowerCase()}-services-configmap=`

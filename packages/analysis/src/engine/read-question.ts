@@ -1,4 +1,5 @@
-// The words of a question: who connects, and to what.
+// Parses the arguments of `explain`: the destination (`to`) into a `Target`, and the source (`from`) into client Pods
+// or an address.
 
 import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
 import { closestNamed, printPlace } from '@kubewire/kube-model/internal'
@@ -13,43 +14,54 @@ import { missing, peerAt, peerOf, type Scene } from './scene.ts'
 
 /** The connection that `explain` follows. */
 export interface Question {
-  /** A URL, `HOST:PORT` or `svc/NAMESPACE/NAME[:PORT]`. The last two may end in `/udp` or `/sctp`. */
+  /** The destination: a URL, `HOST:PORT` or `svc/NAMESPACE/NAME[:PORT]`. The last two may end in `/udp` or `/sctp`. */
   readonly to: string
-  /** `pod/NAMESPACE/NAME`, a workload such as `deploy/NAMESPACE/NAME`, or an address; default: a client on the internet. */
+  /**
+   * The client: `pod/NAMESPACE/NAME`, a workload such as `deploy/NAMESPACE/NAME`, or an IP address. Defaults to a
+   * client on the internet.
+   */
   readonly from?: string
-  /** Default `GET`. */
+  /** The HTTP method. Defaults to `GET`. */
   readonly method?: string
-  /** Each as `Name: value`. */
+  /** Request headers, each as `Name: value`. */
   readonly headers?: readonly string[]
   /**
-   * What the client can prove: `['none']`, `['all']`, or some of `password`, `certificate` and `session`. Only the `auth-url` URL
-   * accepts `session=URL`. By default that is not known, and a login gives `unknown`.
+   * The client's credentials: `['none']`, `['all']`, or any of `password`, `certificate` and `session`. `session=URL`
+   * is a session that only the `auth-url` URL accepts. If omitted, a route that requires authentication gives the
+   * verdict `unknown`.
    */
   readonly credentials?: readonly string[] | undefined
-  /** `HOST:PORT:ADDRESS`, as for curl: the URL's host is at this address, whatever DNS says. */
+  /** `HOST:PORT:ADDRESS`, like curl's `--resolve`: connects to this address instead of resolving the URL's host. */
   readonly resolve?: string
-  /** The namespace of names that have none; default `default`. */
+  /** The namespace for names that do not specify one. Defaults to `default`. */
   readonly namespace?: string
 }
 
-/** Where a connection goes. */
+/** The parsed destination of a connection. */
 export interface Target {
   readonly host: string
   readonly ip: Ip | undefined
-  /** A number, except for a Service that is named as `svc/…`. */
+  /** A port number. For a `svc/…` destination it may also be a port name, or empty. */
   readonly port: string
   readonly protocol: string | undefined
   readonly isService: boolean
-  /** The Host header, if `headers` or `resolve` gives one. A prediction also takes it as the TLS server name. */
+  /** The Host header, if `headers` or `resolve` sets one. The simulation also uses it as the TLS server name. */
   readonly hostHeader: string | undefined
-  /** The host of an HTTPS URL, which a probe uses for TLS, as curl does. An address is verified, but not sent. */
+  /**
+   * The host of an HTTPS URL, which `--probe` uses as the TLS server name, as curl does. An IP address is checked
+   * against the certificate but not sent as SNI.
+   */
   readonly serverName?: string
   readonly credentials?: readonly Credential[]
-  /** Set for a URL. */
+  /** The HTTP request, if the destination is a URL. */
   readonly request?: ReturnType<typeof requestOf>
 }
 
-/** @throws ArgumentError when the destination is malformed */
+/**
+ * Parses the destination, with its headers and credentials.
+ *
+ * @throws ArgumentError if the destination is malformed
+ */
 export function readTarget({ to, method = 'GET', headers = [], resolve = '', credentials }: Question): Target {
   const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
   if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
@@ -108,9 +120,10 @@ const kinds: { readonly [word: string]: string } = {
 const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
 
 /**
- * The clients that a name stands for: one for each node and set of labels. A hop instead if they may exist unseen.
+ * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, at most
+ * `mostClients`. Returns an `unknown` hop instead if the Pods may exist outside the input.
  *
- * @throws ArgumentError when the name is malformed, ambiguous or not in the input
+ * @throws ArgumentError if the name is malformed, ambiguous or not in the input
  */
 export function readClients(
   scene: Scene,
@@ -129,7 +142,7 @@ export function readClients(
       )
     const { ip } = parsePlace(from, scene.snapshot)
     const peer = peerAt(scene, ip)
-    // A question about a login is about a visitor, and not about some Pod that might have the address.
+    // If credentials are given, treat the address as an external visitor, although an unknown Pod might have it.
     return [peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer]
   }
   const named = scene.pods.all.filter((pod) => isNamed(pod, kind, name))
@@ -174,7 +187,7 @@ export function readClients(
 function isNamed({ ref, name: podName, object, labels }: KnownPod, kind: string, name: string): boolean {
   if (kind === 'Pod') return podName === name || ref.name === name
   const owners = [ref, ...(object.metadata?.ownerReferences ?? [])]
-  // A Deployment names its ReplicaSets after itself and the hash of the template.
+  // A Deployment's Pods are owned by a ReplicaSet named `DEPLOYMENT-HASH`.
   const isOfDeployment =
     kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
   return isOfDeployment || owners.some((owner) => owner.kind === kind && owner.name === name)

@@ -1,10 +1,13 @@
-// For `toServe`: why the simulation of one controller does not say what happens to a request.
+// Tells the `toServe` test matcher when simulating one controller is not enough to know what happens to a request.
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import type { Input } from '../input/input.ts'
 import { otherRoutes, vendorNaming } from '../input/vendor-objects.ts'
 
-/** An object of another routing API that names the host, or unrendered input if nothing that was read serves the host. */
+/**
+ * Returns why the simulation is inconclusive, or undefined. Either an object of another routing API names the host, or
+ * the host is not served and some input was not rendered.
+ */
 export function requestDoubt(
   { objects, skipped = [] }: Input,
   { host }: SimulatedRequest,

@@ -1,4 +1,4 @@
-// From the rule of a route to its backends: weights, ReferenceGrants, and the Services that they name.
+// Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
 
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
 import { weighted } from '../input/gateway-input.ts'
@@ -8,7 +8,7 @@ import { fails, unknown } from './hop.ts'
 import { after, next, type Plan, split } from './plan.ts'
 import type { Scene } from './scene.ts'
 
-/** The backends that get traffic, with their shares if there are several. */
+/** Lists the backends that receive traffic, with their percentages if there are several. */
 export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string {
   const references = weighted(backendRefs).map(({ reference }) => reference)
   const total = references.reduce((sum, { weight = 1 }) => sum + weight, 0)
@@ -20,7 +20,7 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
   )
 }
 
-/** One path for all backends of these rules. */
+/** Returns a plan that follows every backend of these rules and combines the results. */
 export function toRouteBackends(
   scene: Scene,
   { model }: Parent,
@@ -65,7 +65,7 @@ export function toRouteBackends(
       const protocol = ref.kind === 'UDPRoute' ? 'UDP' : 'TCP'
       const way = [next('backend', { from, reference: { owner: ref, field: place.field, service, port, protocol } })]
       if (failure === undefined) return way
-      // The backend hop says more about a missing Service or port.
+      // Run the `backend` step anyway, because it gives a more precise cause for a missing Service or port.
       return [
         after(way, (hops) =>
           hops[0]?.verdict === 'reaches'

@@ -1,4 +1,5 @@
-// What every hop may look at.
+// Defines `Scene`, the context that every step of `explain` receives, and helpers that look up addresses, Pods and
+// Services in it.
 
 import {
   type ClusterSnapshot,
@@ -23,17 +24,26 @@ import { type Arrival, fails, type Hop, type Trouble, unknown } from './hop.ts'
 
 /** Options of `explain`. */
 export interface ExplainOptions {
-  /** The files are the whole cluster, so what they lack does not exist. Otherwise its absence gives `unknown`. */
+  /**
+   * Treats the files as the whole cluster, so that a missing object causes a failure. By default, a missing object
+   * gives the verdict `unknown`.
+   */
   readonly isComplete?: boolean
-  /** The flags of an ingress-nginx or ingress-ts controller; default: those of its workload in the input. */
+  /** The flags of the ingress-nginx or ingress-ts controller. Defaults to the flags of its workload in the input. */
   readonly ingress?: IngressOptions
   /** The configuration of kube-proxy. */
   readonly proxy?: ProxySettings
-  /** Default: ConfigMap `kube-system/coredns` of the input, else kubeadm's. */
+  /**
+   * The Corefile of the cluster DNS. Defaults to the ConfigMap `kube-system/coredns` of the input, or else to kubeadm's
+   * Corefile.
+   */
   readonly corefile?: Corefile | undefined
 }
 
-/** An input with its indexes, for one question. */
+/**
+ * The context for explaining one connection: the input, its indexes, and the notes and backends that the steps collect.
+ * `knows(kind, namespace)` reports whether the input has all such objects, so that a missing one does not exist.
+ */
 export interface Scene {
   readonly input: Input
   readonly snapshot: ClusterSnapshot
@@ -41,16 +51,19 @@ export interface Scene {
   readonly pods: PodIndex
   readonly policies: PolicyIndex
   readonly notes: Set<string>
-  /** By note; see `assume`. */
+  /** The stage and objects of each note that `assume` added, keyed by the note. */
   readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
-  /** A client outside also reaches internal Ingresses and Gateways. */
+  /** True if an external client can also reach internal Ingresses and Gateways. */
   readonly isOnPrivateNetwork?: boolean
-  /** Filled in as connections arrive. */
+  /** The backends that the connection has reached so far. */
   readonly arrivals: Arrival[]
   knows(kind: string, namespace?: string): boolean
 }
 
-/** Builds the indexes. */
+/**
+ * Creates the context. If `question` has credentials and the input is an incomplete set of files, missing
+ * authentication Secrets are assumed to exist.
+ */
 export function sceneOf(
   given: Input,
   options: ExplainOptions,
@@ -71,13 +84,16 @@ export function sceneOf(
   }
 }
 
-/** Adds a note that observing this stage would settle. */
+/** Records an assumption as a note. `--probe` can confirm or refute it by observing this stage. */
 export function assume(scene: Scene, stage: Hop['stage'], objects: readonly ObjectRef[], note: string): void {
   scene.notes.add(note)
   scene.unobserved.set(note, { stage, objects })
 }
 
-/** The hop for an object that the input lacks: a failure if it is known not to exist, else a doubt. */
+/**
+ * Returns the hop for an object that is not in the input: `fails` if the object is known not to exist, and `unknown`
+ * otherwise.
+ */
 export function missing(
   scene: Scene,
   stage: Hop['stage'],
@@ -100,12 +116,12 @@ export function missing(
   })
 }
 
-/** Whether an address is in a private range, where the cluster's own may be. */
+/** Reports whether an address is in a private range, and so could belong to the cluster. */
 export function isPrivate(ip: Ip): boolean {
   return privateNetworks.some((network) => contains(network, ip))
 }
 
-/** Whether a client is a node, which has the Service rules itself. */
+/** Reports whether a client has the address of a Node. A node has kube-proxy's rules, so it can reach cluster IPs. */
 export function isNode({ snapshot }: Scene, peer: Peer): boolean {
   const text = peer.kind === 'address' ? peer.ip?.text : undefined
   return (
@@ -114,7 +130,10 @@ export function isNode({ snapshot }: Scene, peer: Peer): boolean {
   )
 }
 
-/** Whether a client is certainly outside the cluster. Nodes and Pod ranges can have public addresses. */
+/**
+ * Reports whether a client is certainly outside the cluster. A public address is not enough, because nodes and Pod
+ * ranges can have public addresses.
+ */
 export function isOutsider(scene: Scene, peer: Peer): boolean {
   if (peer.kind !== 'address') return false
   const { ip } = peer
@@ -123,7 +142,9 @@ export function isOutsider(scene: Scene, peer: Peer): boolean {
   return !isPrivate(ip) && !isNode(scene, peer) && !podNetworks.some((network) => contains(network, ip))
 }
 
-/** Who has an address. */
+/**
+ * Returns the owner of an address: a known Pod, a possible Pod that is not in the input (`unseen`), or a plain address.
+ */
 export function peerAt(scene: Scene, ip: Ip): Peer {
   const pod = scene.pods.at(ip.text)
   if (pod !== undefined) return { kind: 'pod', pod, ip }
@@ -134,18 +155,21 @@ export function peerAt(scene: Scene, ip: Ip): Peer {
   return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
 }
 
-/** A Pod as one end of a connection. */
+/** Wraps a Pod as one end of a connection, using its first address. */
 export function peerOf(pod: KnownPod): Peer {
   return { kind: 'pod', pod, ip: pod.addresses[0] }
 }
 
-/** A peer in a sentence. */
+/** Names one end of a connection for a message. */
 export function nameOf(peer: Peer): string {
   if (peer.kind === 'pod') return printRef(peer.pod.ref)
   return peer.kind === 'unseen' ? peer.name : (peer.ip?.text ?? 'an address outside the cluster')
 }
 
-/** The addresses of a Service's load balancer and its external IPs. */
+/**
+ * Returns a Service's load balancer addresses and external IPs. Uses `spec.loadBalancerIP` if the status has no
+ * address.
+ */
 export function externalAddresses({ spec = {}, status }: Service): readonly string[] {
   const balancers = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) =>
     [ip ?? [], hostname ?? []].flat(),
@@ -157,19 +181,21 @@ export function externalAddresses({ spec = {}, status }: Service): readonly stri
   ]
 }
 
-/** The entry of a Service for a port. The same number may have an entry for each protocol. */
+/**
+ * Returns the Service port with this number and protocol. A Service may list the same number once for each protocol.
+ */
 export function portOf({ spec }: Service, port: number, protocol: string): ServicePort | undefined {
   return spec?.ports?.find((one) => one.port === port && (one.protocol ?? 'TCP') === protocol)
 }
 
-/** The Services that have an address or host name. */
+/** Returns the Services whose cluster IP, external IP or load balancer has this address or host name. */
 export function servicesAt({ snapshot }: Scene, address: string): readonly Service[] {
   return sortedObjects(snapshot.services).filter((service) =>
     [service.spec?.clusterIP, ...(service.spec?.clusterIPs ?? []), ...externalAddresses(service)].includes(address),
   )
 }
 
-/** The names that external-dns or k8s_gateway point at an object with these annotations. */
+/** Returns the host names in an object's external-dns annotation. Both external-dns and k8s_gateway publish them. */
 export function publishedNames(annotations: { readonly [key: string]: string } = {}): readonly string[] {
   const listed =
     annotations['external-dns.kubernetes.io/hostname'] ?? annotations['external-dns.alpha.kubernetes.io/hostname']

@@ -1,4 +1,5 @@
-// The request that a controller sends to a backend, after its rewrites, and what it accepts as the response.
+// Computes the request that a controller sends to a backend after rewrites, and the controller's limits on the
+// response. `--probe` uses them to test a backend directly.
 
 import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
 import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
@@ -8,7 +9,7 @@ import type { WebRequest } from './entrance.ts'
 import { nginx } from './ingress-rules.ts'
 import type { ResponseLimits, SentRequest } from './plan.ts'
 
-/** By the simulated location of an Ingress. */
+/** Returns the request that nginx sends to an Ingress backend, according to the simulation. */
 export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {
   const { host, path, scheme } = request
   const annotations = ingress.metadata?.annotations ?? {}
@@ -21,7 +22,7 @@ export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: 
   }
 }
 
-/** By the simulated location, which has what the annotations and the ConfigMap set. */
+/** Returns the response limits of the simulated location, which reflects both the annotations and the ConfigMap. */
 export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined {
   const setting = (name: string): string => argumentInForce(model, trace, name) ?? ''
   const [size, timeout] = [setting('proxy_buffer_size'), setting('proxy_read_timeout')]
@@ -29,7 +30,10 @@ export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined
   return { headerBytes: bytesOf(size), readSeconds: Number.parseInt(timeout, 10) }
 }
 
-/** By the rule of an HTTPRoute or GRPCRoute. For other controllers, only the written rule has the filters. */
+/**
+ * Returns the request that an HTTPRoute or GRPCRoute rule sends to a backend. Filters are read from the declared rule
+ * (`written`), because the resolved rule lacks them for controllers other than ingress-ts.
+ */
 export function sentByRule(rule: ResolvedRule, written: RouteRule, service: Service, request: WebRequest): SentRequest {
   const { backend } = rule.targets.find((one) => one.backend && keyOf(one.backend.service) === keyOf(service)) ?? {}
   const own = written.backendRefs?.find(({ name }) => name === service.metadata?.name)
@@ -41,14 +45,17 @@ export function sentByRule(rule: ResolvedRule, written: RouteRule, service: Serv
   }
 }
 
-/** The path and query of a request after the `path` of a URLRewrite or RequestRedirect filter. */
+/**
+ * Applies the `path` modifier of a URLRewrite or RequestRedirect filter, and returns the new path with the original
+ * query.
+ */
 export function modifiedPath(
   { matches }: ResolvedRule,
   request: WebRequest,
   { replaceFullPath, replacePrefixMatch }: Partial<NonNullable<RequestRedirect['path']>> = {},
 ): string {
   const [path = ''] = request.path.split('?')
-  // With ReplacePrefixMatch, the API allows only one match.
+  // The API allows only one match in a rule that uses ReplacePrefixMatch.
   const rest = path.slice(matches[0]?.path.length)
   const replaced = replacePrefixMatch === undefined ? path : `${replacePrefixMatch.replace(/\/$/, '')}${rest}` || '/'
   return `${replaceFullPath ?? replaced}${request.path.slice(path.length)}`

@@ -1,4 +1,5 @@
-// The hosts and paths of each Ingress: those in its controller's model, or else those that it declares.
+// Lists the hosts and paths that each Ingress serves, for the route listings. They come from the controller's model
+// where there is one, and otherwise from the Ingress's spec.
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
@@ -8,26 +9,26 @@ import type { Input } from '../input/input.ts'
 import { upstreamOf } from './ingress-by-nginx.ts'
 import { nginx, type Rule, rulesIn } from './ingress-rules.ts'
 
-/** A host and path whose requests an Ingress gets. */
+/** A host and path whose requests go to an Ingress. */
 export interface ServedPath {
   readonly ingress: Ingress
-  /** Empty for any host. */
+  /** Empty if the rule matches any host. */
   readonly host: string
   readonly path: string
-  /** The rule of the Ingress that gets them. */
+  /** The field path of the Ingress rule. */
   readonly field: string
-  /** The name of its Service; absent for another kind of backend. */
+  /** The name of the backend Service, or undefined for another kind of backend. */
   readonly service: string | undefined
-  /** It gets only some of the requests of another Ingress. */
+  /** True for a canary Ingress, which gets only some of another Ingress's requests. */
   readonly isCanary: boolean
 }
 
 type PathsOf = (ingress: Ingress) => readonly ServedPath[]
 
 /**
- * An Ingress of ingress-nginx or ingress-ts has its aliases too, and lacks the paths that an older one takes; a canary
- * has every path of the backend that it is attached to. One that is rejected keeps what it declares, since the input may
- * lack the settings under which it is accepted.
+ * Returns a function that lists the paths of an Ingress. For ingress-nginx and ingress-ts, the list includes server
+ * aliases and omits paths that an older Ingress wins. A canary gets every path of the backend that it is attached to. A
+ * rejected Ingress keeps its declared paths, because the input may lack the settings under which it is accepted.
  */
 export function servedPaths(input: Input, options: IngressOptions = {}): PathsOf {
   const readers = new Map(
@@ -59,7 +60,7 @@ function pathsInModel({ snapshot, translation: { value: model } }: Controller): 
       .map(({ route, field }) => ({ host: host === '_' ? '' : host, aliases, route, field })),
   )
   const byIngress = groupBy(places, ({ route }) => route.ingress && printRef(route.ingress))
-  // nginx only ever chooses the first alternative.
+  // nginx only ever uses the first canary of a backend.
   const byCanary = groupBy(places, ({ route }) => backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''))
   return (ingress) => {
     const rules = rulesIn([ingress])
@@ -78,12 +79,15 @@ function pathsInModel({ snapshot, translation: { value: model } }: Controller): 
         isCanary,
       })),
     )
-    // A prefix has two locations.
+    // Remove duplicates, because a Prefix path has two nginx locations.
     return [...new Map(paths.map((one) => [`${one.field} ${one.host}${one.path}`, one])).values()]
   }
 }
 
-/** The field of a location does not count the rules for hosts that another namespace owns. */
+/**
+ * Reports whether a location was generated from this rule. The location's own `field` cannot be used, because its index
+ * skips the rules for hosts that another namespace owns.
+ */
 function isRuleOf({ host, path, pathType, backend }: Rule, server: string, route: Route): boolean {
   return (
     pathType !== 'default' &&

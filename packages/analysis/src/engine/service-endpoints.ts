@@ -1,3 +1,5 @@
+// Finds the endpoints of a Service port and the Pods behind them, for `explain`, `diff` and `--probe`.
+
 import {
   contains,
   type EndpointSlice,
@@ -12,7 +14,7 @@ import { slicesOf, usableEndpoints } from '../input/slices-of.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { peerAt, type Scene } from './scene.ts'
 
-/** A ready endpoint. */
+/** An endpoint that receives connections to a Service port. */
 export interface Backend {
   readonly peer: Peer
   readonly ip: Ip
@@ -20,7 +22,7 @@ export interface Backend {
   readonly nodeName: string | undefined
 }
 
-/** Where RBAC hides the slices, they follow from the Pods. */
+/** Returns a Service's EndpointSlices. If RBAC hides them, derives them from the Pods. */
 export function slicesFor(scene: Scene, service: Service): readonly EndpointSlice[] {
   const { namespace } = service.metadata ?? {}
   if (!scene.input.isCluster || scene.knows('EndpointSlice', namespace)) return slicesOf(scene.snapshot, service)
@@ -28,7 +30,10 @@ export function slicesFor(scene: Scene, service: Service): readonly EndpointSlic
   return [...manifestSnapshot([service, ...pods]).snapshot.endpointSlices]
 }
 
-/** The endpoints that get connections to a Service port. */
+/**
+ * Returns the endpoints that receive connections to a Service port. An endpoint that may be a Pod outside the input
+ * gets a peer of kind `unseen`.
+ */
 export function endpointsOf(
   scene: Scene,
   slices: readonly EndpointSlice[],
@@ -60,7 +65,7 @@ export function endpointsOf(
   })
 }
 
-/** The count and the first few. */
+/** Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. */
 export function printBackends(backends: readonly Backend[]): string {
   const shown = backends
     .slice(0, 3)

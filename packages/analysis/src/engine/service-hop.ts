@@ -1,4 +1,5 @@
-// A connection to a Service: its port, its load balancer, kube-proxy's rules, and on to each endpoint.
+// The Service step of `explain`. It checks the port and the load balancer, simulates kube-proxy's rules, and continues
+// to each endpoint.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { isInternalBalancer, isInternalName } from '../input/access.ts'
 import { neverReady } from '../input/never-ready.ts'
@@ -13,7 +14,10 @@ import { externalAddresses, isOutsider, portOf, type Scene } from './scene.ts'
 import { type Backend, endpointsOf, printBackends, slicesFor } from './service-endpoints.ts'
 import { nodeIpOf, throughRules } from './service-rules.ts'
 
-/** From a Service to its endpoints. */
+/**
+ * Follows a connection from a Service to its endpoints. Headless Services, and clients that connect to endpoints
+ * directly, skip kube-proxy.
+ */
 export function serviceHop(scene: Scene, call: ServiceCall): Plan {
   const { service, via, from } = call
   const object = refOf(service, 'Service')
@@ -81,7 +85,8 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
     ]
   const { hop, reached, isSnat } = throughRules(scene, call, port, slices, backends)
   if (!isSnat) return [...before, hop, ...toEach(reached)]
-  // Some network plugins see the client, and others the node that forwards its connection.
+  // After SNAT, some network plugins apply policies to the client's address and others to the forwarding node's. Follow
+  // both cases.
   const node: Peer = { kind: 'address', ip: nodeIpOf(scene, call, reached), isMasquerade: true }
   return [
     ...before,
@@ -94,7 +99,7 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
   ]
 }
 
-/** A hop if the load balancer does not exist yet, or is not open to the client. */
+/** Returns a hop if the load balancer is still pending, or is internal while the client is on the internet. */
 function balancerHops(scene: Scene, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
@@ -107,10 +112,10 @@ function balancerHops(scene: Scene, { service, via, from, purpose, ip }: Service
         fix: 'connect from the private network, and ask with --from such an address',
       }),
     ]
-  // `spec.loadBalancerIP` is only a request.
+  // Ignore `spec.loadBalancerIP`, which requests an address but does not show that one was assigned.
   const { loadBalancerIP: _, ...spec } = service.spec
   if (!scene.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
-  // A controller is also reached by its host ports or node ports, as with kind.
+  // An ingress controller may still be reachable through host ports or node ports, as with kind.
   return [
     (purpose?.kind === 'entrance' ? unknown : fails)('service', {
       what: `the load balancer of ${printRef(object)} is pending: it has no address`,
@@ -121,7 +126,7 @@ function balancerHops(scene: Scene, { service, via, from, purpose, ip }: Service
   ]
 }
 
-/** A hop if a service mesh may send the client's requests elsewhere. */
+/** Returns an `unknown` hop if a service mesh may route the client's requests elsewhere. */
 function meshHops({ input }: Scene, { service, from, via }: ServiceCall): readonly Hop[] {
   const route = from.kind === 'pod' && via === 'clusterIP' ? meshRouteFor(input.objects, service) : undefined
   if (route === undefined) return []

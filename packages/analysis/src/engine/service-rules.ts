@@ -1,4 +1,5 @@
-// kube-proxy's rules for one Service: which endpoints a packet gets to, and whether its source is replaced.
+// Generates kube-proxy's rules for one Service and simulates a packet through them, for service-hop.ts. The result says
+// which endpoints the packet reaches and whether it is masqueraded.
 
 import { buildRuleset, explainPacket, simulatePacket, type Trace } from '@kubewire/iptables-gen'
 import {
@@ -24,7 +25,10 @@ import { type Backend, printBackends } from './service-endpoints.ts'
 
 const mostNodes = 20
 
-/** Traces the packet through the rules of this Service alone, on the node that it meets first. */
+/**
+ * Simulates the packet on the first node that it reaches, using the rules of this Service only. If it reaches no
+ * endpoint, `reached` lists all of them and `hop` says why.
+ */
 export function throughRules(
   scene: Scene,
   call: ServiceCall,
@@ -46,7 +50,7 @@ export function throughRules(
   const isPlaced =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(scene, call, port, slices, isPlaced ? node : undefined)
-  // A load balancer's health checks choose every node that has an endpoint.
+  // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const others =
     isBalanced && isPlaced && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
   const traces = [trace, ...[...others].slice(1, mostNodes).map((one) => traceService(scene, call, port, slices, one))]
@@ -65,7 +69,7 @@ export function throughRules(
     reached: reached.length > 0 ? reached : backends,
     isSnat,
   })
-  // An external IP is not the load balancer's.
+  // `loadBalancerSourceRanges` does not apply to external IPs.
   const isBalancer = via === 'loadBalancer' && !spec.externalIPs?.includes(call.ip?.text ?? '')
   const ranges = isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
@@ -127,7 +131,10 @@ export function throughRules(
   )
 }
 
-/** The address that replaces the client's after SNAT. */
+/**
+ * Returns a node address to use as the source after SNAT: the node port's address, or else preferably a node other than
+ * the endpoint's.
+ */
 export function nodeIpOf({ snapshot }: Scene, { via, ip }: ServiceCall, reached: readonly Backend[]): Ip | undefined {
   if (via === 'nodePort' && ip !== undefined) return ip
   const nodes = [...snapshot.nodes]

@@ -1,4 +1,5 @@
-// A connection through a TLS, TCP or UDP listener and its routes.
+// Follows a connection through a Gateway's TLS, TCP or UDP listener and its routes, for `explain`. Called from
+// gateway-hop.ts.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -12,7 +13,10 @@ import { oneOf, type Plan } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
 import type { Scene } from './scene.ts'
 
-/** The hops from a listener on; `undefined` stands for TLS listeners of which none takes the server name. */
+/**
+ * Picks the route and continues to its backends. `listener` is undefined if the port has TLS listeners but none matches
+ * the server name.
+ */
 export function throughStreamRoutes(
   scene: Scene,
   parent: Parent,
@@ -38,7 +42,7 @@ export function throughStreamRoutes(
   return andThen(listenerHops(scene, parent, listener), (): Plan => {
     const [oldest] = routes
     if (oldest === undefined) return [noRoute(scene, parent, listener, request)]
-    // Files do not say which route is the oldest.
+    // The oldest route wins, but manifest files have no `creationTimestamp`.
     const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
     const rivals = routes.map(({ ref }) => printRef(ref)).join(' and ')
     if (routes.length > 1) scene.notes.add(`${rivals} claim the same connections; the oldest gets them`)
@@ -52,7 +56,10 @@ export function throughStreamRoutes(
   })
 }
 
-/** The routes with the most specific hostname, oldest first. */
+/**
+ * Returns the listener's candidate routes, oldest first. For a TLS listener, only those with the most specific matching
+ * hostname.
+ */
 function bestRoutes({ object, routes }: ResolvedListener, serverName: string): readonly ResolvedRoute[] {
   if (object.protocol !== 'TLS') return routes
   const byName = coveringHostnames(serverName).map((name) => routes.filter(({ hostnames }) => hostnames.includes(name)))

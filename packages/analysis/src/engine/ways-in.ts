@@ -1,4 +1,6 @@
-// The ways to a Service through controllers. A way counts as closed only if that holds for every request, not just the sample.
+// Finds the network paths from outside the cluster to a Service through Ingresses and routes, for `explain` and the
+// isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
+// every request.
 import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { controllersOf } from '../input/find-controller.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
@@ -8,20 +10,20 @@ import { type Followed, type Publication, publicationsOf } from './publications.
 import type { Question } from './read-question.ts'
 import type { Scene } from './scene.ts'
 
-/** One way that a client may try. */
+/** One network path that a client could try, with its result. */
 export interface Way extends Followed {
-  /** Such as a URL. */
+  /** A label for messages, such as the URL. */
   readonly name: string
 }
 
-/** The way that gets furthest. */
+/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
 export function mostOpen<T extends Followed>(ways: readonly T[]): T | undefined {
   return (['reaches', 'partly', 'unknown', 'fails'] as const)
     .map((verdict) => ways.find(({ hops }) => verdictOf(hops) === verdict))
     .find(Boolean)
 }
 
-/** A way that is not evaluated. */
+/** Creates a path with the verdict `unknown`, for a route that is not evaluated. */
 export function doubtfulWay(what: string, object?: ObjectRef): Way {
   return {
     name: object ? printRef(object) : 'another way',
@@ -31,9 +33,10 @@ export function doubtfulWay(what: string, object?: ObjectRef): Way {
 }
 
 /**
- * A way for each rule that names the Service, and one for anything else that may send traffic to it.
+ * Returns a path for each rule that refers to the Service, and an `unknown` path for anything else that may send
+ * traffic to it.
  *
- * @param port - the name or number of one port; empty for all
+ * @param port - The name or number of one Service port, or an empty string for all ports.
  */
 export function publishedWays(
   scene: Scene,
@@ -52,6 +55,10 @@ export function publishedWays(
   return port === '' || entry !== undefined ? [...ways, ...otherWays(scene, service, rules.length > 0)] : ways
 }
 
+/**
+ * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
+ * request might reach the Service.
+ */
 function judged({ owner, service, question }: Publication, { hops, arrivals }: Followed): Way {
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const way = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
@@ -59,7 +66,8 @@ function judged({ owner, service, question }: Publication, { hops, arrivals }: F
   if (way.arrivals.length > 0 || verdict === 'unknown') return way
   const endsEarly = !hops.some((hop) => hop.stage === 'route')
   const endsBehind = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
-  // Not for want of a matching path, and not by a snippet, which may depend on the request.
+  // A failure applies to every request if a specific field causes it. An unmatched path or a snippet may depend on the
+  // request.
   const isBarred =
     cause?.object !== undefined &&
     !['', 'spec.rules'].includes(cause.field) &&
@@ -81,7 +89,7 @@ function otherWays({ input, options }: Scene, service: Service, hasRules: boolea
       .split(/[^\w.-]+/)
       .some((word) => word === ref.name || `${word}.`.startsWith(`${ref.name}.${ref.namespace}.`))
   const vendors = otherRoutes(input.objects).filter((one) => 'spec' in one && mentions([one.spec]))
-  // Such as default-backend, mirror-target, auth-url or a snippet.
+  // Annotations such as `default-backend`, `mirror-target` and `auth-url`, and snippets, can also refer to a Service.
   const annotated = [...input.snapshot.ingresses].filter(({ metadata: { namespace, annotations = {} } = {} }) =>
     Object.entries(annotations).some(
       ([key, value]) =>
