@@ -1,4 +1,4 @@
-// Over TLS on the loopback: what the webhook answers, what it refuses unread, and that it shows a renewed certificate.
+// Tests the webhook over TLS on loopback: its decisions, invalid requests, and certificate reloading.
 
 import { createHash, generateKeyPairSync } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ describe('the admission webhook', () => {
   const [snapshot, settle, warn] = [vi.fn(() => emptySnapshot), vi.fn(async () => false), vi.fn()]
   const answered: string[] = []
   let open: Awaited<ReturnType<typeof serveAdmission>>
-  /** Writes a new pair; gives the fingerprint of its certificate. */
+  /** Writes a new certificate and key, and returns the certificate's fingerprint. */
   const renew = async (): Promise<string> => {
     const pem = await createFakeCertificate(Date.UTC(2026, 0, 1))
     const [certificate = ''] = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----\n?/.exec(pem) ?? []
@@ -72,7 +72,7 @@ describe('the admission webhook', () => {
       },
     })
 
-  it('takes a good Ingress, refuses a bad one, and says for whom', async () => {
+  it('allows a valid Ingress, denies an invalid one, and echoes the request UID', async () => {
     const good = JSON.parse((await ask(review('shop.example.org'))).text) as { response: object }
     const bad = JSON.parse((await ask(review('shop example'))).text) as { response: object }
     expect(good.response).toMatchObject({ uid: 'u-1', allowed: true })
@@ -80,14 +80,14 @@ describe('the admission webhook', () => {
   })
 
   it.each([
-    ['no JSON', '{', 400],
-    ['no review', '{}', 400],
-    ['a review of nothing', '{"request":{"uid":"u"}}', 400],
-  ])('says that %s is none', async (_, body, status) => {
+    ['invalid JSON', '{', 400],
+    ['a review without a request', '{}', 400],
+    ['a request without an object', '{"request":{"uid":"u"}}', 400],
+  ])('responds 400 to %s', async (_, body, status) => {
     expect((await ask(body)).status).toBe(status)
   })
 
-  it('refuses more than 9 MiB unread', async () => {
+  it('rejects a body of more than 9 MiB', async () => {
     const outcome = ask(`{"a":"${'x'.repeat(10 * 1024 * 1024)}"}`).then(
       ({ status }) => status,
       () => 'closed',
@@ -95,12 +95,12 @@ describe('the admission webhook', () => {
     expect([413, 'closed']).toContain(await outcome)
   })
 
-  it('shows a renewed certificate to the next connection', async () => {
+  it('serves a renewed certificate to the next connection', async () => {
     const fingerprint = await renew()
     await vi.waitFor(async () => expect((await ask('{}')).fingerprint).toBe(fingerprint), 10_000)
   })
 
-  it('keeps its certificate while the key is that of another', async () => {
+  it('keeps the previous certificate while the key file does not match it', async () => {
     const { fingerprint } = await ask('{}')
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     warn.mockClear()
@@ -109,7 +109,7 @@ describe('the admission webhook', () => {
     expect((await ask('{}')).fingerprint).toBe(fingerprint)
   })
 
-  it('decides again with what was read meanwhile', async () => {
+  it('repeats the check after waiting for Secrets, and finds a conflict that appeared meanwhile', async () => {
     const asked = JSON.parse(review('shop.example.org'))
     const { object } = asked.request
     const backend = { service: { name: 'tea', port: { number: 80 } } }

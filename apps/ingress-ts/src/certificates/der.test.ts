@@ -8,7 +8,7 @@ it.each([
   [255, '0481ff'],
   [256, '04820100'],
   [65_536, '0483010000'],
-])('%i bytes get the header %s', (length, header) => {
+])('encodes an OCTET STRING of %i bytes with the header %s', (length, header) => {
   expect(octetString(Buffer.alloc(length)).toString('hex')).toBe(header + '00'.repeat(length))
 })
 

@@ -18,12 +18,12 @@ function certificate(days: number): CertificateFact {
   }
 }
 
-describe('the end of a certificate', () => {
+describe('the certificate expiry report', () => {
   it.each([
-    ['is not told while it is far', 11, 1, []],
-    ['is told ten days before', 10.5, 1, ['a certificate expires within ten days']],
+    ['logs nothing while expiry is ten or more days away', 11, 1, []],
+    ['warns once when expiry is less than ten days away', 10.5, 1, ['a certificate expires within ten days']],
     [
-      'is told again when it has come',
+      'warns again when the certificate has expired',
       10.5,
       11,
       ['a certificate expires within ten days', 'a certificate has expired'],

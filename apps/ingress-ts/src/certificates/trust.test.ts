@@ -14,17 +14,17 @@ const [pair, other] = await Promise.all([create(), create()])
 const served = btoa(pair.cert)
 
 it.each([
-  ['a self-signed certificate', { 'tls.crt': served, 'ca.crt': '' }, 'hook.svc', notAfterMs - 1, served],
-  ['its CA, if there is one', { 'tls.crt': served, 'ca.crt': 'Q0E=' }, 'hook.svc', notBeforeMs, 'Q0E='],
-  ['no expired certificate', { 'tls.crt': served }, 'hook.svc', notAfterMs, undefined],
-  ['none that has the host only as its subject', { 'tls.crt': served }, 'subject.svc', notBeforeMs, undefined],
-  ['no CA without a certificate', { 'ca.crt': served }, 'hook.svc', notBeforeMs, undefined],
-  ['no empty Secret', undefined, 'hook.svc', notBeforeMs, undefined],
-])('the API server is told to trust %s', (_, data, host, nowMs, bundle) => {
+  ['tls.crt if ca.crt is empty', { 'tls.crt': served, 'ca.crt': '' }, 'hook.svc', notAfterMs - 1, served],
+  ['ca.crt if the Secret has one', { 'tls.crt': served, 'ca.crt': 'Q0E=' }, 'hook.svc', notBeforeMs, 'Q0E='],
+  ['undefined for an expired certificate', { 'tls.crt': served }, 'hook.svc', notAfterMs, undefined],
+  ['undefined if the host appears only in the subject', { 'tls.crt': served }, 'subject.svc', notBeforeMs, undefined],
+  ['undefined for a CA without a certificate', { 'ca.crt': served }, 'hook.svc', notBeforeMs, undefined],
+  ['undefined for an empty Secret', undefined, 'hook.svc', notBeforeMs, undefined],
+])('caBundleFor returns %s', (_, data, host, nowMs, bundle) => {
   expect(caBundleFor(data, host, nowMs)).toBe(bundle)
 })
 
-it('a half-renewed pair is not served', () => {
+it('checkPair throws if the key does not match the certificate', () => {
   expect(() => checkPair(pair)).not.toThrow()
   expect(() => checkPair({ ...pair, key: other.key })).toThrow('does not match')
 })

@@ -1,4 +1,4 @@
-// The chart's Job, against a scripted API server on loopback.
+// Runs the subcommand of the Helm chart's Job against a fake API server on loopback.
 
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -42,7 +42,7 @@ async function startApi() {
 
 const run = (more) => runWebhookCertificate(`--namespace edge --secret tls ${more}`.split(' '))
 
-it('creates the Secret once, and has every webhook trust it if it is for their Service', async () => {
+it('creates the Secret once, and sets caBundle on every webhook only if the certificate matches the Service', async () => {
   const api = await startApi()
   expect([await run('--service hook'), api.patches]).toEqual([0, []])
   const { 'tls.crt': caBundle, 'tls.key': key } = api.secret.data
@@ -52,12 +52,12 @@ it('creates the Secret once, and has every webhook trust it if it is for their S
   expect(api.patches).toEqual([{ webhooks: ['a', 'b'].map((name) => ({ name, clientConfig: { caBundle } })) }])
 })
 
-it.each(['POST', 'GET', 'PATCH'])('fails if %s is denied', async (denied) => {
+it.each(['POST', 'GET', 'PATCH'])('exits with 1 if the API server forbids %s', async (denied) => {
   Object.assign(await startApi(), { denied })
   expect(await run('--service hook --webhook w')).toBe(1)
 })
 
-it('makes a certificate for the name that the API server dials, which a slow clock accepts and which needs no renewal', async () => {
+it('creates a certificate for the DNS name of the Service, backdated by an hour and valid for over 90 years', async () => {
   const api = await startApi()
   await run('--service hook')
   const { subjectAltName, validFrom, validTo } = new X509Certificate(atob(api.secret.data['tls.crt']))

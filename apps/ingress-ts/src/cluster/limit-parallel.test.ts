@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { limitParallel } from './limit-parallel.ts'
 
-describe('a bound of parallel tasks', () => {
-  it('keeps to it, in order, also when some fail', async () => {
+describe('limitParallel', () => {
+  it('runs at most 3 of 20 tasks at once, in order, even when some fail', async () => {
     const limit = limitParallel(3)
     const started: number[] = []
     let running = 0

@@ -11,6 +11,9 @@ it.each([
   ['forbidden', 422, 2, true],
   ['forbidden', 401, 9, false],
   ['forbidden', undefined, 9, false],
-])('listing %s, status %s after %d failures: missing is %s', (listing, status, earlierFailures, isMissing) => {
-  expect(countsAsMissing({ listing, status, earlierFailures })).toBe(isMissing)
-})
+])(
+  'with listing %s and HTTP status %s after %d earlier failures, countsAsMissing returns %s',
+  (listing, status, earlierFailures, isMissing) => {
+    expect(countsAsMissing({ listing, status, earlierFailures })).toBe(isMissing)
+  },
+)

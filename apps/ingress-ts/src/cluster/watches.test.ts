@@ -1,4 +1,4 @@
-// What the controller reads of the cluster, in virtual time, under roles that forbid parts of it.
+// Tests the informers and the Secret cache with fake timers, including under RBAC roles that forbid some requests.
 
 import { errorOfStatus } from '@kubewire/informer'
 import { scriptedSource } from '@kubewire/informer/testing'
@@ -24,7 +24,10 @@ async function isResolved(promise, ms) {
   return done.mock.calls.length > 0
 }
 
-/** `denied` has a status for a plural, for the `metadata` of all Secrets, or for a `get` or `list` of one. */
+/**
+ * Creates a fake cluster. `denied` maps requests to the HTTP status that they fail with. Its keys are a plural resource
+ * name, `metadata` for the watch of all Secrets, and `get` or `list` for reading one Secret.
+ */
 function createCluster(denied = {}) {
   const [sources, scopes, kinds] = [{}, {}, []]
   const of = (plural) => (sources[plural] ??= scriptedSource())
@@ -57,7 +60,7 @@ function recorded(changes$) {
   return changes
 }
 
-describe('Secrets', () => {
+describe('the Secret cache', () => {
   async function start(denied, namespace) {
     const cluster = createCluster(denied)
     cluster.of('secrets').add({ metadata: { namespace: 'shop', name: 'other' }, data: 'private' })
@@ -74,7 +77,7 @@ describe('Secrets', () => {
   }
 
   it.each([{}, { get: 403 }, { metadata: 403 }])(
-    'are followed through a renewal and a deletion with %j',
+    'follows an update and a deletion when the denied requests are %j',
     async (denied) => {
       const { cluster, secrets, read, stored } = await start(denied)
       const changes = recorded(secrets.changes$)
@@ -89,7 +92,7 @@ describe('Secrets', () => {
     },
   )
 
-  it('are read only by name, and only in the watched namespace', async () => {
+  it('reads Secrets only by name, and only in the watched namespace', async () => {
     const { cluster, secrets, read } = await start({ get: 403, metadata: 403 }, 'shop')
     secrets.collection.get('tls', 'lab')
     secrets.collection.get('', 'shop')
@@ -102,7 +105,7 @@ describe('Secrets', () => {
     })
   })
 
-  it('are unread, not missing, during an outage, and keep their last version through the next', async () => {
+  it('treats a Secret as unread, not missing, during an outage, and keeps its last version during a later one', async () => {
     const { cluster, secrets, read, stored } = await start({ get: 500 })
     expect([await read(200_000), [...secrets.unread()]]).toEqual([undefined, ['shop/tls']])
     expect(cluster.request.mock.calls.length).toBeLessThan(15)
@@ -115,7 +118,7 @@ describe('Secrets', () => {
     expect(await read(1000)).toBe('renewed')
   })
 
-  it('do not hold up the start if the role hides them', async () => {
+  it('treats a Secret as missing after three attempts if RBAC forbids every way to read it', async () => {
     const { secrets, read } = await start({ get: 403, list: 403, metadata: 403, secrets: 403 })
     const changes = recorded(secrets.changes$)
     expect([await read(), secrets.unread().size, await read(3000), secrets.unread().size]).toEqual([
@@ -127,7 +130,7 @@ describe('Secrets', () => {
     expect(changes).toEqual(['shop/tls'])
   })
 
-  it('stay in use when the role is taken away, and a deletion meanwhile is noticed', async () => {
+  it('keeps a Secret while RBAC access is revoked, and notices its deletion once access returns', async () => {
     const { cluster, read, stored } = await start()
     await read()
     Object.assign(cluster.denied, { get: 403, list: 403, metadata: 403, secrets: 403 })
@@ -142,7 +145,7 @@ describe('Secrets', () => {
   it.each([
     ['an old version', () => secret('old')],
     ['a 404', () => refuse(404)],
-  ])('are not replaced by %s that arrives late', async (_, late) => {
+  ])('does not overwrite a newer Secret with %s that arrives late', async (_, late) => {
     const { cluster, read, stored } = await start()
     cluster.request.mockImplementationOnce(() => new Promise((done) => setTimeout(done, 500)).then(late))
     await read()
@@ -150,7 +153,7 @@ describe('Secrets', () => {
     expect(await read(1000)).toBe('renewed')
   })
 
-  it('are read 16 at a time and 8 of one namespace, and are awaited for two seconds', async () => {
+  it('reads at most 16 Secrets at once and 8 per namespace, and settle waits at most two seconds', async () => {
     const { cluster, secrets } = await start()
     cluster.request.mockReturnValue(new Promise(() => {}))
     for (const [namespace, requests] of [
@@ -167,7 +170,7 @@ describe('Secrets', () => {
     expect([await settled, await secrets.settle()]).toEqual([true, false])
   })
 
-  it('are forgotten after two sweeps in a row without a reference', async () => {
+  it('drops a Secret that is unreferenced in two consecutive sweeps', async () => {
     const { cluster, secrets, read } = await start({ metadata: 403 })
     await read()
     const sizes = [false, true, false, false].map((isUsed) => secrets.sweep(() => isUsed) ?? secrets.collection.size)
@@ -176,7 +179,7 @@ describe('Secrets', () => {
   })
 })
 
-describe('the state of the cluster', () => {
+describe('the cluster state', () => {
   async function start(denied) {
     const [cluster, onIngressClasses, onError] = [createCluster(denied), vi.fn(), vi.fn()]
     cluster.kinds.push('Gateway', 'HTTPRoute', 'BackendTLSPolicy', 'TCPRoute')
@@ -189,7 +192,7 @@ describe('the state of the cluster', () => {
   }
 
   it.each(['ingresses', 'ingressclasses', 'metadata', 'discovery', 'backendtlspolicies'])(
-    'is not synced while %s fail',
+    'is not synced while requests for %s fail',
     async (name) => {
       const { cluster, state } = await start({ [name]: 500 })
       expect([await isResolved(state.synced(), 10_000), state.hasIngressClasses]).toEqual([false, true])
@@ -204,13 +207,13 @@ describe('the state of the cluster', () => {
   it.each([
     ['backendtlspolicies', false],
     ['tcproutes', true],
-  ])('is synced if %s are forbidden, and has HTTPRoutes: %s', async (name, hasRoutes) => {
+  ])('syncs although %s are forbidden (HTTPRoutes available: %s)', async (name, hasRoutes) => {
     const { cluster, state } = await start({ [name]: 403 })
     expect([await isResolved(state.synced()), state.snapshot().httpRoutes !== undefined]).toEqual([true, hasRoutes])
     expect([cluster.scopes.httproutes.namespace, cluster.scopes.metadata.namespace]).toEqual(['shop', 'shop'])
   })
 
-  it('takes up IngressClasses and CRDs that become readable later', async () => {
+  it('starts watching IngressClasses and CRDs that become readable after startup', async () => {
     const { cluster, state, onIngressClasses } = await start({ ingressclasses: 403 })
     const changes = recorded(state.changes$)
     expect([await isResolved(state.synced(), 5000), state.hasIngressClasses, onIngressClasses.mock.calls]).toEqual([
@@ -229,7 +232,7 @@ describe('the state of the cluster', () => {
   })
 
   it.each(['services', 'configMaps', 'ingressClasses', 'namespaces', 'secrets'])(
-    'announces a change of %s',
+    'emits a change for an added object in %s',
     async (kind) => {
       const { cluster, state } = await start()
       state.snapshot().secrets.get('tls', 'shop')
@@ -244,7 +247,7 @@ describe('the state of the cluster', () => {
   it.each([
     ['ingresses', ingress('shop/a', {})],
     ['httproutes', httpRoute('shop/a', [])],
-  ])('tells a new status of %s from a new spec', async (plural, object) => {
+  ])('distinguishes a status update of %s from a spec update', async (plural, object) => {
     const { cluster, state } = await start()
     const changes = recorded(state.changes$)
     for (const change of [{}, { status: {} }, { spec: { rules: [{}] } }]) {
@@ -254,7 +257,7 @@ describe('the state of the cluster', () => {
     expect(changes.map(({ previous }) => previous?.kind)).toEqual([undefined, object.kind, undefined])
   })
 
-  it('announces both Services of a slice that changes hands', async () => {
+  it('emits a change for both Services when an EndpointSlice moves between them', async () => {
     const { cluster, state } = await start()
     const changes = recorded(state.changes$)
     for (const slice of [endpointSlice('shop/a', []), endpointSlice('shop/b', [])]) {
