@@ -1,0 +1,77 @@
+// The stages that render routes into the routing table, which nginx's Lua router reads from shared memory. The table has
+// one entry for each socket, listener hostname and route hostname. A large entry is split into parts, so that a change
+// rewrites only a few of them. gateway-route-stages.ts calls it for every served route.
+
+import { groupBy } from '@kubewire/kube-model'
+import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { rulesKey } from '../../generate/routing/gateway-entry.ts'
+import { renderRoute } from '../../generate/routing/gateway-rules.ts'
+import {
+  challengeKeys,
+  type EntrySource,
+  entryOf,
+  type RouteMatches,
+  splitEntry,
+} from '../../generate/routing/gateway-table.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import type { ServedListener, ServedRoute } from './gateway-tables.ts'
+import { byRank, type RouteRank, rankOf } from './route-precedence.ts'
+import type { Settings, StageParts } from './stage-parts.ts'
+
+/** The rendered matches of one route in an entry of the routing table, with the route's precedence. */
+interface EntryRoute extends RouteMatches {
+  readonly rank: RouteRank
+}
+
+/** Adds the stages, and returns the function that renders a route and adds it to its entries. */
+export function addEntryStages({ graph, outputs, settings }: StageParts): (served: ServedRoute) => void {
+  const entryRoutes = graph.table<EntryRoute>({ onChange: (key) => entryStage.dirty.add(key) })
+  const entryParts = graph.table<EntrySource<EntryRoute>>({
+    isEqual: (a, b) => hasSameItems(a.routes, b.routes) && hasSameItems(a.classes, b.classes),
+    onChange: (key) => partStage.dirty.add(key),
+  })
+  const putEntry = (source: EntrySource<EntryRoute>): void => {
+    const routes = source.routes.toSorted((a, b) => byRank(a.rank, b.rank))
+    outputs.data.routes.put(source.key, entryOf({ ...source, routes }))
+  }
+  const entryStage = graph.stage('route-entries', (key) => {
+    if (entryRoutes.peek(key).length === 0) return
+    for (const source of splitEntry(key, entryRoutes.peek(key)))
+      if (source.part === undefined) putEntry(source)
+      else entryParts.put(source.key, source)
+  })
+  const partStage = graph.stage('route-parts', (key) => entryParts.peek(key).forEach(putEntry))
+
+  return ({ route, listeners, features }) => {
+    const { render, splitTarget: split } = settings().routingOf(settings().model)
+    const gateway = { features, denied: deniedOf(settings()) }
+    const common = { gateway, settings: render.model.settings, headers: render.headers, split }
+    // Listeners with equal TLS and policy settings share one rendering of the route.
+    for (const group of groupBy(listeners, renderingKey).values()) {
+      const { clientPairFile, clientValidation, policy } = group[0] as ServedListener
+      const validatesClients = clientValidation !== undefined
+      const rendered = renderRoute(route, { ...common, clientPairFile, validatesClients, policy })
+      const keys = group.flatMap((listener) => entryKeysOf(route, listener))
+      if (keys.length === 0) continue
+      keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
+      const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
+      outputs.putRoutes(rendered.shared, rendered.classes)
+      for (const key of keys) entryRoutes.put(key, entryRoute)
+    }
+  }
+}
+
+/** Returns the keys of the routing table entries that contain a route on one listener. */
+export function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: ServedListener): readonly string[] {
+  return hostnames.filter((name) => hostnamesIntersect(name, hostname)).map((name) => rulesKey(socket, hostname, name))
+}
+
+const deniedOf = oncePerObject(({ reader }: Settings) => reader({}).denied)
+
+function renderingKey({ clientPairFile, clientValidation, policy }: ServedListener): string {
+  return `${clientPairFile} ${clientValidation?.caFile} ${policy?.source}`
+}
+
+function hasSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
+  return a.length === b.length && a.every((item, index) => item === b[index])
+}

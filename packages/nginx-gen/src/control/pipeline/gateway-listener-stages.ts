@@ -1,0 +1,116 @@
+// The Gateway API stages that have a single cell for the whole cluster: they resolve the Gateways and their listeners,
+// assign the listeners to ports, and compute what depends on all routes of a listener. gateway-stages.ts adds them.
+
+import { printRef } from '@kubewire/kube-model'
+import { type ResolvedListener, type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
+import {
+  listenerId,
+  listenersByParent,
+  type ParentListener,
+  resolveParents,
+  routeScope,
+  withAncestors,
+} from '@kubewire/kube-model/internal/gateway'
+import { gatewayFaults, ownerOf } from '../../generate/routing/gateway-problems.ts'
+import { closedListeners } from '../../generate/routing/gateway-table.ts'
+import { listenerClaimants, servesOthers } from '../../read/claims/gateway-claims.ts'
+import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
+import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
+import { Resources, resolveOptions, servesGateways, withGatewayParts } from '../../read/translate/gateway.ts'
+import { gatewayPorts } from '../../read/translate/gateway-ports.ts'
+import { gatewayPassthrough, gatewayStreams } from '../../read/translate/gateway-streams.ts'
+import type { Stage } from '../graph/graph.ts'
+import { diagnoseStreamRoutes } from './diagnostics.ts'
+import { emptyResolution, type GatewayStageParts, type GatewayTables, reportErrors } from './gateway-tables.ts'
+import { byPrecedence } from './route-precedence.ts'
+
+/** Adds the stages and returns them. */
+export function addListenerStages(parts: GatewayStageParts): readonly Stage[] {
+  const { graph } = parts
+  return [
+    graph.stage('gateway-scope', () => putScope(parts)),
+    graph.stage('gateway-parents', () => putParents(parts)),
+    graph.stage('gateway-ports', () => putPorts(parts)),
+    graph.stage('backend-policies', () => putPolicies(parts)),
+    graph.stage('stream-routes', () => putStreams(parts)),
+  ]
+}
+
+function putScope({ settings, tables }: GatewayStageParts): void {
+  const { context, reader, snapshot } = settings()
+  if (servesGateways(context)) tables.scopes.put('', routeScope(snapshot, resolveOptions(context, reader, new Map())))
+}
+
+/** Lists the listeners that routes may attach to, and records the host names that those on the shared address claim. */
+function putParents({ outputs, settings, tables }: GatewayStageParts): void {
+  const scope = tables.scopes.get('')
+  const gateways = scope ? resolveParents(scope).gateways : []
+  for (const [key, listeners] of listenersByParent(gateways)) tables.parents.put(key, listeners)
+  for (const gateway of gateways) {
+    if (!sharesAddress(settings().model.options.gateway as GatewayOptions, gateway.object)) continue
+    tables.sharedGateways.put(printRef(gateway.ref), { servesOthers: servesOthers(gateway.object) })
+    for (const claimant of listenerClaimants(gateway)) outputs.gatewayClaimants.put(printRef(claimant.ref), claimant)
+  }
+}
+
+/** Assigns the listeners to nginx's ports, without those whose hostname belongs to another object. */
+function putPorts(parts: GatewayStageParts): void {
+  const { outputs, settings, tables } = parts
+  const { context, model, reader } = settings()
+  const scope = tables.scopes.get('')
+  if (scope === undefined || model.options.gateway === undefined) return
+  const resolved = resolveParents({ ...scope, taken: (id) => outputs.takenListeners.all(id) })
+  const resolution = { ...emptyResolution, ...resolved }
+  const resources = new Resources(context, reader, model)
+  const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
+  const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
+  const withGateway = withGatewayParts(model, gateway, { ...resources, backends: [] })
+  tables.gateways.put('', gateway)
+  outputs.putResources(withGateway)
+  reportErrors(parts, gatewayFaults(withGateway))
+  for (const listener of closedListeners(gateway)) tables.closedSockets.put(listenerId(listener), listener.socket)
+  putServedListeners(tables, gateway)
+}
+
+function putServedListeners(tables: GatewayTables, { resolution, ports }: GatewayModel): void {
+  const listeners = [...listenersByParent(resolution.gateways).values()].flat()
+  const byId = new Map(listeners.map((listener) => [listener.id, listener]))
+  for (const port of ports)
+    for (const listener of port.listeners) {
+      tables.servedListeners.put(listenerId(listener), {
+        ...(byId.get(listenerId(listener)) as ParentListener),
+        socket: socketName(port),
+        isShared: port.localPort === undefined,
+        clientPairFile: port.clientPairFile,
+        policy: port.policy,
+        clientValidation: port.clientValidation,
+      })
+      tables.hostnames.put(listener.hostname, true)
+    }
+}
+
+/** Computes the status of each BackendTLSPolicy, which lists the Gateways whose routes use its Service. */
+function putPolicies(parts: GatewayStageParts): void {
+  const { tables } = parts
+  const [scope, gateway] = [tables.scopes.get(''), tables.gateways.get('')]
+  if (scope === undefined || gateway === undefined) return
+  const refs = gateway.resolution.gateways.map(({ ref }) => ref)
+  const policies = withAncestors(scope.policies, refs, (service) => tables.policyUsers.all(service))
+  tables.policies.put('', policies)
+  reportErrors(parts, resolutionFaults({ ...emptyResolution, policies }))
+}
+
+/** Translates all TLS, TCP and UDP routes. An Ingress keeps a host name that a TLSRoute also lists. */
+function putStreams({ outputs, settings, tables }: GatewayStageParts): void {
+  const { slicesOf } = settings()
+  const gateways = tables.gateways.get('')?.resolution.gateways
+  if (gateways === undefined) return
+  const routesOf = (listener: ResolvedListener): readonly ResolvedRoute[] =>
+    tables.listenerRoutes.all(listenerId(listener)).toSorted(byPrecedence)
+  const isIngressHost = (name: string): boolean => ownerOf(outputs.hosts, name) !== undefined
+  const streams = gatewayStreams(gateways, settings(), slicesOf, routesOf)
+  const passthrough = gatewayPassthrough(gateways, settings(), slicesOf, routesOf, isIngressHost)
+  tables.streams.put('', streams)
+  tables.passthrough.put('', passthrough)
+  outputs.putDiagnostics([...streams, ...passthrough].flatMap(diagnoseStreamRoutes))
+}

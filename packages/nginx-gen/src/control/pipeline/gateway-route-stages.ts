@@ -1,0 +1,182 @@
+// The Gateway API stages that have one cell for each route, keyed by `KIND namespace/name`. `routes` attaches the route
+// to its listeners and claims its host names. `served-routes` runs when the owners of all host names are known, and
+// hands the route to the stages of the status and of the routing table. gateway-stages.ts adds them.
+
+import { printRef } from '@kubewire/kube-model'
+import {
+  type GatewayRoute,
+  gatewayKinds,
+  type ResolvedRoute,
+  routeServices,
+  wellFormed,
+} from '@kubewire/kube-model/gateway'
+import {
+  type AttachedRoute,
+  type ParentListener,
+  resolveRoute,
+  type routeKinds,
+  takenListeners,
+  withLostHosts,
+} from '@kubewire/kube-model/internal/gateway'
+import { withConflicts, withShadowedHost } from '../../generate/routing/gateway-problems.ts'
+import { closedEntries } from '../../generate/routing/gateway-table.ts'
+import { namesOfRoute } from '../../generate/routing/listed-names.ts'
+import { attachmentKeys, withChallenges } from '../../generate/routing/solver-routes.ts'
+import { routeClaimant } from '../../read/claims/gateway-claims.ts'
+import { type RestrictedRoute, routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
+import { type GatewayModel, regexesOf } from '../../read/model/gateway.ts'
+import { type Extensions, Resources, resolveOptions } from '../../read/translate/gateway.ts'
+import type { Stage } from '../graph/graph.ts'
+import { objectOf } from '../graph/inputs.ts'
+import { addEntryStages, entryKeysOf } from './gateway-entry-stages.ts'
+import { addStatusStage } from './gateway-status-stage.ts'
+import type { GatewayStageParts, ServedListener, ServedRoute } from './gateway-tables.ts'
+import { listingOf } from './ingress-stages.ts'
+
+/** A route with the listeners that it attaches to and the ExtensionRef filters that it uses. */
+interface RouteWithListeners extends AttachedRoute {
+  readonly extensions: Extensions
+}
+
+/** The inputs of the stages that follow `served-routes`. */
+interface RouteConsumers {
+  readonly putStatus: (key: string, served: ServedRoute) => void
+  readonly putEntries: (served: ServedRoute) => void
+}
+
+/** Adds the stages, and returns the first, whose cells the pipeline marks dirty when a route changes. */
+export function addRouteStages(parts: GatewayStageParts): Stage {
+  const { graph } = parts
+  const consumers = { putStatus: addStatusStage(parts), putEntries: addEntryStages(parts) }
+  const attachedRoutes = graph.table<RouteWithListeners>({ onChange: (key) => servedStage.dirty.add(key) })
+  const servedStage = graph.stage('served-routes', (key) => {
+    const [attached] = attachedRoutes.peek(key)
+    if (attached !== undefined) serveRoute(parts, consumers, key, attached)
+  })
+  return graph.stage('routes', (key) => {
+    const attached = attachRoute(parts, key)
+    if (attached !== undefined) attachedRoutes.put(key, attached)
+  })
+}
+
+/** Resolves a route against its parents, and records its claims. Returns undefined if it is deleted or not watched. */
+function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
+  const { view, outputs, settings, tables } = parts
+  const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
+  const [object] = wellFormed<GatewayRoute>(kind, [objectOf(view.snapshot()[gatewayKinds[kind]], name) ?? []].flat())
+  const scope = object && tables.scopes.get('')
+  if (!object || !scope || scope.options.watches?.(object.metadata?.namespace ?? '') === false) return undefined
+  const extensions: Extensions = new Map()
+  const options = resolveOptions(settings().context, settings().reader, extensions)
+  const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.parents.get(parent))
+  claimHostnames(parts, key, attached)
+  for (const listener of takenListeners(attached)) outputs.takenListeners.put(listener.id, listener)
+  for (const pattern of regexesOf(attached.route.rules)) outputs.patterns.put(pattern, {})
+  for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
+    for (const { gateway } of attached.listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
+  return { ...attached, extensions }
+}
+
+/** On the shared address, a route competes for its host names with Ingresses and with other namespaces. */
+function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, attached: AttachedRoute): void {
+  const sharedListeners = attached.listeners.flatMap((listener) => {
+    const gateway = tables.sharedGateways.get(printRef(listener.gateway))
+    return gateway === undefined ? [] : { ...listener, ...gateway }
+  })
+  if (sharedListeners.length === 0) return
+  const claimant = routeClaimant(attached.route, sharedListeners)
+  outputs.gatewayClaimants.put(key, claimant)
+  for (const attachment of attachmentKeys(claimant)) tables.crossNamespaceAttachments.put(attachment, true)
+}
+
+/** Removes the host names that a route may not use, completes its status, and publishes what nginx needs to serve it. */
+function serveRoute(
+  parts: GatewayStageParts,
+  consumers: RouteConsumers,
+  key: string,
+  attached: RouteWithListeners,
+): void {
+  const { outputs, settings, tables } = parts
+  const { context, model, reader } = settings()
+  const listeners = attached.listeners.flatMap(({ id }) => tables.servedListeners.get(id) ?? [])
+  const route = withAllowedHosts(parts, attached.route, listeners)
+  for (const challenge of route.challenges ?? []) tables.challenges.put(`${challenge.host}${challenge.path}`, challenge)
+  const resources = new Resources(context, reader, model)
+  if (listeners.length > 0) resources.addRoute(route, attached.extensions)
+  const { features } = resources
+  consumers.putStatus(key, { route: withConditions(parts, attached, listeners, features), listeners, features })
+  for (const listener of attached.listeners) {
+    tables.listenerRoutes.put(listener.id, route)
+    putClosedHosts(parts, route, listener)
+  }
+  if (listeners.length === 0) return
+  const served = { route, listeners, features }
+  putRouteResources(parts, key, served, resources)
+  const layout = parts.layout.get('')
+  // Without a routing table, the `frame` stage renders the route into nginx.conf.
+  if (layout?.isWhole !== false) return
+  consumers.putEntries(served)
+  for (const { hostname, isShared } of listeners)
+    if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), listingOf(layout))
+}
+
+/** Removes the host names that other namespaces own, but keeps the ACME challenges that the route may answer there. */
+function withAllowedHosts(
+  { outputs, tables }: GatewayStageParts,
+  route: ResolvedRoute,
+  listeners: readonly ServedListener[],
+): RestrictedRoute {
+  const rejected = outputs.rejectedClaims.get(printRef(route.ref)) ?? []
+  const own = withForeignHosts(routeWithout(route, rejected), (namespace) => outputs.foreignHosts.get(namespace))
+  return withChallenges(own, {
+    hosts: outputs.hosts,
+    isAttached: (attachment) => tables.crossNamespaceAttachments.get(attachment) !== undefined,
+    listeners: () => listeners.filter(({ socket }) => socket === 'http').map(({ hostname }) => hostname),
+  })
+}
+
+/** Adds the conditions for host names that the route has lost, and for settings that conflict with its listeners. */
+function withConditions(
+  parts: GatewayStageParts,
+  attached: AttachedRoute,
+  listeners: readonly ServedListener[],
+  features: GatewayModel['features'],
+): ResolvedRoute {
+  const { outputs, settings, tables } = parts
+  const tlsListeners = attached.listeners.filter(
+    ({ object, gateway }) => object.protocol === 'TLS' && tables.sharedGateways.get(printRef(gateway)),
+  )
+  const route = withShadowedHost(
+    withAllowedHosts(parts, withLostHosts(attached.route, listeners), listeners),
+    [...listeners.filter(({ isShared }) => isShared), ...tlsListeners],
+    outputs.hosts,
+  )
+  return withConflicts(route, listeners, features, settings().model.settings)
+}
+
+/** If the listener is invalid, makes the route's hosts answer 503 on its socket. */
+function putClosedHosts(parts: GatewayStageParts, route: RestrictedRoute, { id, hostname }: ParentListener): void {
+  const socket = parts.tables.closedSockets.get(id)
+  const layout = socket === undefined ? undefined : parts.layout.get('')
+  if (socket === undefined || layout?.isWhole !== false) return
+  parts.outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
+  parts.outputs.putTableNames(namesOfRoute(route.hostnames, hostname), listingOf(layout))
+}
+
+/** Publishes the backends, files, filter values and hostnames of a route, and its access checks on each listener. */
+function putRouteResources(
+  { outputs, tables }: GatewayStageParts,
+  key: string,
+  { route, listeners, features }: ServedRoute,
+  resources: Resources,
+): void {
+  for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })
+  for (const file of resources.files) outputs.files.put(file.name, file)
+  for (const [name, values] of Object.entries(features)) if (name !== '') tables.features.put(name, values)
+  for (const name of route.hostnames) tables.hostnames.put(name, true)
+  for (const listener of listeners) {
+    const { socket, policy, clientValidation } = listener
+    for (const entryKey of entryKeysOf(route, listener))
+      outputs.attachments.put(`${entryKey} ${key}`, { route, features, socket, policy, clientValidation, entryKey })
+  }
+}

@@ -1,0 +1,39 @@
+// Publishes the status of each route. That of a GRPCRoute needs a stage of its own, `grpc-ties`, because it depends on
+// the HTTPRoutes with the same hostname. gateway-route-stages.ts calls it for every route.
+
+import { type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
+import { contendersOf, withLostTies } from '../../generate/routing/grpc-ties.ts'
+import { emptyResolution, type GatewayStageParts, reportErrors, type ServedRoute } from './gateway-tables.ts'
+import { byPrecedence } from './route-precedence.ts'
+
+/** Adds the stage, and returns the function that takes a route with its other conditions. */
+export function addStatusStage(parts: GatewayStageParts): (key: string, served: ServedRoute) => void {
+  const { graph, tables } = parts
+  const grpcRoutes = graph.table<ServedRoute>({ onChange: (key) => tieStage.dirty.add(key) })
+  const httpRoutesByHostname = graph.table<ServedRoute>()
+  const publish = (key: string, route: ResolvedRoute): void => {
+    tables.routes.put(key, route)
+    reportErrors(parts, resolutionFaults({ ...emptyResolution, routes: [route] }))
+  }
+  // Adds a condition to a GRPCRoute if an HTTPRoute takes precedence for some of its calls.
+  const tieStage = graph.stage('grpc-ties', (key) => {
+    const [served] = grpcRoutes.peek(key)
+    if (served === undefined) return
+    const listeners = served.listeners.map(({ id, ref, hostname }) => {
+      const contenders = (name: string): ReturnType<typeof contendersOf> =>
+        httpRoutesByHostname
+          .all(name)
+          .filter(({ listeners }) => listeners.some((listener) => listener.id === id))
+          .sort((a, b) => byPrecedence(a.route, b.route))
+          .flatMap(({ route, features }) => contendersOf(route, features))
+      return { ref, hostname, contenders }
+    })
+    publish(key, withLostTies(served.route, listeners))
+  })
+  return (key, served) => {
+    const { route } = served
+    if (route.ref.kind === 'GRPCRoute') grpcRoutes.put(key, served)
+    else publish(key, route)
+    if (route.ref.kind === 'HTTPRoute') for (const name of route.hostnames) httpRoutesByHostname.put(name, served)
+  }
+}

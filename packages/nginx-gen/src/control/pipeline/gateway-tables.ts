@@ -1,0 +1,106 @@
+// The tables that the Gateway API stages share. gateway-stages.ts creates them and passes them to each group of stages.
+// ../graph/graph.ts explains stages, cells and tables. A table with a single value stores it under the key ''.
+
+import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
+import type { GatewayResolution, ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
+import type { ParentListener, RouteScope } from '@kubewire/kube-model/internal/gateway'
+import { gatewayProblem } from '../../generate/routing/gateway-problems.ts'
+import type {
+  Challenge,
+  GatewayModel,
+  GatewayPassthrough,
+  GatewayPolicy,
+  GatewayPort,
+  GatewayStream,
+} from '../../read/model/gateway.ts'
+import type { FeatureValues } from '../../read/model/location.ts'
+import type { Graph, Table } from '../graph/graph.ts'
+import type { Layout } from './ingress-stages.ts'
+import type { StageParts } from './stage-parts.ts'
+
+/** A listener that nginx serves, with the settings of its port. */
+export interface ServedListener extends ParentListener {
+  readonly socket: string
+  /** Whether the listener is on the address of the Ingresses, and not on a Service of its own Gateway. */
+  readonly isShared: boolean
+  readonly clientPairFile: string | undefined
+  readonly policy: GatewayPolicy | undefined
+  readonly clientValidation: GatewayPort['clientValidation']
+}
+
+/** A route with the listeners that serve it and the values of its ExtensionRef filters. */
+export interface ServedRoute {
+  readonly route: ResolvedRoute
+  readonly listeners: readonly ServedListener[]
+  readonly features: GatewayModel['features']
+}
+
+export interface GatewayTables {
+  /** The options and indexes for resolving routes. Empty if Gateway API is not served. */
+  readonly scopes: Table<RouteScope>
+  /** The listeners of each Gateway or ListenerSet. */
+  readonly parents: Table<readonly ParentListener[]>
+  /** The Gateways that share the address of the Ingresses. */
+  readonly sharedGateways: Table<{ readonly servesOthers: boolean }>
+  /** The Gateways and their ports, without routes. */
+  readonly gateways: Table<GatewayModel>
+  /** The listeners that nginx serves, by `listenerId`. */
+  readonly servedListeners: Table<ServedListener>
+  /** The socket of each invalid listener on the shared address. The hosts of its routes answer 503. */
+  readonly closedSockets: Table<string>
+  /** The routes of each listener, by `listenerId`. */
+  readonly listenerRoutes: Table<ResolvedRoute>
+  /** The `attachmentKeys` of routes that attach to a parent in another namespace. */
+  readonly crossNamespaceAttachments: Table<true>
+  /** The routes, with all their status conditions. */
+  readonly routes: Table<ResolvedRoute>
+  /** The parsed values of the ExtensionRef filters of served routes, by `extensionKey`. */
+  readonly features: Table<FeatureValues>
+  /** The set of hostnames that listeners and routes use. */
+  readonly hostnames: Table<true>
+  /** The ACME HTTP-01 challenges that routes answer on the hosts of Ingresses. */
+  readonly challenges: Table<Challenge>
+  /** For each Service, the Gateways whose routes use it, for the status of BackendTLSPolicies. */
+  readonly policyUsers: Table<ObjectRef>
+  /** The BackendTLSPolicies with their status. */
+  readonly policies: Table<GatewayResolution['policies']>
+  /** The ports of TLS, TCP and UDP routes that the TCP/UDP nginx serves. */
+  readonly streams: Table<readonly GatewayStream[]>
+  /** The hosts of TLSRoutes on the shared HTTPS port. */
+  readonly passthrough: Table<readonly GatewayPassthrough[]>
+}
+
+/** The dependencies of the functions that add Gateway API stages. */
+export interface GatewayStageParts extends StageParts {
+  readonly tables: GatewayTables
+  readonly layout: Table<Layout>
+}
+
+export const emptyResolution: GatewayResolution = { classes: [], gateways: [], routes: [], policies: [] }
+
+export function createGatewayTables(graph: Graph): GatewayTables {
+  const comparedByValue = <V>(): Table<V> => graph.table<V>({ isEqual: deepEqual })
+  return {
+    scopes: graph.table(),
+    parents: comparedByValue(),
+    sharedGateways: comparedByValue(),
+    gateways: graph.table({ hasJournal: true }),
+    servedListeners: comparedByValue(),
+    closedSockets: graph.table(),
+    listenerRoutes: graph.table(),
+    crossNamespaceAttachments: graph.table(),
+    routes: graph.table({ hasJournal: true }),
+    features: graph.table(),
+    hostnames: graph.table(),
+    challenges: comparedByValue(),
+    policyUsers: comparedByValue(),
+    policies: graph.table({ hasJournal: true }),
+    streams: comparedByValue(),
+    passthrough: comparedByValue(),
+  }
+}
+
+/** Publishes the errors of Gateway API objects as problems of the running cell. */
+export function reportErrors({ outputs, settings }: StageParts, errors: ReturnType<typeof resolutionFaults>): void {
+  outputs.putProblems(errors.map((error) => gatewayProblem(error, settings().model.options.gateway)))
+}
