@@ -26,7 +26,7 @@ function clusterOf() {
   return { cluster, sources }
 }
 
-describe('a factory of informers', () => {
+describe('an informer factory', () => {
   it('gives the same informer for the same resource and scope', () => {
     const { cluster, sources } = clusterOf()
     const factory = createInformerFactory(cluster)
@@ -42,7 +42,7 @@ describe('a factory of informers', () => {
     ])
   })
 
-  it('merges the indexers of all callers and refuses two functions of one name', async () => {
+  it('merges the indexers of all callers, and throws for two functions under one name', async () => {
     const { cluster } = clusterOf()
     const factory = createInformerFactory(cluster, { clock: fakeClock() })
     const name = (service: Service) => service.metadata?.name
@@ -56,7 +56,7 @@ describe('a factory of informers', () => {
     await factory.close()
   })
 
-  it('starts what was handed out since, syncs and closes all', async () => {
+  it('starts informers created since the last start(), and syncs and closes all of them', async () => {
     const { cluster, sources } = clusterOf()
     const clock = fakeClock()
     const factory = createInformerFactory(cluster, { clock })
@@ -72,7 +72,7 @@ describe('a factory of informers', () => {
     expect([sources.map(({ source }) => source.openWatches), clock.sleepers]).toEqual([[0, 0], 0])
   })
 
-  it('tells the errors of all informers', async () => {
+  it('emits the errors of all its informers', async () => {
     const { cluster, sources } = clusterOf()
     const factory = createInformerFactory(cluster, { clock: fakeClock() })
     const codes: string[] = []
@@ -86,7 +86,7 @@ describe('a factory of informers', () => {
     await factory.close()
   })
 
-  it('does not hand out again what was closed on its own', async () => {
+  it('creates a new informer if the shared one was closed', async () => {
     const { cluster } = clusterOf()
     const factory = createInformerFactory(cluster, { clock: fakeClock() })
     const first = factory.informer(Services)

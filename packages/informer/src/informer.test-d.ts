@@ -1,4 +1,4 @@
-// What the compiler must infer and refuse for users of the public API. Compiled with the tests, never run.
+// Type tests: what the compiler must infer and reject for users of the public API. This file is compiled but never run.
 
 import type { KubeObject, Pod } from '@kubewire/kube-model'
 import type { Cluster, Informer, InformerEvent, Resource } from './index.ts'
@@ -10,14 +10,14 @@ const proven = <Claim extends true>(): Claim | undefined => undefined
 
 declare const cluster: Cluster
 
-// The projection's type is the resource's.
+// A transformed resource has the return type of its transform.
 const Slim = transformed(Pods, ({ metadata, status }) => ({
   metadata: { name: metadata?.name ?? '' },
   ip: status?.podIP ?? '',
 }))
 proven<Equal<typeof Slim, Resource<{ metadata: { name: string }; ip: string }>>>()
 
-// Index names are inferred, and only they can be asked for.
+// Index names are inferred, and other names are rejected.
 const pods = createInformer(cluster.source(Slim), { indexers: { ip: (pod) => pod.ip } })
 const found: readonly { readonly ip: string }[] = pods.store.byIndex('ip', '192.0.2.1')
 // @ts-expect-error there is no index of this name
@@ -26,7 +26,7 @@ const more = pods.addIndexers({ name: (pod) => pod.metadata.name })
 more.store.byIndex('name', 'fig')
 more.store.byIndex('ip', '192.0.2.1')
 
-// An informer without indexes has none to ask.
+// An informer without indexers accepts no index name.
 const services = createInformerFactory(cluster).informer(Services)
 // @ts-expect-error no index at all
 services.store.byIndex('name', 'tea')

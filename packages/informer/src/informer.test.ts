@@ -16,7 +16,7 @@ function orchard(objects: readonly KubeObject[] = [fig]) {
 }
 
 describe('an informer', () => {
-  it('lists where it was after the server forgot its version, and is never empty in between', async () => {
+  it('relists at its last resourceVersion after a 410, and keeps its objects', async () => {
     const { clock, source, informer } = orchard()
     await informer.start().synced()
     await settle()
@@ -30,7 +30,7 @@ describe('an informer', () => {
     expect(source.openWatches).toBe(0)
   })
 
-  it('tells changes after the store has them', async () => {
+  it('emits each change after the store has been updated', async () => {
     const { source, informer } = orchard()
     const seen: string[] = []
     informer.events$.subscribe((event) => seen.push(`${event.type} ${event.key} ${informer.store.size}`))
@@ -49,7 +49,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('a late subscriber gets each object once, also in the middle of a batch', async () => {
+  it('emits each object once to a subscriber that joins in the middle of a batch', async () => {
     const { source, informer } = orchard([fig, pear])
     const late: string[] = []
     informer.changes$.pipe(take(1)).subscribe(() => {
@@ -63,7 +63,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('marks what the first list brought, and what was there at subscription', async () => {
+  it('sets isInInitialList for the first list and for objects stored before the subscription', async () => {
     const { source, informer } = orchard()
     const initial: boolean[] = []
     informer.events$.subscribe((event) => event.type === 'added' && initial.push(event.isInInitialList))
@@ -76,7 +76,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('one of two subscribers leaving does not end the watch', async () => {
+  it('keeps watching when one of two subscribers unsubscribes', async () => {
     const { source, informer } = orchard()
     const seen: string[] = []
     informer.changes$.subscribe().unsubscribe()
@@ -89,7 +89,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('a subscriber that leaves in the middle of a batch hears no more of it', async () => {
+  it('stops emitting to a subscriber that unsubscribes in the middle of a batch', async () => {
     const { informer } = orchard([fig, pear])
     const seen: string[] = []
     const subscription = informer.changes$.subscribe((event) => {
@@ -101,7 +101,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('tells its status: phase, progress, failures, and the last error', async () => {
+  it('reports its phase, sync state, failure count and last error on status$', async () => {
     const { clock, source, informer } = orchard()
     const seen: string[] = []
     informer.status$.subscribe(({ phase, hasSynced, consecutiveFailures, lastError }) =>
@@ -124,7 +124,7 @@ describe('an informer', () => {
     ])
   })
 
-  it('says when it last heard from the server', async () => {
+  it('reports the time and resourceVersion of the last watch event on status$', async () => {
     const { clock, source, informer } = orchard()
     let last: InformerStatus | undefined
     informer.status$.subscribe((status) => {
@@ -138,7 +138,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('tells errors with the delay before the next attempt', async () => {
+  it('emits errors with the delay until the next attempt', async () => {
     const { clock, source, informer } = orchard()
     const errors: (string | number | undefined)[][] = []
     informer.errors$.subscribe(({ code, step, retryInMs }) => errors.push([code, step, retryInMs]))
@@ -150,7 +150,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('an index function that throws is told once per object and version', async () => {
+  it('reports a throwing index function once per object and version', async () => {
     const clock = fakeClock()
     const source = scriptedSource<KubeObject>([fig])
     const told: string[] = []
@@ -181,7 +181,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('repeats every object at the resync period, without a request', async () => {
+  it('emits every object as updated at the resync period, without a request', async () => {
     const clock = fakeClock()
     const source = scriptedSource<KubeObject>([fig])
     const informer = createInformer(source, { clock, random: () => 0, resyncPeriodMs: 10_000 })
@@ -198,7 +198,7 @@ describe('an informer', () => {
     expect(clock.sleepers).toBe(0)
   })
 
-  it('indexes what is there when an index is added to a running informer', async () => {
+  it('indexes the stored objects when an index is added while it runs', async () => {
     const { informer } = orchard([fig, pear])
     await informer.start().synced()
     const indexed = informer.addIndexers({ uid: (object) => object.metadata?.uid })
@@ -207,7 +207,7 @@ describe('an informer', () => {
     await informer.close()
   })
 
-  it('synced rejects when it is aborted, and when the informer is closed before', async () => {
+  it('rejects synced() if the signal aborts or the informer is closed first', async () => {
     const { source, informer } = orchard()
     source.stall('list')
     informer.start()
@@ -218,12 +218,12 @@ describe('an informer', () => {
     await expect(aborted).rejects.toThrow('enough')
     await informer.close()
     await expect(closed).rejects.toThrow('closed before it had synced')
-    // Whoever asks later is told the same.
+    // A later call rejects with the same error.
     await expect(informer.synced()).rejects.toThrow('closed before it had synced')
     await expect(informer.synced({ signal: AbortSignal.abort(new Error('late')) })).rejects.toThrow()
   })
 
-  it('an abort of the start signal closes it; closing twice and starting again do nothing', async () => {
+  it('closes when the signal of start() aborts, and ignores further close() and start() calls', async () => {
     const { clock, source, informer } = orchard()
     const abort = new AbortController()
     let isComplete = false
@@ -240,7 +240,7 @@ describe('an informer', () => {
     expect([isComplete, clock.sleepers, source.openWatches, informer.store.size]).toEqual([true, 0, 0, 1])
   })
 
-  it('a signal that is aborted already starts nothing', async () => {
+  it('sends no request if the signal of start() is already aborted', async () => {
     const { source, informer } = orchard()
     informer.start({ signal: AbortSignal.abort() })
     await settle()

@@ -1,4 +1,4 @@
-// What an operator relies on besides the watch.
+// Tests the helpers that operators use besides the informer.
 
 import { afterEach, expect, it, vi } from 'vitest'
 import { errorOfStatus } from './api/watch-error.ts'
@@ -13,15 +13,20 @@ const owned = (reference) => ({ metadata: { name: 'x', namespace: 'shop', ownerR
 const reference = { apiVersion: 'example.org/v2', kind: 'Tea', name: 'green', controller: true }
 
 it.each([
-  ['its controller, in any version', reference, Teas, 'shop/green'],
-  ['a cluster-scoped controller', reference, { ...Teas, isNamespaced: false }, 'green'],
-  ['no owner that is not the controller', { ...reference, controller: false }, Teas, undefined],
-  ['no kind of another group', { ...reference, apiVersion: 'v1' }, Teas, undefined],
-])('an owned object maps to %s', (_, given, resource, key) => {
+  ['its controller in any API version', reference, Teas, 'shop/green'],
+  [
+    'a key without a namespace if the controller is cluster-scoped',
+    reference,
+    { ...Teas, isNamespaced: false },
+    'green',
+  ],
+  ['undefined if the owner is not its controller', { ...reference, controller: false }, Teas, undefined],
+  ['undefined if the controller is in another API group', { ...reference, apiVersion: 'v1' }, Teas, undefined],
+])('ownerKeyOf maps an object to %s', (_, given, resource, key) => {
   expect(ownerKeyOf(owned(given), resource)).toBe(key)
 })
 
-it('a 409 is a conflict, and the same request cannot succeed', () => {
+it('a 409 is recognized by isConflict and is not retryable', () => {
   const error = errorOfStatus({ code: 409, reason: 'AlreadyExists' }, 'request', 'POST teas')
   expect(error).toMatchObject({ code: 'INF_CONFLICT', isRetryable: false })
   expect([error, { code: 409 }, { code: 404 }, null].map(isConflict)).toEqual([true, true, false, false])
@@ -37,7 +42,7 @@ it("a worker's exception is logged if there is no onError", async () => {
   expect(log.mock.calls[0]).toEqual(expect.arrayContaining(['shop/green', bug]))
 })
 
-it("a failed synced() carries the server's error and the name of the reason", async () => {
+it("an aborted synced() rejects with the server's last error and the name of the abort reason", async () => {
   const refuse = () => Promise.reject(errorOfStatus({ code: 403, message: 'teas is forbidden' }, 'list', 'list teas'))
   const informer = createInformer({ list: refuse, watch: refuse })
   const stop = new AbortController()
@@ -54,7 +59,7 @@ it("a failed synced() carries the server's error and the name of the reason", as
 it.each([
   [EndpointSlices, { kind: 'EndpointSlice', apiVersion: 'discovery.k8s.io/v1' }],
   [Teas, { kind: 'Tea', apiVersion: 'example.org/v1', ports: null }],
-])('listed objects have a kind, and only custom ones keep nulls', async (resource, expected) => {
+])('listed objects get a kind and apiVersion, and only custom resources keep nulls', async (resource, expected) => {
   async function* body() {
     yield Buffer.from('{"kind":"List","items":[{"metadata":{"name":"a"},"ports":null}]}')
   }

@@ -14,7 +14,7 @@ describe('resource versions', () => {
     ['07', '8', undefined, 'a leading zero makes it no version'],
     ['7a', '8', undefined, 'letters make it no version'],
     [undefined, '8', undefined, 'a missing version compares with nothing'],
-  ])('%s and %s: %s, %#: %s', (a, b, order) => {
+  ])('compareVersions(%s, %s) has the sign %s (row %#: %s)', (a, b, order) => {
     const compared = compareVersions(a, b)
     expect(compared === undefined ? undefined : Math.sign(compared)).toBe(order)
   })
@@ -26,9 +26,9 @@ describe('resource versions', () => {
     ['7', '', '7', 'an empty version changes nothing'],
     ['7', undefined, '7', 'a missing version changes nothing'],
     ['7', 'x', 'x', 'what cannot be compared is believed'],
-  ])('from %s to %s is %s: it %s', (current, next, newer) => expect(newerVersion(current, next)).toBe(newer))
+  ])('newerVersion(%s, %s) returns %s (%s)', (current, next, newer) => expect(newerVersion(current, next)).toBe(newer))
 
-  it('says older only when that is certain', () => {
+  it('isOlder is false for equal or incomparable versions', () => {
     expect([isOlder('7', '8'), isOlder('8', '8'), isOlder('x', '8')]).toEqual([true, false, false])
   })
 })

@@ -8,7 +8,7 @@ const raw: Pod = {
   status: { podIP: '192.0.2.1' },
 }
 
-describe('the path of a resource', () => {
+describe('resourcePath', () => {
   it.each([
     ['/api/v1/services', resourcePath(Services as never)],
     ['/api/v1/namespaces/shop/services', resourcePath(Services as never, { namespace: 'shop' })],
@@ -18,11 +18,11 @@ describe('the path of a resource', () => {
       resourcePath(Ingresses as never, { namespace: 'shop', name: 'front', subresource: 'status' }),
     ],
     ['/api/v1/namespaces/a%2Fb/services/..%2Fx', resourcePath(Services as never, { namespace: 'a/b', name: '../x' })],
-  ])('%s', (path, made) => expect(made).toBe(path))
+  ])('builds %s', (path, made) => expect(made).toBe(path))
 })
 
 describe('a transformed resource', () => {
-  it('carries uid and version along when the projection drops them', () => {
+  it('restores uid and resourceVersion when the transform drops them', () => {
     const Slim = transformed(Pods, ({ metadata }) => ({
       metadata: { name: metadata?.name ?? '', namespace: metadata?.namespace ?? '' },
     }))
@@ -31,7 +31,7 @@ describe('a transformed resource', () => {
     })
   })
 
-  it('leaves the received object as it was', () => {
+  it('does not modify the received object', () => {
     const Same = transformed(
       Pods,
       ({ metadata, status }) => ({ ...(metadata ? { metadata } : {}), ip: status?.podIP }) as KubeObject,
@@ -41,18 +41,18 @@ describe('a transformed resource', () => {
     expect(JSON.stringify(raw)).toBe(before)
   })
 
-  it('copies what the projection returned frozen', () => {
+  it('copies frozen metadata returned by the transform before adding uid and resourceVersion', () => {
     const Frozen = transformed(Pods, () => ({ metadata: Object.freeze({ name: 'fig' }) }))
     expect(projectObject(Frozen, raw)?.metadata).toEqual({ name: 'fig', uid: 'u1', resourceVersion: '7' })
   })
 
-  it('hides what the projection answers with undefined', () => {
+  it('filters out an object for which the transform returns undefined', () => {
     const Labelled = transformed(Pods, (pod) => (pod.metadata?.labels ? pod : undefined))
     expect(projectObject(Labelled, raw)).toBe(raw)
     expect(projectObject(Labelled, { metadata: { name: 'pear' } })).toBeUndefined()
   })
 
-  it('stacks', () => {
+  it('runs chained transforms in order, and stops when one returns undefined', () => {
     const calls: string[] = []
     const First = transformed(Pods, (pod) => {
       calls.push('first')
@@ -68,7 +68,7 @@ describe('a transformed resource', () => {
   })
 })
 
-it('an identity has name, namespace, uid and version and nothing else', () => {
+it('identityOf keeps only the name, namespace, uid and resourceVersion', () => {
   expect(identityOf(raw)).toEqual({ metadata: { name: 'fig', namespace: 'orchard', uid: 'u1', resourceVersion: '7' } })
   expect(identityOf({})).toEqual({ metadata: {} })
 })

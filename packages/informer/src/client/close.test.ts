@@ -1,4 +1,4 @@
-// Nothing runs after close(): no timer of an operator, and no request of anything that used the cluster.
+// Checks that close() leaves no operator timer running, and that nothing that used the cluster sends another request.
 
 import { createServer } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -43,7 +43,7 @@ it.each([
   ['batchByKey', batchByKey({ maxMs: 60_000 })],
   ['coalesce', coalesce({ minMs: 60_000, maxMs: 120_000 })],
   ['changedBy', changedBy(predicates.labels)],
-])('%s leaves no timer behind', async (_, operator) => {
+])('%s leaves no timer running after its informer is closed', async (_, operator) => {
   const { cluster } = await startCluster()
   const informer = createInformer(cluster.source(Services)).start()
   await informer.synced()

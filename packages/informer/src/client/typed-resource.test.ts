@@ -43,12 +43,12 @@ it.each([
     spec: { ingress: [{ from: [{ podSelector: {} }] }] },
   },
   { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, status: { disruptedPods: { a: time } } },
-])('gives a $kind as client-node reads it', (object) => {
+])('converts a $kind to the same model as client-node does', (object) => {
   const resource = typedResource(models[`V1${object.kind}`], object.apiVersion)
   expect(projectObject(resource, object)).toStrictEqual(k8s.loadYaml(JSON.stringify(object)))
 })
 
-it('takes a class of another copy of client-node, and no other class of that name', () => {
+it('accepts a class from another copy of client-node, and rejects an unrelated class of the same name', () => {
   expect(typedResource(class V1Pod extends k8s.V1Pod {}, 'v1').plural).toBe('pods')
   expect(() => typedResource(class V1Pod {}, 'v1')).toThrow('@kubernetes/client-node')
 })
@@ -64,7 +64,7 @@ it('keeps newer nested fields for a class of another copy of client-node', () =>
   expect(statusOf(k8s.V1Node)).toEqual({ conditions: [{ lastHeartbeatTime }] })
 })
 
-it('keeps the types true where client-node does not', () => {
+it('converts a MicroTime to a Date, and a missing required list to an empty one', () => {
   const renewTime = '2026-01-02T03:04:05.678000Z'
   const lease = projectObject(typedResource(k8s.V1Lease, 'coordination.k8s.io/v1'), { metadata, spec: { renewTime } })
   expect(lease.spec.renewTime.toISOString()).toBe(renewTime)

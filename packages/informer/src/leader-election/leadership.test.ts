@@ -5,7 +5,7 @@ import { type FakeClock, fakeClock, settle } from '../testing/fake-clock.ts'
 import { runAsLeader, watchLeadership } from './leadership.ts'
 import type { Lease } from './lease-machine.ts'
 
-/** One Lease behind optimistic concurrency, that can be unreachable. */
+/** A fake cluster that stores one Lease with optimistic concurrency, and can be made unreachable. */
 function leaseServer() {
   const server = { lease: undefined as Lease | undefined, isDown: false, writes: 0, hangs: false }
   let version = 1
@@ -48,8 +48,8 @@ function candidate(cluster: Cluster, identity: string, clock: FakeClock, wallMs 
   return { log, errors, stop: () => subscription.unsubscribe() }
 }
 
-describe('an election', () => {
-  it('the first candidate leads, the second follows', async () => {
+describe('watchLeadership', () => {
+  it('makes the first candidate the leader and the second a follower', async () => {
     const { cluster } = leaseServer()
     const clock = fakeClock()
     const one = candidate(cluster, 'one', clock)
@@ -61,7 +61,7 @@ describe('an election', () => {
     two.stop()
   })
 
-  it('a leader that stops hands over at once', async () => {
+  it('releases the Lease on unsubscribe, so another candidate leads at its next attempt', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()
     const one = candidate(cluster, 'one', clock)
@@ -77,7 +77,7 @@ describe('an election', () => {
     two.stop()
   })
 
-  it('a paused leader is replaced after the lease ran out, however skewed the clocks are', async () => {
+  it('replaces a paused leader after the lease duration, regardless of clock skew', async () => {
     const { server, cluster } = leaseServer()
     const paused = fakeClock()
     const one = candidate(cluster, 'one', paused, () => Date.parse('2031-01-01T00:00:00Z'))
@@ -88,7 +88,7 @@ describe('an election', () => {
     expect(two.log).toEqual(['follows one'])
     await clock.advance(2_000)
     expect(two.log).toEqual(['follows one', 'leads two'])
-    // It wakes up, finds its version outdated, and follows.
+    // The old leader resumes, finds that its resourceVersion is stale, and becomes a follower.
     await paused.advance(3_000)
     expect(one.log).toEqual(['leads one', 'follows two'])
     expect(server.lease?.spec?.holderIdentity).toBe('two')
@@ -96,7 +96,7 @@ describe('an election', () => {
     two.stop()
   })
 
-  it('an unreachable server costs the leadership after the renew deadline, before others may have it', async () => {
+  it('gives up leadership at the renew deadline if the server is unreachable', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()
     const one = candidate(cluster, 'one', clock)
@@ -113,7 +113,7 @@ describe('an election', () => {
     one.stop()
   })
 
-  it('a server that is away for less than the renew deadline costs nothing', async () => {
+  it('keeps leadership through an outage shorter than the renew deadline', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()
     const one = candidate(cluster, 'one', clock)
@@ -126,7 +126,7 @@ describe('an election', () => {
     one.stop()
   })
 
-  it('losing the race for a write is not leading', async () => {
+  it('does not lead if another candidate creates the Lease first', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()
     const slow: Cluster = {
@@ -147,7 +147,7 @@ describe('an election', () => {
     one.stop()
   })
 
-  it('refuses durations that contradict each other', () => {
+  it('throws for inconsistent durations', () => {
     const { cluster } = leaseServer()
     expect(() =>
       watchLeadership(cluster, { name: 'l', namespace: 'n', identity: 'me', leaseDurationSeconds: 10 }),
@@ -158,8 +158,8 @@ describe('an election', () => {
   })
 })
 
-describe('running as leader', () => {
-  it('runs while leading, is told of the loss, waits for it to finish, and leads again', async () => {
+describe('runAsLeader', () => {
+  it('aborts the function when leadership is lost, and runs it again when it is regained', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()
     const stop = new AbortController()
@@ -187,7 +187,7 @@ describe('running as leader', () => {
     expect(server.lease?.spec?.holderIdentity).toBe('')
   })
 
-  it('ends when the work is done, and releases the lease', async () => {
+  it('resolves and releases the Lease when the function returns', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()
     await runAsLeader(
@@ -199,7 +199,7 @@ describe('running as leader', () => {
     expect(clock.sleepers).toBe(0)
   })
 
-  it('fails with the error of the work', async () => {
+  it('rejects with the error of the function, and releases the Lease', async () => {
     const { server, cluster } = leaseServer()
     const work = async (): Promise<void> => {
       throw new Error('work broke')
@@ -214,7 +214,7 @@ describe('running as leader', () => {
     expect(server.lease?.spec?.holderIdentity).toBe('')
   })
 
-  it('does not release when told not to', async () => {
+  it('keeps the Lease if releaseOnAbort is false', async () => {
     const { server, cluster } = leaseServer()
     await runAsLeader(
       cluster,
@@ -246,11 +246,11 @@ describe('a shutdown during a renewal', () => {
     return server.lease.spec.holderIdentity
   }
 
-  it('releases the Lease although its version has moved on', async () => {
+  it('releases the Lease although its resourceVersion has changed', async () => {
     expect(await stopAfter({})).toBe('')
   })
 
-  it('leaves a Lease that another candidate has taken', async () => {
+  it('does not release a Lease that another candidate has taken', async () => {
     expect(await stopAfter({ holderIdentity: 'b' })).toBe('b')
   })
 })

@@ -22,23 +22,29 @@ const heldBy = (holderIdentity: string, renewTime = '2026-01-01T00:00:00.000000Z
   },
 })
 
-describe('whether a lease may be claimed', () => {
+describe('a candidate', () => {
   it.each<[string, Lease | undefined, number, number, boolean]>([
-    ['nobody has written it', undefined, 0, 0, true],
-    ['it was released', heldBy(''), 0, 0, true],
-    ['it is ours', heldBy('me'), 0, 0, true],
-    ['another holds it and we just saw it change', heldBy('other'), 1000, 2000, false],
-    ['another holds it and was silent for just less than its duration', heldBy('other'), 1000, 15_999, false],
-    ['another holds it and was silent for its duration', heldBy('other'), 1000, 16_000, true],
+    ['may acquire a Lease that does not exist', undefined, 0, 0, true],
+    ['may acquire a released Lease', heldBy(''), 0, 0, true],
+    ['may renew its own Lease', heldBy('me'), 0, 0, true],
+    ['may not acquire a Lease that another candidate has just renewed', heldBy('other'), 1000, 2000, false],
     [
-      'its timestamps are years old: only what we saw counts',
+      'may not acquire a Lease that has been unchanged for just under its duration',
+      heldBy('other'),
+      1000,
+      15_999,
+      false,
+    ],
+    ['may acquire a Lease that has been unchanged for its duration', heldBy('other'), 1000, 16_000, true],
+    [
+      'may not acquire a recently changed Lease although its renewTime is years old',
       heldBy('other', '1999-01-01T00:00:00.000000Z'),
       1000,
       2000,
       false,
     ],
     [
-      'its timestamps are in the future: only what we saw counts',
+      'may acquire an expired Lease although its renewTime is in the future',
       heldBy('other', '2999-01-01T00:00:00.000000Z'),
       1000,
       16_000,
@@ -49,16 +55,16 @@ describe('whether a lease may be claimed', () => {
     expect(canClaim(state, claim, nowMs)).toBe(may)
   })
 
-  it('a record that did not change is no sign of life, one that did is', () => {
+  it('counts only a changed spec as a renewal by the holder', () => {
     const seen = observeLease(initialLeaseState, heldBy('other'), 1000)
     expect(observeLease(seen, heldBy('other'), 9000).seenAtMs).toBe(1000)
     expect(observeLease(seen, heldBy('other', '2026-01-01T00:00:02.000000Z'), 9000).seenAtMs).toBe(9000)
   })
 })
 
-describe('what is written', () => {
+describe('the Lease that a candidate writes', () => {
   const wallMs = Date.parse('2026-02-03T04:05:06.789Z')
-  it('a first claim starts counting transitions at 0', () => {
+  it('has leaseTransitions 0 when it is first created', () => {
     expect(claimedLease(initialLeaseState, claim, wallMs)).toMatchObject({
       kind: 'Lease',
       metadata: { name: 'ingress', namespace: 'edge' },
@@ -70,7 +76,7 @@ describe('what is written', () => {
       },
     })
   })
-  it('a renewal keeps the time of acquisition and the transitions, and the version it was read at', () => {
+  it('keeps acquireTime, leaseTransitions and resourceVersion on renewal', () => {
     const lease = claimedLease(observeLease(initialLeaseState, heldBy('me'), 0), claim, wallMs)
     expect(lease.spec).toMatchObject({
       leaseTransitions: 3,
@@ -79,11 +85,11 @@ describe('what is written', () => {
     })
     expect(lease.metadata?.resourceVersion).toBe('7')
   })
-  it('taking over counts a transition', () => {
+  it('has one more transition after a takeover', () => {
     const lease = claimedLease(observeLease(initialLeaseState, heldBy('other'), 0), claim, wallMs)
     expect(lease.spec).toMatchObject({ holderIdentity: 'me', leaseTransitions: 4, acquireTime: microTime(wallMs) })
   })
-  it('a release names nobody and lasts a second', () => {
+  it('has no holder and a duration of one second on release', () => {
     expect(releasedLease(heldBy('me'), wallMs).spec).toMatchObject({
       holderIdentity: '',
       leaseDurationSeconds: 1,
@@ -92,7 +98,7 @@ describe('what is written', () => {
   })
 })
 
-it('we hold a lease from our renewal for its duration', () => {
+it('holdsLease is true for the holder until the lease duration after its renewal', () => {
   const state = { lease: heldBy('me'), seenAtMs: 1000, renewedAtMs: 1000 }
   expect([holdsLease(state, claim, 15_999), holdsLease(state, claim, 16_000)]).toEqual([true, false])
   expect(holdsLease({ ...state, lease: heldBy('other') }, claim, 2000)).toBe(false)

@@ -1,4 +1,4 @@
-// The operators of this folder, as marble diagrams and tables on virtual time.
+// Tests the operators in this directory with marble diagrams on virtual time.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import { map, type Observable } from 'rxjs'
@@ -45,13 +45,18 @@ const deleted = (object: KubeObject): InformerEvent<KubeObject> => ({
 describe('coalesce', () => {
   it.each<[string, string, string, { minMs: number; maxMs: number }]>([
     [
-      'tells the first change at once and collapses a burst to the end of the interval',
+      'emits the first change immediately, and a following burst once after minMs',
       'a-bcd 20ms -',
       'x 9ms x',
       { minMs: 10, maxMs: Number.POSITIVE_INFINITY },
     ],
-    ['tells a change after quiet time at once', 'a 20ms b', 'x 20ms x', { minMs: 10, maxMs: Number.POSITIVE_INFINITY }],
-    ['emits without a change after the longest interval', 'a 79ms -', 'x 29ms x 29ms x', { minMs: 10, maxMs: 30 }],
+    [
+      'emits a change after a quiet period immediately',
+      'a 20ms b',
+      'x 20ms x',
+      { minMs: 10, maxMs: Number.POSITIVE_INFINITY },
+    ],
+    ['emits without a change after maxMs', 'a 79ms -', 'x 29ms x 29ms x', { minMs: 10, maxMs: 30 }],
   ])('%s', (_name, source, expected, options) => {
     marbles(({ hot, expectObservable }) => {
       const out = hot(source).pipe(
@@ -62,7 +67,7 @@ describe('coalesce', () => {
     })
   })
 
-  it('tells what is pending when the source completes', () => {
+  it('emits a pending change when the source completes', () => {
     marbles(({ hot, expectObservable }) => {
       expectObservable(
         hot('ab|').pipe(
@@ -77,43 +82,53 @@ describe('coalesce', () => {
 describe('changedBy', () => {
   const labelled = (value: string) => fig('1', { metadata: { labels: { app: value }, generation: 3 } })
   it.each<[string, InformerEvent<KubeObject>, boolean]>([
-    ['an addition passes', added(fig('1')), true],
-    ['a deletion passes', deleted(fig('1')), true],
-    ['a replacement passes', updated(labelled('a'), labelled('a'), true), true],
-    ['an update of the chosen value passes', updated(labelled('a'), labelled('b')), true],
-    ['an update of anything else is dropped', updated(labelled('a'), { ...labelled('a'), kind: 'Pod' }), false],
+    ['passes an addition', added(fig('1')), true],
+    ['passes a deletion', deleted(fig('1')), true],
+    ['passes a replacement', updated(labelled('a'), labelled('a'), true), true],
+    ['passes an update of the selected value', updated(labelled('a'), labelled('b')), true],
+    ['drops an update of another field', updated(labelled('a'), { ...labelled('a'), kind: 'Pod' }), false],
   ])('%s', (_name, event, passes) => {
     marbles(({ hot, expectObservable }) => {
       expectObservable(hot('e', { e: event }).pipe(changedBy(predicates.labels))).toBe(passes ? 'e' : '', { e: event })
     })
   })
 
-  it('takes the version for kinds without a generation', () => {
+  it('predicates.generation falls back to the resourceVersion for an object without a generation', () => {
     expect([predicates.generation(fig('7')), predicates.generation(labelled('a'))]).toEqual(['7', 3])
   })
 })
 
-describe('the net change of an object', () => {
+describe('batchByKey', () => {
   it.each<[string, InformerEvent<KubeObject>, InformerEvent<KubeObject>, InformerEvent<KubeObject> | undefined]>([
-    ['added, then updated, is added as updated', added(fig('1')), updated(fig('1'), fig('2')), added(fig('2'))],
-    ['added, then deleted, is nothing', added(fig('1')), deleted(fig('2')), undefined],
     [
-      'updated twice is one update from the first state',
+      'merges added and updated into added with the latest object',
+      added(fig('1')),
+      updated(fig('1'), fig('2')),
+      added(fig('2')),
+    ],
+    ['cancels out added and deleted', added(fig('1')), deleted(fig('2')), undefined],
+    [
+      'merges two updates into one from the first state to the last',
       updated(fig('1'), fig('2')),
       updated(fig('2'), fig('3')),
       updated(fig('1'), fig('3')),
     ],
-    ['updated, then deleted, is deleted', updated(fig('1'), fig('2')), deleted(fig('3')), deleted(fig('3'))],
-    ['deleted, then added, is a replacement', deleted(fig('2')), added(fig('3')), updated(fig('2'), fig('3'), true)],
+    ['merges updated and deleted into deleted', updated(fig('1'), fig('2')), deleted(fig('3')), deleted(fig('3'))],
     [
-      'a replacement stays one',
+      'merges deleted and added into a replacement',
+      deleted(fig('2')),
+      added(fig('3')),
+      updated(fig('2'), fig('3'), true),
+    ],
+    [
+      'merges a replacement and an update into a replacement',
       updated(fig('1'), fig('2'), true),
       updated(fig('2'), fig('3')),
       updated(fig('1'), fig('3'), true),
     ],
   ])('%s', (_name, first, second, net) => expect(mergeEvents(first, second)).toEqual(net))
 
-  it('is told once per window, counted from its first event', () => {
+  it('emits one batch per window, which starts at its first event', () => {
     const a = added(fig('1'))
     const b = updated(fig('1'), fig('2'))
     const c = deleted(fig('3'))
@@ -126,7 +141,7 @@ describe('the net change of an object', () => {
     })
   })
 
-  it('a window in which everything cancelled out is silent', () => {
+  it('emits nothing for a window whose events cancel out', () => {
     marbles(({ hot, expectObservable }) => {
       const out = hot('ac|', { a: added(fig('1')), c: deleted(fig('2')) }).pipe(batchByKey<KubeObject>({ maxMs: 10 }))
       expectObservable(out).toBe('--|')
@@ -141,16 +156,16 @@ describe('project', () => {
   const projected = { metadata: { name: 'pod' } }
   it.each<[string, ResourceEvent<KubeObject>, ResourceEvent<KubeObject>[]]>([
     ['maps the objects of a list', { type: 'initApply', object: pod }, [{ type: 'initApply', object: projected }]],
-    ['leaves objects out of a list', { type: 'initApply', object: other }, []],
+    ['omits a listed object that maps to undefined', { type: 'initApply', object: other }, []],
     ['maps a change', { type: 'apply', object: pod }, [{ type: 'apply', object: projected }]],
     [
-      'turns a change into a deletion',
+      'turns a change into a deletion if the object maps to undefined',
       { type: 'apply', object: other },
       [{ type: 'delete', object: other, isHidden: true }],
     ],
     ['maps a deletion', { type: 'delete', object: pod }, [{ type: 'delete', object: projected }]],
     [
-      'passes everything else',
+      'passes on an event without an object',
       { type: 'initDone', resourceVersion: '7' },
       [{ type: 'initDone', resourceVersion: '7' }],
     ],
@@ -164,7 +179,7 @@ describe('project', () => {
 })
 
 describe('whenSynced', () => {
-  it('emits once when all have synced, also when they had before', async () => {
+  it('emits once when all informers have synced, even if they already had', async () => {
     const one = createInformer(scriptedSource<KubeObject>([fig('1')]))
     const two = createInformer(scriptedSource<KubeObject>([fig('2')]))
     const told: string[] = []

@@ -25,7 +25,7 @@ describe('an index', () => {
     expect([...index.keys('blue')]).toEqual([])
   })
 
-  it('moves a key whose values changed, and forgets values that nobody has', () => {
+  it('moves a key whose values changed, and removes values without keys', () => {
     const index = table()
     index.update(keyed('fig'), undefined, fruit(['green', 'purple']))
     index.update(keyed('fig'), fruit(['green', 'purple']), fruit('brown'))
@@ -34,14 +34,14 @@ describe('an index', () => {
     expect([...index.values()]).toEqual([])
   })
 
-  it('an object without values is not found', () => {
+  it('does not index an object without values', () => {
     const index = table()
     index.update(keyed('fig'), undefined, fruit())
     index.update(keyed('pear'), undefined, fruit([]))
     expect([...index.values()]).toEqual([])
   })
 
-  it('a value named twice counts once', () => {
+  it('indexes a repeated value once', () => {
     const index = table()
     index.update(keyed('fig'), undefined, fruit(['green', 'green']))
     expect([...index.keys('green')]).toEqual([keyed('fig')])
@@ -49,7 +49,7 @@ describe('an index', () => {
     expect([...index.values()]).toEqual([])
   })
 
-  it('equals an index built anew after any sequence of updates', () => {
+  it('equals a freshly built index after any sequence of updates', () => {
     const colours = fc.uniqueArray(fc.constantFrom('red', 'green', 'blue'), { maxLength: 3 })
     const change = fc.tuple(fc.constantFrom('fig', 'pear', 'plum'), fc.option(colours, { nil: undefined }))
     fc.assert(

@@ -9,7 +9,7 @@ interface Fruit extends KubeObject {
   readonly colour?: string
 }
 
-/** `name@version` with a uid of its own, or `name#uid@version`; a word behind it is the colour. */
+/** Builds an object from `name@version` or `name#uid@version`, optionally followed by a space and a colour. */
 function fruit(text: string): Fruit {
   const [id = '', colour] = text.split(' ')
   const [, name = '', uid, version] = /^([a-z]+)(?:#(\w+))?(?:@(\w+))?$/.exec(id) ?? []
@@ -46,74 +46,84 @@ function playInto(events: readonly ResourceEvent<Fruit>[]) {
 
 const first = list('7', 'fig@5', 'pear@6')
 
-describe('a store told about changes', () => {
+describe('a store that receives watch events', () => {
   it.each<[string, readonly ResourceEvent<Fruit>[], readonly string[], readonly string[]]>([
     [
-      'holds what the first list brought',
+      'adds the objects of the first list',
       first,
       ['added fig@5 initially', 'added pear@6 initially'],
       ['fig@5', 'pear@6'],
     ],
-    ['an addition', [...first, apply('plum@8')], ['added plum@8'], ['fig@5', 'pear@6', 'plum@8']],
-    ['an update', [...first, apply('fig@8')], ['updated fig@5→8 by watch'], ['fig@8', 'pear@6']],
-    ['a deletion shows the final state', [...first, gone('fig@8')], ['deleted fig@8'], ['pear@6']],
-    ['a deletion of what was never there is no event', [...first, gone('plum@8')], [], ['fig@5', 'pear@6']],
+    ['emits added for a new object', [...first, apply('plum@8')], ['added plum@8'], ['fig@5', 'pear@6', 'plum@8']],
     [
-      'a frame said twice is no event',
+      'emits updated for a newer version',
+      [...first, apply('fig@8')],
+      ['updated fig@5→8 by watch'],
+      ['fig@8', 'pear@6'],
+    ],
+    ['emits deleted with the final state', [...first, gone('fig@8')], ['deleted fig@8'], ['pear@6']],
+    ['ignores the deletion of an unknown object', [...first, gone('plum@8')], [], ['fig@5', 'pear@6']],
+    [
+      'ignores a duplicate event',
       [...first, apply('fig@8'), apply('fig@8')],
       ['updated fig@5→8 by watch'],
       ['fig@8', 'pear@6'],
     ],
     [
-      'an older frame is dropped',
+      'ignores an event older than the stored object',
       [...first, apply('fig@9'), apply('fig@8')],
       ['updated fig@5→9 by watch'],
       ['fig@9', 'pear@6'],
     ],
     [
-      'a late frame of another object is taken',
+      'applies an out-of-order event of another object',
       [...first, apply('fig@9'), apply('pear@8')],
       ['updated fig@5→9 by watch', 'updated pear@6→8 by watch'],
       ['fig@9', 'pear@8'],
     ],
     [
-      'a late frame does not revive a deleted object',
+      'does not restore a deleted object for a late event',
       [...first, gone('fig@9'), apply('fig@8')],
       ['deleted fig@9'],
       ['pear@6'],
     ],
     [
-      'an object comes back that the selector left out for a while',
+      'adds a deleted uid again at a newer version, as when it matches a selector again',
       [...first, gone('fig@8'), apply('fig@9')],
       ['deleted fig@8', 'added fig@9'],
       ['pear@6', 'fig@9'],
     ],
     [
-      'nor one whose deletion came before it was known',
+      'does not add an object whose deletion arrived first',
       [...first, gone('plum@9'), apply('plum@8')],
       [],
       ['fig@5', 'pear@6'],
     ],
     [
-      'a new object of the same name lives',
+      'adds a new object with the name of a deleted one',
       [...first, gone('fig@8'), apply('fig#second@9')],
       ['deleted fig@8', 'added fig@9'],
       ['pear@6', 'fig@9'],
     ],
     [
-      'another uid under the same name is a replacement',
+      'treats another uid under the same name as a replacement',
       [...first, apply('fig#second@9')],
       ['updated fig@5→9 by watch replaced'],
       ['fig@9', 'pear@6'],
     ],
     [
-      'a late deletion of the former object does not touch its successor',
+      'ignores a late deletion of a replaced object',
       [...first, apply('fig#second@9'), gone('fig@8')],
       ['updated fig@5→9 by watch replaced'],
       ['fig@9', 'pear@6'],
     ],
-    ['an object without a version is taken', [...first, apply('fig')], ['updated fig@5→ by watch'], ['fig@', 'pear@6']],
-    ['bookmarks change nothing', [...first, { type: 'bookmark', resourceVersion: '30' }], [], ['fig@5', 'pear@6']],
+    [
+      'applies an object without a resourceVersion',
+      [...first, apply('fig')],
+      ['updated fig@5→ by watch'],
+      ['fig@', 'pear@6'],
+    ],
+    ['emits nothing for a bookmark', [...first, { type: 'bookmark', resourceVersion: '30' }], [], ['fig@5', 'pear@6']],
   ])('%s', (_name, events, told, held) => {
     const { store, told: all } = playInto(events)
     expect(events === first ? all : all.slice(2)).toEqual(told)
@@ -123,30 +133,30 @@ describe('a store told about changes', () => {
   })
 })
 
-describe('a store told a whole list again', () => {
+describe('a store that receives a relist', () => {
   it.each<[string, readonly ResourceEvent<Fruit>[], readonly string[], string]>([
-    ['what did not change is no event', list('9', 'fig@5', 'pear@6'), [], 'fig@5 pear@6'],
+    ['emits nothing for unchanged objects', list('9', 'fig@5', 'pear@6'), [], 'fig@5 pear@6'],
     [
-      'deletions come first, then the list’s order',
+      'emits deletions first, then other changes in list order',
       list('9', 'plum@8', 'pear@9'),
       ['deleted fig@5 unseen', 'added plum@8', 'updated pear@6→9 by relist'],
       'plum@8 pear@9',
     ],
-    ['an empty list deletes everything', list('9'), ['deleted fig@5 unseen', 'deleted pear@6 unseen'], ''],
+    ['deletes all objects for an empty list', list('9'), ['deleted fig@5 unseen', 'deleted pear@6 unseen'], ''],
     [
-      'a list is believed even when its versions are lower',
+      'accepts the list even if its versions are lower',
       list('3', 'fig@2', 'pear@6'),
       ['updated fig@5→2 by relist'],
       'fig@2 pear@6',
     ],
     [
-      'deleted and made anew in between is a replacement',
+      'treats a recreated object as a replacement',
       list('9', 'fig#second@8', 'pear@6'),
       ['updated fig@5→8 by relist replaced'],
       'fig@8 pear@6',
     ],
     [
-      'a deletion during the list leaves the object out',
+      'omits an object that is deleted during the list',
       [
         { type: 'init' },
         { type: 'initApply', object: fruit('fig@5') },
@@ -158,7 +168,7 @@ describe('a store told a whole list again', () => {
       'pear@6',
     ],
     [
-      'a list that was given up leaves no trace',
+      'discards the objects of an abandoned list',
       [{ type: 'init' }, { type: 'initApply', object: fruit('kiwi@8') }, ...list('9', 'fig@5', 'pear@6')],
       [],
       'fig@5 pear@6',
@@ -171,7 +181,7 @@ describe('a store told a whole list again', () => {
     )
   })
 
-  it('equal versions do not hide a change when the history is uncertain', () => {
+  it('detects changed content at equal versions if the history is uncertain', () => {
     const [, ...rest] = list('7', 'fig@5 brown', 'pear@6')
     const { told } = playInto([
       ...list('7', 'fig@5 green', 'pear@6'),
@@ -181,7 +191,7 @@ describe('a store told a whole list again', () => {
     expect(told.slice(2)).toEqual(['updated fig@5→5 by relist'])
   })
 
-  it('an object deleted in a lost history may come back', () => {
+  it('accepts a deleted object again after the server lost history', () => {
     const [, ...rest] = list('6', 'fig@5')
     const { store } = playInto([
       ...first,
@@ -193,20 +203,20 @@ describe('a store told a whole list again', () => {
     expect(store.get('fig', 'orchard')?.metadata?.resourceVersion).toBe('7')
   })
 
-  it('an object that a list left out may come back: only the server’s word is final', () => {
+  it('accepts an object again that was only missing from a list', () => {
     const { store, told } = playInto([...first, ...list('9', 'fig@5'), apply('pear@6')])
     expect(store.get('pear', 'orchard')?.metadata?.resourceVersion).toBe('6')
     expect(told.slice(2)).toEqual(['deleted pear@6 unseen', 'added pear@6'])
   })
 
-  it('unchanged objects stay the very same', () => {
+  it('keeps the same instance of an unchanged object', () => {
     const { store, writer } = playInto(first)
     const before = store.get('fig', 'orchard')
     for (const event of list('9', 'fig@5')) writer.apply(event)
     expect(store.get('fig', 'orchard')).toBe(before)
   })
 
-  it('the content is whole until the list is complete', () => {
+  it('keeps its old content until the list is complete', () => {
     const { store, writer } = playInto(first)
     for (const event of list('9', 'plum@8').slice(0, -1)) {
       writer.apply(event)
@@ -216,7 +226,7 @@ describe('a store told a whole list again', () => {
 })
 
 describe('a store', () => {
-  it('knows the newest version that its content includes', () => {
+  it('reports the newest resourceVersion that it has applied', () => {
     const { store, writer } = playInto(first)
     expect(store.resourceVersion).toBe('7')
     writer.apply(apply('fig@9'))
@@ -233,7 +243,7 @@ describe('a store', () => {
     expect(writer.staleFrames).toBe(2)
   })
 
-  it('answers by key, by name and by index, also for objects that were there before the index', () => {
+  it('finds objects by key, name and index, including objects stored before the index was added', () => {
     const { store, writer } = createStore<Fruit, 'colour'>({ indexers: { colour: (object) => object.colour } })
     for (const event of list('7', 'fig@5 green', 'pear@6 green', 'plum@7')) writer.apply(event)
     expect(store.byIndex('colour', 'green').map((object) => object.metadata?.name)).toEqual(['fig', 'pear'])
@@ -246,7 +256,7 @@ describe('a store', () => {
     expect(store.get('fig')).toBeUndefined()
   })
 
-  it('indexes added during a list cover the new content too', () => {
+  it('applies an index added during a list to the new content', () => {
     const { store, writer } = createStore<Fruit>()
     const [init, one, ...rest] = list('7', 'fig@5 green', 'pear@6 red')
     for (const event of [init, one]) writer.apply(event as ResourceEvent<Fruit>)
@@ -255,7 +265,7 @@ describe('a store', () => {
     expect([...store.indexValues('colour' as never)].sort()).toEqual(['green', 'red'])
   })
 
-  it('refuses two functions under one index name, and an index that is not there', () => {
+  it('throws for two functions under one index name, and for an unknown index', () => {
     const colour = (object: Fruit) => object.colour
     const { store, writer } = createStore<Fruit, 'colour'>({ indexers: { colour } })
     writer.addIndexers({ colour })
@@ -263,7 +273,7 @@ describe('a store', () => {
     expect(() => store.byIndex('size' as 'colour', 'x')).toThrow('"size"')
   })
 
-  it('keeps an object whose index function throws, and says so', () => {
+  it('stores an object whose index function throws, and reports INF_INDEX', () => {
     const errors: WatchError[] = []
     const { store, writer } = createStore<Fruit, 'colour'>({
       indexers: {
@@ -279,7 +289,7 @@ describe('a store', () => {
     ])
   })
 
-  it('an object that its transform hides is deleted with its last state', () => {
+  it('emits deleted with the last stored state for an object that the transform filters out', () => {
     const { writer } = playInto(list('7', 'fig@5 green'))
     const [event] = writer.apply({ type: 'delete', object: fruit('fig@8'), isHidden: true })
     expect(event).toMatchObject({ type: 'deleted', object: { colour: 'green' }, isFinalStateUnknown: false })

@@ -4,8 +4,8 @@ import { exponentialBackoff } from './backoff.ts'
 
 const delays = (backoff: { next(): number }, count: number) => Array.from({ length: count }, () => backoff.next())
 
-describe('exponential back-off', () => {
-  it('grows from 0.8 s by two to 30 s', () => {
+describe('exponentialBackoff', () => {
+  it('doubles from 0.8 s up to 30 s', () => {
     const backoff = exponentialBackoff({ clock: fakeClock(), random: () => 0 })
     expect(delays(backoff, 8)).toEqual([800, 1600, 3200, 6400, 12_800, 25_600, 30_000, 30_000])
   })
@@ -18,7 +18,7 @@ describe('exponential back-off', () => {
     }
   })
 
-  it('starts again after two quiet minutes, and not before', async () => {
+  it('restarts at 0.8 s after two minutes without a failure, and not before', async () => {
     const clock = fakeClock()
     const backoff = exponentialBackoff({ clock, random: () => 0 })
     delays(backoff, 2)
@@ -28,7 +28,7 @@ describe('exponential back-off', () => {
     expect(backoff.next()).toBe(800)
   })
 
-  it('forgets on request', () => {
+  it('restarts at the initial delay after reset()', () => {
     const backoff = exponentialBackoff({ clock: fakeClock(), random: () => 0, initialMs: 10, factor: 3 })
     delays(backoff, 3)
     backoff.reset()

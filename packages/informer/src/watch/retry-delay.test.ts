@@ -9,16 +9,16 @@ const tenTimes = (ms) => Array(10).fill(ms)
 
 it.each([
   ['Retry-After', failure(), 2000, [...tenTimes(2000), 2000, 2000]],
-  ['a reset', failure('ECONNRESET'), 0, [...tenTimes(1000), 800, ...tenTimes(1000), 1600]],
+  ['a connection reset', failure('ECONNRESET'), 0, [...tenTimes(1000), 800, ...tenTimes(1000), 1600]],
   ['a stalled handshake', failure('ETIMEDOUT'), 0, [1000, 1000]],
   ['a refused connection', failure('ECONNREFUSED'), 0, [800, 1600, 3200]],
-  ['a response that broke off', undefined, 1000, [1000, 1600, 3200]],
+  ['a truncated response', undefined, 1000, [1000, 1600, 3200]],
 ])('waits as client-go does after %s', (_name, refusal, atLeastMs, expected) => {
   const delays = createRetryDelays(undefined, fakeClock(), () => 0)
   expect(expected.map(() => delays.next(refusal, atLeastMs))).toEqual(expected)
 })
 
-it("leaves every wait to a caller's own backoff", () => {
+it('uses a custom backoff even for the first retries after a reset', () => {
   const delays = createRetryDelays({ next: () => 5000, reset() {} }, fakeClock(), () => 0)
   expect(delays.next(failure('ECONNRESET'), 0)).toBe(5000)
 })

@@ -26,7 +26,7 @@ function run(source: ResourceSource<KubeObject>, options: WatchResourceOptions =
 }
 
 describe('a running watch', () => {
-  it('lists once and then follows', async () => {
+  it('lists once and then watches from the version of the list', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     const { told, watch } = run(source)
     await settle()
@@ -40,7 +40,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('asks for the state streamed and keeps the same connection', async () => {
+  it('streams the initial list and keeps watching on the same connection', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')], { hasWatchList: true })
     const { told, watch } = run(source, { initialList: 'auto' })
     await settle()
@@ -53,7 +53,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('reads every page, and waits longer after each failure', async () => {
+  it('doubles the delay after each failed list, and then reads every page', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig'), fruit('pear'), fruit('plum')])
     source.refuse('list', { code: 500, message: 'boom' }, 3)
     const { clock, told, watch } = run(source, { pageSize: 2, listSemantics: 'mostRecent' })
@@ -72,7 +72,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('does not wait longer each time for a server that was well in between', async () => {
+  it('resets the backoff if the watch was healthy between two outages', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     const { clock, told, watch } = run(source)
     await clock.advance(20_000)
@@ -85,7 +85,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('waits longer each time for a server that lets go of every watch', async () => {
+  it('increases the backoff if the server drops every watch quickly', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     const { clock, told, watch } = run(source)
     for (let outage = 0; outage < 4; outage += 1) {
@@ -105,7 +105,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('is current one delay after a long outage, although its version has expired', async () => {
+  it('relists without a second delay if its version expired during a long outage', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     const { clock, told, watch } = run(source)
     await clock.advance(20_000)
@@ -120,7 +120,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('lists once per delay at most when a server refuses and expires in turn', async () => {
+  it('lists at most once per delay if connection errors and 410s alternate', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     for (let round = 0; round < 20; round += 1) {
       source.refuse('watch', new WatchError({ code: 'INF_CONNECT', step: 'watch', message: 'refused' }))
@@ -134,7 +134,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('waits at least as long as the server asks, with jitter on top', async () => {
+  it('waits for Retry-After plus jitter', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     source.refuse('list', { code: 429, retryAfterSeconds: 5 })
     const { clock, told, watch } = run(source, { random: () => 0.5 })
@@ -147,7 +147,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('repeats a throttled list at the pace that the server asks for', async () => {
+  it('retries a throttled list at the Retry-After interval, without backoff', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     source.refuse('list', { code: 429, message: 'busy', retryAfterSeconds: 1 }, 5)
     const { clock, told, watch } = run(source)
@@ -156,7 +156,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('gives silence up after the watchdog and resumes', async () => {
+  it('reports INF_IDLE and resumes after 70 s without a frame', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     const { clock, told, watch } = run(source)
     await settle()
@@ -172,7 +172,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('gives a connection up that has no headers after five minutes, and no sooner', async () => {
+  it('aborts a request without response headers after exactly five minutes', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     source.stall('list')
     const { clock, told, watch } = run(source)
@@ -186,7 +186,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('finds out that versions went backwards, tells it and equals the server again', async () => {
+  it('relists and reports INF_VERSION_ROLLBACK if versions went backwards', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig', '100'), fruit('pear', '101')])
     const { clock, told, watch } = run(source)
     await settle()
@@ -202,7 +202,7 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('finds a wiped server whose counter has overtaken the old one', async () => {
+  it('relists if a wiped server has passed the last resourceVersion', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig', '100')])
     const { clock, told, watch } = run(source)
     await settle()
@@ -219,13 +219,13 @@ describe('a running watch', () => {
   })
 })
 
-describe('closing', () => {
+describe('closing a watch', () => {
   it.each<[string, (source: ReturnType<typeof scriptedSource<KubeObject>>) => void]>([
-    ['while the list is asked for', (source) => source.stall('list')],
-    ['while the watch is asked for', (source) => source.stall('watch')],
+    ['while the list request is pending', (source) => source.stall('list')],
+    ['while the watch request is pending', (source) => source.stall('watch')],
     ['while waiting after a failure', (source) => source.refuse('list', { code: 500 })],
-    ['while following', () => undefined],
-  ])('%s leaves nothing behind', async (_name, prepare) => {
+    ['while watching', () => undefined],
+  ])('%s leaves no timer or request, and emits nothing more', async (_name, prepare) => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     prepare(source)
     const { clock, told, watch } = run(source)
@@ -237,7 +237,7 @@ describe('closing', () => {
     expect([clock.sleepers, source.openWatches, told.length]).toEqual([0, 0, before])
   })
 
-  it('in the middle of a list stops telling at once', async () => {
+  it('in the middle of a list stops its events immediately', async () => {
     const told: string[] = []
     const source = scriptedSource<KubeObject>([fruit('fig'), fruit('pear'), fruit('plum')])
     const subscription = watchResource(source, { clock: fakeClock(), initialList: 'paged' }).subscribe((event) => {
@@ -250,8 +250,8 @@ describe('closing', () => {
   })
 })
 
-describe('the event loop', () => {
-  it('turns at least every few milliseconds of synchronous work', async () => {
+describe('reading a list', () => {
+  it('yields to the event loop every few milliseconds', async () => {
     let nowMs = 0
     const clock = { ...fakeClock(), nowMs: () => nowMs }
     const turns: number[] = []

@@ -36,9 +36,10 @@ const statuses: { readonly [name: string]: Status } = {
 }
 
 /**
- * Plays a conversation. A line is `signal → commands`, `+ms` in front lets time pass, a line without an arrow asserts
- * nothing. Objects are written `name@version`, pages `version`, `version…` with more behind, `version name@version` with
- * the landmark of the list.
+ * Runs a script against `watchStep`. Each line is `signal → expected commands`. A leading `+ms` advances the time, and
+ * a line without an arrow asserts nothing. An object is written as `name@version`. A page is written as `version`, as
+ * `version…` if more pages follow, or as `version name@version` with its landmark, the object that changed last.
+ * `init?` is an `init` event with `isHistoryUncertain`.
  */
 function play(text: string, options: Partial<WatchSettings> = {}): WatchState {
   let state = initialWatchState
@@ -164,7 +165,7 @@ function printOptions(options: object): string {
     .join('&')
 }
 
-// A watch that has listed at version 7 with the landmark fig@5 and follows changes.
+// The script of a watch that has listed at version 7, with the landmark fig@5, and is now watching.
 const watching = `
   start    → list limit=500&resourceVersion=0
   opened   → init
@@ -173,10 +174,10 @@ const watching = `
 
 const paged = { initialList: 'paged' } as const
 
-describe('obtaining the state', () => {
+describe('listing', () => {
   const scripts: readonly [string, string, Partial<WatchSettings>?][] = [
     [
-      'is streamed where the server can, and the same connection is watched',
+      'streams the list if the server supports it, and keeps watching on that connection',
       `
       start        → stream from now
       opened       → init
@@ -186,7 +187,7 @@ describe('obtaining the state', () => {
       modified fig@12 → apply fig`,
     ],
     [
-      'a deletion during the stream is told before its end',
+      'emits a deletion that arrives during a streamed list',
       `
       start
       opened
@@ -195,7 +196,7 @@ describe('obtaining the state', () => {
       end 6         → initDone 6`,
     ],
     [
-      'falls back to pages when streaming is refused, and remembers it for an hour',
+      'falls back to pages for an hour if streaming is rejected',
       `
       start          → stream from now
       failed invalid → disconnect; list limit=500&resourceVersion=0
@@ -209,7 +210,7 @@ describe('obtaining the state', () => {
       +3600000 elapsed → stream from 8`,
     ],
     [
-      'a server error on the stream pages this time and streams the next',
+      'falls back to pages only once after a 500 on a streamed list',
       `
       start              → stream from now
       failed serverError → disconnect; list limit=500&resourceVersion=0
@@ -219,7 +220,7 @@ describe('obtaining the state', () => {
       elapsed            → stream from 7`,
     ],
     [
-      'a stream that ends before its mark falls back',
+      'falls back to pages if the stream ends before its end bookmark',
       `
       start
       opened
@@ -228,7 +229,7 @@ describe('obtaining the state', () => {
       opened → init`,
     ],
     [
-      'a stream that never sends its mark falls back after 10 s of silence',
+      'falls back to pages after 10 s of silence without an end bookmark',
       `
       start
       opened
@@ -236,7 +237,7 @@ describe('obtaining the state', () => {
       +10000 tick → disconnect; list limit=500&resourceVersion=0`,
     ],
     [
-      'a forced stream is never paged',
+      'never falls back to pages if initialList is streaming',
       `
       start           → stream from now
       failed invalid  → disconnect; INF_SERVER; wait
@@ -246,20 +247,20 @@ describe('obtaining the state', () => {
       { initialList: 'streaming' },
     ],
     [
-      'a refused connection is waited for, not paged',
+      'retries streaming after a refused connection',
       `
       start   → stream from now
       refused → disconnect; INF_CONNECT; wait
       elapsed → stream from now`,
     ],
     [
-      'a throttled stream waits at least as long as the server asks',
+      'waits for Retry-After if a streamed list is throttled',
       `
       start            → stream from now
       failed throttled → disconnect; INF_THROTTLED; wait 7000`,
     ],
     [
-      'a version the server has not reached is streamed at the most recent, once',
+      'retries a too large version once without a version, and then waits',
       `
       start
       opened
@@ -270,7 +271,7 @@ describe('obtaining the state', () => {
       failed tooLarge → disconnect; INF_TOO_LARGE_VERSION; wait`,
     ],
     [
-      'pages are followed to the last; version and match are clear on later ones',
+      'requests later pages with only the limit and the continue token',
       `
       start   → list limit=500&resourceVersion=0
       opened  → init
@@ -280,7 +281,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'a server that pages its cache is paged at a version too',
+      'paginates a relist if the server paginated the list at version 0',
       `
       start
       opened
@@ -292,7 +293,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'a page size of the user is used for every list',
+      'uses an explicit pageSize for every list',
       `
       start → list limit=20&resourceVersion=0
       opened
@@ -302,13 +303,13 @@ describe('obtaining the state', () => {
       { ...paged, pageSize: 20, isPageSizeExplicit: true },
     ],
     [
-      'the most recent state is listed without a version',
+      'omits the resourceVersion if listSemantics is mostRecent',
       `
       start → list limit=500`,
       { ...paged, listSemantics: 'mostRecent' },
     ],
     [
-      'a page that expired is answered with one list in a piece',
+      'lists without pagination after a continue token expires',
       `
       start          → list limit=500&resourceVersion=0
       opened         → init
@@ -319,7 +320,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'a version that expired is listed at the most recent, at once and once',
+      'retries an expired list once without a version, and then waits',
       `
       ${watching}
       failed expired → disconnect; INF_EXPIRED; wait
@@ -332,7 +333,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'a too large version is recognised by its cause and by its words',
+      'recognizes a too large version by its message if it has no cause',
       `
       ${watching}
       failed expired
@@ -341,7 +342,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'any other failure of a list is retried',
+      'retries a list after a delay for 500, 403, 404 and 401',
       `
       start              → list limit=500&resourceVersion=0
       failed serverError → disconnect; INF_SERVER; wait
@@ -354,7 +355,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'a list without a version is an error',
+      'reports INF_BAD_LIST for a list without a resourceVersion',
       `
       start
       opened    → init
@@ -363,7 +364,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'headers that do not come are not waited for',
+      'aborts a list without response headers at connectTimeoutMs',
       `
       start       → list limit=500&resourceVersion=0
       +29999 tick →
@@ -371,7 +372,7 @@ describe('obtaining the state', () => {
       paged,
     ],
     [
-      'after headers did not come for a version, the most recent state is asked for',
+      'omits the resourceVersion after a relist timed out',
       `
       ${watching}
       error expired
@@ -384,10 +385,10 @@ describe('obtaining the state', () => {
   it.each(scripts)('%s', (_name, script, options) => void play(script, options))
 })
 
-describe('following changes', () => {
+describe('watching', () => {
   const scripts: readonly [string, string, Partial<WatchSettings>?][] = [
     [
-      'changes and bookmarks are told and move the version',
+      'emits changes and bookmarks, and advances the resourceVersion',
       `
       ${watching}
       added pear@8    → apply pear
@@ -397,13 +398,13 @@ describe('following changes', () => {
       +300000 ended   → disconnect; watch from 20`,
     ],
     [
-      'a watch that ended by its own timeout is reopened at once, without a look at the server',
+      'reopens a watch that reached its timeout immediately, without a probe',
       `
       ${watching}
       +296000 ended → disconnect; watch from 7`,
     ],
     [
-      'a watch that ended early is resumed after the landmark was found unchanged',
+      'resumes a watch that ended early once the probe finds the landmark unchanged',
       `
       ${watching}
       +20000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig
@@ -411,13 +412,13 @@ describe('following changes', () => {
       page 9 fig@5 → watch from 7`,
     ],
     [
-      'a watch that ended ten seconds before its timeout ended early',
+      'probes if a watch ends ten seconds before its timeout',
       `
       ${watching}
       +290000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a late frame is no landmark',
+      'does not make the object of a late event the landmark',
       `
       ${watching}
       added pear@9
@@ -425,7 +426,7 @@ describe('following changes', () => {
       +20000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=pear`,
     ],
     [
-      'once the most recent state was read, versions are asked for again',
+      'relists at a resourceVersion again after a list without one succeeded',
       `
       ${watching}
       error expired
@@ -438,7 +439,7 @@ describe('following changes', () => {
       elapsed        → list resourceVersion=9`,
     ],
     [
-      'the latest change is the landmark',
+      'probes for the most recently changed object',
       `
       ${watching}
       modified pear@8
@@ -446,7 +447,7 @@ describe('following changes', () => {
       page 9 pear@8 → watch from 8`,
     ],
     [
-      'after a deletion there is no landmark: an empty server is resumed',
+      'resumes if the landmark was deleted and the probe finds no objects',
       `
       ${watching}
       deleted fig@8
@@ -454,7 +455,7 @@ describe('following changes', () => {
       page 9       → watch from 8`,
     ],
     [
-      'after a deletion there is no landmark: the watch resumes',
+      'resumes if the landmark was deleted and the probe finds an older object',
       `
       ${watching}
       deleted fig@8
@@ -462,14 +463,14 @@ describe('following changes', () => {
       page 9 pear@2 → watch from 8`,
     ],
     [
-      'a landmark that changed meanwhile is ordinary change: the watch resumes',
+      'resumes if the landmark changed after the last resourceVersion',
       `
       ${watching}
       +20000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig
       page 9 fig@8 → watch from 7`,
     ],
     [
-      'a landmark that is gone without a deletion is looked for in the watch cache, after a back-off',
+      'relists after a delay if the landmark is missing and no deletion arrives within 5 s',
       `
       ${watching}
       +20000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig
@@ -481,14 +482,14 @@ describe('following changes', () => {
       opened       → init?`,
     ],
     [
-      'a version of the landmark that we never saw proves another history',
+      'relists without a version if the landmark has an old version that was never seen',
       `
       ${watching}
       +20000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig
       page 9 fig@1 → list limit=500`,
     ],
     [
-      'versions that went backwards are noticed, healed and reported',
+      'relists and reports INF_VERSION_ROLLBACK if versions went backwards',
       `
       ${watching}
       +20000 reset → INF_CONNECT; disconnect; probe limit=1&fieldSelector=metadata.name=fig
@@ -497,35 +498,35 @@ describe('following changes', () => {
       page 3 kiwi@2 → initDone 3; INF_VERSION_ROLLBACK; watch from 3`,
     ],
     [
-      'a broken stream is reported and resumed',
+      'reports a reset after an event, and probes immediately',
       `
       ${watching}
       added pear@8
       +500 reset → INF_CONNECT; disconnect; probe limit=1&fieldSelector=metadata.name=pear`,
     ],
     [
-      'a stream that broke at once and brought nothing waits first',
+      'waits before probing if the watch is reset at once without events',
       `
       ${watching}
       +500 reset → disconnect; INF_CONNECT; wait
       elapsed    → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a watch that ended within a second with nothing waits, then lists',
+      'waits and relists if the watch ends within a second without events',
       `
       ${watching}
       +900 ended → disconnect; INF_SHORT_WATCH; wait
       elapsed    → list resourceVersion=7`,
     ],
     [
-      'a watch that ended within a second with a frame is resumed',
+      'probes immediately if the watch ends within a second after a bookmark',
       `
       ${watching}
       bookmark 8
       +900 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a refused watch probes after the wait, and again until it is answered',
+      'repeats the probe after each delay while connections are refused',
       `
       start
       opened
@@ -537,7 +538,7 @@ describe('following changes', () => {
       page 8 fig@5 → watch from 7`,
     ],
     [
-      'a throttled watch waits as long as asked and is not listed',
+      'waits for Retry-After and probes, without a relist, if the watch is throttled',
       `
       start
       opened
@@ -546,7 +547,7 @@ describe('following changes', () => {
       elapsed          → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'expired by status lists where it was',
+      'relists at the last version after a 410 response',
       `
       start
       opened
@@ -555,14 +556,14 @@ describe('following changes', () => {
       elapsed        → list resourceVersion=7`,
     ],
     [
-      'expired by frame lists where it was',
+      'relists at the last version after a 410 event',
       `
       ${watching}
       error expired → disconnect; INF_EXPIRED; wait
       elapsed       → list resourceVersion=7`,
     ],
     [
-      'a version that expired during the backoff is listed at once, and the next expiry waits',
+      'relists immediately after a 410 event that follows a backoff, but waits after the next 410',
       `
       ${watching}
       refused       → disconnect; INF_CONNECT; wait
@@ -576,7 +577,7 @@ describe('following changes', () => {
       error expired → disconnect; INF_EXPIRED; wait`,
     ],
     [
-      'a watch that is refused as expired after the backoff is listed at once',
+      'relists immediately after a 410 response that follows a backoff',
       `
       ${watching}
       refused        → disconnect; INF_CONNECT; wait
@@ -585,7 +586,7 @@ describe('following changes', () => {
       failed expired → disconnect; INF_EXPIRED; list resourceVersion=7`,
     ],
     [
-      'a landmark that is gone after the backoff is looked for without a second one',
+      'relists without a second delay if the landmark is missing after a backoff',
       `
       ${watching}
       refused → disconnect; INF_CONNECT; wait
@@ -596,7 +597,7 @@ describe('following changes', () => {
       opened  → init?`,
     ],
     [
-      'a backoff no longer counts once the watch has delivered a frame',
+      'waits after a 410 if a frame has arrived since the last backoff',
       `
       ${watching}
       refused       → disconnect; INF_CONNECT; wait
@@ -607,7 +608,7 @@ describe('following changes', () => {
       error expired → disconnect; INF_EXPIRED; wait`,
     ],
     [
-      'a server error after the backoff waits again',
+      'waits again after a 500 that follows a backoff',
       `
       ${watching}
       refused            → disconnect; INF_CONNECT; wait
@@ -616,42 +617,42 @@ describe('following changes', () => {
       failed serverError → disconnect; INF_SERVER; wait`,
     ],
     [
-      'an error frame with 429 waits and resumes',
+      'waits for Retry-After and probes after a 429 event',
       `
       ${watching}
       error throttled → disconnect; INF_THROTTLED; wait 7000
       elapsed         → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a server error in a frame waits and resumes',
+      'waits and probes after a 500 event',
       `
       ${watching}
       error serverError → disconnect; INF_SERVER; wait
       elapsed           → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'an unreadable stream lists again',
+      'relists after an unreadable stream',
       `
       ${watching}
       garbage → disconnect; INF_BAD_FRAME; wait
       elapsed → list resourceVersion=7`,
     ],
     [
-      'a frame that cannot be used is reported and skipped',
+      'reports and skips an invalid frame',
       `
       ${watching}
       unknown      → INF_BAD_FRAME
       added pear@8 → apply pear`,
     ],
     [
-      'an object without a version is told and moves nothing',
+      'emits an object without a resourceVersion and keeps the last version',
       `
       ${watching}
       added pear    → apply pear
       +300000 ended → disconnect; watch from 7`,
     ],
     [
-      'an older frame is told and does not move the version back',
+      'emits an older event without moving the resourceVersion back',
       `
       ${watching}
       added pear@9  → apply pear
@@ -659,7 +660,7 @@ describe('following changes', () => {
       +300000 ended → disconnect; watch from 9`,
     ],
     [
-      'versions are compared by length first',
+      'treats version 10 as newer than version 9',
       `
       ${watching}
       added pear@10 → apply pear
@@ -682,52 +683,52 @@ describe('a retry', () => {
     ...['throttled', 'unavailable', 'serverError', 'unauthorized', 'forbidden'].map((name) => `failed ${name}`),
   ]
 
-  it.each(passing)('asks for the same page after %s', (failure) => {
+  it.each(passing)('requests the same page again after "%s"', (failure) => {
     play(`${secondPage}${failure}\n${samePage}opened →\npage 7 → initDone 7; watch from 7`, paged)
   })
 
-  it.each(passing)('resumes the watch after %s', (failure) => void play(watching + resumed(failure), paged))
+  it.each(passing)('resumes the watch after "%s"', (failure) => void play(watching + resumed(failure), paged))
 
   it.each([
-    ['starts over if part of the page was delivered', `${secondPage}opened\nreset\n${firstPage}`],
+    ['restarts the list if part of the page was delivered', `${secondPage}opened\nreset\n${firstPage}`],
     [
       'lists without an error if the deletion of the landmark has expired',
       `${landmarkGone}error expired → disconnect; wait\nelapsed → list resourceVersion=7\nfailed expired → disconnect; list limit=500`,
     ],
-    ['starts over if the token is rejected', `${secondPage}failed invalid\n${firstPage}`],
+    ['restarts the list if the continue token is rejected', `${secondPage}failed invalid\n${firstPage}`],
     [
-      'starts over after ten repeats of one page',
+      'restarts the list after ten retries of one page',
       `${secondPage}${`refused\n${samePage}`.repeat(10)}refused\n${firstPage}`,
     ],
-    ['counts the repeats of each page alone', secondPage + `refused\n${samePage}opened\npage 7…\n`.repeat(12)],
-    ['never lists while the server asks to come back', watching + resumed('failed unavailable').repeat(9)],
+    ['counts the retries of each page separately', secondPage + `refused\n${samePage}opened\npage 7…\n`.repeat(12)],
+    ['never relists while the server returns 503 with Retry-After', watching + resumed('failed unavailable').repeat(9)],
     [
-      'never lists behind a load balancer without backends',
+      'never relists while the probe gets 500, as from a load balancer without backends',
       watching + `\nfailed serverError\nelapsed → ${probe}`.repeat(9),
     ],
     [
-      'lists when a reachable server fails the watch a fourth time',
+      'relists when a reachable server fails the watch a fourth time',
       `${watching}${resumed('failed serverError').repeat(3)}failed serverError\nelapsed → list resourceVersion=7`,
     ],
     [
-      'forgets failures once the watch works',
+      'resets the count of failed resumes once a frame arrives',
       watching + `${resumed('failed serverError')}opened\nbookmark 7`.repeat(9),
     ],
     [
-      'does not list because the landmark was deleted',
+      'does not relist if the watch delivers the deletion of the missing landmark',
       `${landmarkGone}added pear@8 → apply pear\ndeleted fig@12 → delete fig\n+6000 tick →\nbookmark 20 → bookmark 20`,
     ],
     [
-      'lists if the watch catches up without that deletion',
+      'relists if the watch catches up without the deletion of the missing landmark',
       `${landmarkGone}deleted pear@8 → delete pear\nbookmark 12 → disconnect; wait\nelapsed → list resourceVersion=8\nopened → init?`,
     ],
   ])('%s', (_name, script) => void play(script, paged))
 })
 
-describe('silence', () => {
+describe('an idle watch', () => {
   const scripts: readonly [string, string][] = [
     [
-      'once bookmarks have begun, 70 s without a frame are an error',
+      'reports INF_IDLE after 70 s without a frame, once bookmarks have begun',
       `
       ${watching}
       +60000 bookmark 8
@@ -735,7 +736,7 @@ describe('silence', () => {
       +1 tick     → INF_IDLE; disconnect; probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'frames put it off',
+      'restarts the idle timeout at each frame',
       `
       ${watching}
       +60000 bookmark 8
@@ -744,7 +745,7 @@ describe('silence', () => {
       +1 tick     → INF_IDLE; disconnect; probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a watch that never had a bookmark is resumed after 70 s too, without an error',
+      'is resumed after 70 s without an error if it never had a bookmark',
       `
       ${watching}
       +69999 tick  →
@@ -753,14 +754,14 @@ describe('silence', () => {
       page 7 fig@5 → watch from 7`,
     ],
     [
-      'events are no promise of bookmarks',
+      'is resumed without an error if it had events but no bookmark',
       `
       ${watching}
       +5000 modified fig@9
       +70000 tick → disconnect; probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a bookmark right after an event is one',
+      'reports INF_IDLE if its only bookmark came right after an event',
       `
       ${watching}
       +5000 modified fig@9
@@ -768,7 +769,7 @@ describe('silence', () => {
       +70000 tick → INF_IDLE; disconnect; probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a probe that is being answered is not given up',
+      'does not time out a probe whose response has started',
       `
       ${watching}
       +70000 tick
@@ -776,7 +777,7 @@ describe('silence', () => {
       +40000 tick →`,
     ],
     [
-      'a watch that outlasts its own timeout by 15 s is given up',
+      'is aborted 15 s after its own timeoutSeconds',
       `
       ${watching}
       +60000 bookmark 8
@@ -794,20 +795,23 @@ describe('silence', () => {
 describe('a streamed list', () => {
   const streaming = 'start\nopened'
   it.each([
-    ['ends only at the marked bookmark', 'bookmark 7 →'],
-    ['does not end at a mark without a version', 'end →'],
-    ['reports a frame that it cannot read', 'unknown → INF_BAD_FRAME'],
-    ['ends with a bookmark that promises no others', 'end 7\n+70000 tick → disconnect; probe limit=1'],
+    ['does not end at an ordinary bookmark', 'bookmark 7 →'],
+    ['ignores an end bookmark without a resourceVersion', 'end →'],
+    ['reports an invalid frame', 'unknown → INF_BAD_FRAME'],
+    [
+      'does not report INF_IDLE if the end bookmark was its only bookmark',
+      'end 7\n+70000 tick → disconnect; probe limit=1',
+    ],
     ...['garbage', 'failed forbidden', 'failed notFound'].map((failure) => [
       `is tried by pages after ${failure}`,
       `${failure} → disconnect; list limit=500&resourceVersion=0`,
     ]),
-    ['asks for the latest state when its version has expired', 'error expired → disconnect; stream from now'],
+    ['restarts without a version when its version has expired', 'error expired → disconnect; stream from now'],
   ])('%s', (_name, script) => void play(`${streaming}\n${script}`))
 })
 
 describe('a long-running watch', () => {
-  it('that is reset right after it opened waits, whatever the time of day', () => {
+  it('waits after an immediate reset, regardless of the absolute clock value', () => {
     play(`+86400000 tick\n${watching}\nreset → disconnect; INF_CONNECT; wait`, paged)
   })
 
@@ -821,7 +825,7 @@ describe('a long-running watch', () => {
     expect(play(`${failing}\nbookmark 8`, paged).consecutiveFailures).toBe(0)
   })
 
-  it('asks the server to end it after five to ten minutes, so that the watches of a fleet end apart', () => {
+  it('requests a random timeout of five to ten minutes, so that clients do not reconnect together', () => {
     const timeoutAt = (random: number) =>
       watchStep(initialWatchState, { kind: 'start' }, { settings, nowMs: 0, random: () => random }).commands[0]
     expect([timeoutAt(0), timeoutAt(0.999)]).toMatchObject(
@@ -830,7 +834,7 @@ describe('a long-running watch', () => {
   })
 })
 
-describe('signals that make no sense in a phase', () => {
+describe('signals that do not apply to the phase', () => {
   it.each(['ended', 'page 7', 'opened', 'added fig@1', 'elapsed', 'tick', 'refused'])(
     '%s before the start changes nothing',
     (signal) => {

@@ -6,7 +6,7 @@ const delays = (limiter: RateLimiter<string>, count: number, key = 'fig') =>
   Array.from({ length: count }, () => limiter.when(key))
 
 describe('rate limiters', () => {
-  it('exponential: from 5 ms by two to 1000 s, per key', () => {
+  it('exponential doubles the delay of each key from 5 ms up to 1000 s', () => {
     const limiter = rateLimiters.exponential<string>()
     expect(delays(limiter, 4)).toEqual([5, 10, 20, 40])
     expect(limiter.when('pear')).toBe(5)
@@ -16,7 +16,7 @@ describe('rate limiters', () => {
     expect([limiter.requeues('fig'), limiter.when('fig')]).toEqual([0, 5])
   })
 
-  it('bucket: a burst is free, then so many per second over all keys', async () => {
+  it('bucket allows a burst, and then spaces out the retries of all keys', async () => {
     const clock = fakeClock()
     const limiter = rateLimiters.bucket<string>({ perSecond: 10, burst: 2, clock })
     expect([...delays(limiter, 2), limiter.when('pear'), limiter.when('plum')]).toEqual([0, 0, 100, 200])
@@ -24,11 +24,11 @@ describe('rate limiters', () => {
     expect(delays(limiter, 3)).toEqual([0, 0, 100])
   })
 
-  it('fast and slow', () => {
+  it('fastSlow switches to the slow delay after fastTries failures', () => {
     expect(delays(rateLimiters.fastSlow({ fastMs: 5, slowMs: 500, fastTries: 2 }), 3)).toEqual([5, 5, 500])
   })
 
-  it('the longest of several, and never more than a bound', () => {
+  it('maxOf returns the longest delay, and capped limits the delay', () => {
     const both = rateLimiters.maxOf<string>(
       rateLimiters.exponential({ baseMs: 1 }),
       rateLimiters.fastSlow({ fastMs: 3, slowMs: 3, fastTries: 0 }),
@@ -40,7 +40,7 @@ describe('rate limiters', () => {
     expect(delays(rateLimiters.capped(rateLimiters.exponential<string>(), 15), 3)).toEqual([5, 10, 15])
   })
 
-  it('the default of controllers: exponential, and ten per second after a burst of a hundred', () => {
+  it('controllerDefault starts at 5 ms, and allows ten per second after a burst of a hundred', () => {
     const limiter = rateLimiters.controllerDefault<string>({ clock: fakeClock() })
     expect(limiter.when('fig')).toBe(5)
     for (let i = 0; i < 99; i++) limiter.when(`key-${i}`)

@@ -13,17 +13,17 @@ function queueOf(keys: readonly string[] = []) {
 }
 
 describe('a work queue', () => {
-  it('hands keys out in order', async () => {
+  it('returns keys in the order in which they were added', async () => {
     const { queue } = queueOf(['fig', 'pear'])
     expect([await queue.take(), await queue.take()]).toEqual(['fig', 'pear'])
   })
 
-  it('a thousand adds of one key are one', async () => {
+  it('queues a key once if it is added a thousand times', async () => {
     const { queue } = queueOf(Array.from({ length: 1000 }, () => 'fig'))
     expect(queue.length).toBe(1)
   })
 
-  it('a key added while it is processed comes once more, after it is done', async () => {
+  it('requeues a key that was added during processing once, after done()', async () => {
     const { queue } = queueOf(['fig'])
     const fig = (await queue.take()) as string
     for (let i = 0; i < 1000; i++) queue.add('fig')
@@ -34,14 +34,14 @@ describe('a work queue', () => {
     expect(queue.length).toBe(0)
   })
 
-  it('a taker waits for a key', async () => {
+  it('resolves a pending take() when a key is added', async () => {
     const { queue } = queueOf()
     const taken = queue.take()
     queue.add('fig')
     expect(await taken).toBe('fig')
   })
 
-  it('a taker whose signal aborts gets nothing and takes nothing', async () => {
+  it('resolves an aborted take() with undefined, without consuming a key', async () => {
     const { queue } = queueOf()
     const abort = new AbortController()
     const taken = queue.take(abort.signal)
@@ -52,7 +52,7 @@ describe('a work queue', () => {
     expect(await queue.take(abort.signal)).toBeUndefined()
   })
 
-  it('a delayed key comes when it is due, at the earlier of two delays', async () => {
+  it('adds a delayed key at the earliest of its delays', async () => {
     const { clock, queue } = queueOf()
     queue.addAfter('fig', 500)
     queue.addAfter('fig', 200)
@@ -67,7 +67,7 @@ describe('a work queue', () => {
     expect(queue.length).toBe(2)
   })
 
-  it('failures wait longer each time until they are forgotten', async () => {
+  it('doubles the delay of addRateLimited, and resets the count on forget()', async () => {
     const { clock, queue } = queueOf()
     const waits: number[] = []
     for (let i = 0; i < 3; i++) {
@@ -82,7 +82,7 @@ describe('a work queue', () => {
     expect(queue.requeues('fig')).toBe(0)
   })
 
-  it('after shutting down hands out the rest, then undefined, and takes nothing new', async () => {
+  it('returns the remaining keys and then undefined after shutDown(), and ignores new keys', async () => {
     const { clock, queue } = queueOf(['fig'])
     queue.addAfter('plum', 100)
     await queue.shutDown()
@@ -92,7 +92,7 @@ describe('a work queue', () => {
     expect([await queue.take(), await queue.take(), clock.sleepers]).toEqual(['fig', undefined, 0])
   })
 
-  it('draining waits for what is being processed', async () => {
+  it('waits for done() in shutDown() if isDraining is set', async () => {
     const { queue } = queueOf(['fig'])
     const fig = (await queue.take()) as string
     let isDrained = false
@@ -105,14 +105,14 @@ describe('a work queue', () => {
     await drained
   })
 
-  it('items may be told apart by a key of their own', async () => {
+  it('deduplicates items by keyOf', async () => {
     const queue = createWorkQueue<{ readonly id: string; readonly at: number }>({ keyOf: (item) => item.id })
     queue.add({ id: 'fig', at: 1 })
     queue.add({ id: 'fig', at: 2 })
     expect(queue.length).toBe(1)
   })
 
-  it('never hands a key out twice at the same time and loses none', async () => {
+  it('never gives a key to two workers at once, and loses no key', async () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('add' as const), key: fc.constantFrom('a', 'b', 'c') }),
       fc.record({ kind: fc.constant('take' as const), key: fc.constant('') }),
@@ -122,7 +122,7 @@ describe('a work queue', () => {
       fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { queue } = queueOf()
         const processing = new Set<string>()
-        // What must still be processed: added after its last take.
+        // The keys that were added after they were last taken, and must still be processed.
         const owed = new Set<string>()
         const take = async (): Promise<void> => {
           if (queue.length === 0) return
@@ -156,8 +156,8 @@ describe('a work queue', () => {
   })
 })
 
-describe('workers', () => {
-  it('retry a failed key, give up after the limit, and requeue on request', async () => {
+describe('runWorkers', () => {
+  it('retries a failed key up to maxRetries, and requeues a key after requeueAfterMs', async () => {
     const { clock, queue } = queueOf(['bad', 'later'])
     const stop = new AbortController()
     const log: string[] = []
@@ -182,7 +182,7 @@ describe('workers', () => {
     await running
   })
 
-  it('work on as many keys at a time as asked, one key never twice', async () => {
+  it('reconciles at most `concurrency` keys at a time', async () => {
     const { queue } = queueOf(['a', 'b', 'c'])
     const stop = new AbortController()
     let atOnce = 0

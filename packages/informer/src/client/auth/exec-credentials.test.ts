@@ -25,26 +25,26 @@ it.each([
   await expect(run(plugin)).rejects.toMatchObject({ code: 'INF_UNAUTHORIZED', step: 'connect', message })
 })
 
-it('names a field of the wrong type', async () => {
+it('names the field if the plugin prints a value of the wrong type', async () => {
   await expect(run(printing({ status: { token: 5 } }))).rejects.toThrow('did not print valid JSON: status.token')
 })
 
 it.each([
   [{}, { interactive: false }],
   [{ provideClusterInfo: true }, { interactive: false, cluster: { server: 'https://api' } }],
-])('gives a plugin with %j its ExecCredential, and no standard input', async (more, spec) => {
+])('passes KUBERNETES_EXEC_INFO and no standard input to a plugin configured with %j', async (more, spec) => {
   const { token } = await run({ ...printsItsInput, interactiveMode: 'Never', ...more })
   expect(JSON.parse(token)).toEqual({ apiVersion: 'client.authentication.k8s.io/v1', kind: 'ExecCredential', spec })
 })
 
-it('gives up after five minutes', async () => {
+it('fails if the plugin has not finished after five minutes', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const pending = run(shell('exec sleep 1'))
   vi.advanceTimersByTime(300_000)
   await expect(pending).rejects.toThrow('no result after 300 s')
 })
 
-it('is cancelled before or after its start', async () => {
+it('cancels the plugin if the signal aborts before or after it starts', async () => {
   const stop = new AbortController()
   const pending = run(shell('exec sleep 1'), stop.signal)
   stop.abort()
@@ -52,7 +52,7 @@ it('is cancelled before or after its start', async () => {
   await expect(run(shell('exec sleep 1'), stop.signal)).rejects.toThrow('it was cancelled')
 })
 
-it('leaves no timer or listener behind', async () => {
+it('leaves no timer or abort listener after the plugin has finished', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const { signal } = new AbortController()
   await run(printing({ status: { token: 'a' } }), signal)

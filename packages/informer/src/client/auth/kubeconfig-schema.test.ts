@@ -26,12 +26,12 @@ it.each([
   ['users: the name "a" is used twice', { users: [{ name: 'b' }, { name: 'a' }, { name: 'a' }] }],
 ])('reports %s', (error, document) => expect(decodeKubeconfig(document)).toEqual({ error }))
 
-it('reads null and empty fields as Go does', () => {
+it('treats null as a missing field and accepts an empty apiVersion and kind, as Go does', () => {
   const decoded = decodeKubeconfig({ apiVersion: '', kind: '', clusters: null, users: [{}] })
   expect(decoded).toEqual({ value: { apiVersion: '', kind: '', users: [{ name: '' }] } })
 })
 
-it("checks the expiry of a plugin's credentials", () => {
+it('rejects an expirationTimestamp that is not a timestamp', () => {
   const decode = (expirationTimestamp) => decodePluginOutput({ status: { expirationTimestamp } })
   expect(decode('2030-01-01T00:00:00Z')).toHaveProperty('value')
   expect(decode('soon')).toEqual({ error: 'status.expirationTimestamp: expected a timestamp' })

@@ -38,7 +38,7 @@ describe('a kubeconfig', () => {
   it.each<[string, string, string, object]>([
     ['a token', 'token: abc', '', { headers: { authorization: 'Bearer abc' }, tls: {} }],
     [
-      'a basic login',
+      'a username and password',
       'username: me, password: "p:w"',
       '',
       { headers: { authorization: `Basic ${base64('me:p:w')}` }, tls: {} },
@@ -59,22 +59,22 @@ describe('a kubeconfig', () => {
       { headers: { authorization: 'Bearer abc' }, tls: { rejectUnauthorized: false } },
     ],
     [
-      'another server name',
+      'tls-server-name',
       '',
       ', tls-server-name: api.example.org',
       { headers: {}, tls: { servername: 'api.example.org' } },
     ],
     [
-      'certificates in the file',
+      'inline certificate data',
       `client-certificate-data: ${base64('CERT')}, client-key-data: ${base64('KEY')}`,
       `, certificate-authority-data: ${base64('CA')}`,
       { headers: {}, tls: { ca: Buffer.from('CA'), cert: Buffer.from('CERT'), key: Buffer.from('KEY') } },
     ],
-  ])('with %s', async (_name, user, cluster, credentials) => {
+  ])('gives the expected headers and TLS options for %s', async (_name, user, cluster, credentials) => {
     expect(await credentialsOf(config(user, cluster))).toEqual(credentials)
   })
 
-  it('reads files beside itself, and again after a refusal', async () => {
+  it('resolves relative paths from its own directory, and rereads the token file after refresh()', async () => {
     await file('ca.crt', 'CA')
     await file('token', 'first\n')
     const path = await file('config', config('tokenFile: token', ', certificate-authority: ca.crt'))
@@ -86,7 +86,7 @@ describe('a kubeconfig', () => {
     expect((await login.credentials()).headers['authorization']).toBe('Bearer second')
   })
 
-  it('a token file that vanishes while it is rotated does not cost the token', async () => {
+  it('keeps the previous token if the token file is missing during a rotation', async () => {
     await file('token', 'first')
     const path = await file('config', config('tokenFile: token'))
     const login = loginOf(await readKubeconfig({ path }))
@@ -96,7 +96,7 @@ describe('a kubeconfig', () => {
     expect((await login.credentials()).headers['authorization']).toBe('Bearer first')
   })
 
-  it('runs a credential plugin, and again when its token was refused', async () => {
+  it('runs a credential plugin once for concurrent requests, and again after refresh()', async () => {
     await file(
       'plugin.mjs',
       `
@@ -119,13 +119,17 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
 
   it.each([
     ['does not exist', 'command: /does/not/exist', 'failed'],
-    ['prints no JSON', `command: "${process.execPath}", args: [-e, "console.log(1,2)"]`, 'did not print valid JSON'],
+    [
+      'prints invalid JSON',
+      `command: "${process.execPath}", args: [-e, "console.log(1,2)"]`,
+      'did not print valid JSON',
+    ],
     [
       'gives nothing',
       `command: "${process.execPath}", args: [-e, "console.log('{}')"]`,
       'neither a token nor a certificate',
     ],
-  ])('a plugin that %s is an error that says so', async (_name, exec, message) => {
+  ])('rejects with a descriptive error if the plugin %s', async (_name, exec, message) => {
     await expect(credentialsOf(config(`exec: {${exec}}`))).rejects.toThrow(message)
   })
 
@@ -137,7 +141,7 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
     },
   )
 
-  it('chooses the context, the namespace and the server it is told', async () => {
+  it('resolves the current context and its namespace, and lets the server option override the URL', async () => {
     const text = config('token: abc', '', ', namespace: shop')
     expect(await readKubeconfig({ text })).toMatchObject({
       contextName: 'main',
@@ -147,7 +151,7 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
     expect((await readKubeconfig({ text, server: 'https://198.51.100.1' })).cluster.server).toBe('https://198.51.100.1')
   })
 
-  it('of several files, the first that defines a name counts', async () => {
+  it('takes an entry from the first of several files that defines its name', async () => {
     const first = await file('one', config('token: one'))
     const second = await file('two', config('token: two').replace('current-context: main', 'current-context: other'))
     const context = await readKubeconfig({ path: `${first}:${join(directory, 'missing')}:${second}` })
@@ -155,7 +159,7 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
     expect((await readKubeconfig({ env: { KUBECONFIG: second }, context: 'main' })).user.token).toBe('two')
   })
 
-  it('may leave out apiVersion and kind, and may be JSON', async () => {
+  it('may omit apiVersion and kind, and may be JSON', async () => {
     const plain = config('token: abc').replace('apiVersion: v1\nkind: Config\n', '')
     expect((await readKubeconfig({ text: plain })).user.token).toBe('abc')
     const json = {
@@ -172,27 +176,27 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
   it.each([
     ['an auth provider', config('auth-provider: {name: oidc}'), 'an auth provider'],
     ['a proxy', config('token: a', ', proxy-url: "http://192.0.2.9:3128"'), 'a proxy'],
-  ])('with %s needs client-node', async (_name, text, what) => {
+  ])('with %s is reported by unsupportedIn, but still connects', async (_name, text, what) => {
     expect(unsupportedIn(await readKubeconfig({ text }))).toBe(what)
     await expect(connectKubeconfig({ text })).resolves.toHaveProperty('source')
   })
 
   it.each([
-    ['no such context', { text: config('token: a'), context: 'other' }, 'context "other" does not exist'],
+    ['an unknown context', { text: config('token: a'), context: 'other' }, 'context "other" does not exist'],
     [
       'no server',
       { text: config('token: a').replace('cluster: c', 'cluster: missing') },
       'cluster "missing" has no server',
     ],
-    ['no file', { path: '/does/not/exist' }, 'no kubeconfig found at /does/not/exist'],
-    ['no YAML', { text: 'a: [' }, 'expected YAML or JSON'],
-    ['nothing', { text: '' }, 'current-context is not set'],
-  ])('%s is an error that says so', async (_name, options, message) => {
+    ['a missing file', { path: '/does/not/exist' }, 'no kubeconfig found at /does/not/exist'],
+    ['invalid YAML', { text: 'a: [' }, 'expected YAML or JSON'],
+    ['an empty file', { text: '' }, 'current-context is not set'],
+  ])('is rejected with a descriptive error for %s', async (_name, options, message) => {
     await expect(readKubeconfig(options)).rejects.toThrow(message)
   })
 })
 
-it('sends no credentials over plain HTTP, but does impersonate', async () => {
+it('sends impersonation headers but no credentials over plain HTTP', async () => {
   const text = config('token: a, as: ann, as-uid: "7", as-user-extra: {a/b: [c]}').replace('https:', 'http:')
   expect((await credentialsOf(text)).headers).toEqual({
     'impersonate-user': 'ann',
@@ -212,7 +216,7 @@ it('resolves the paths of a user from the file that defines the user', async () 
   expect(headers).toEqual({ authorization: 'Bearer of-b' })
 })
 
-it('gives a plugin the cluster when it asks for it', async () => {
+it('passes the cluster to a plugin that sets provideClusterInfo', async () => {
   const script = await file(
     'plugin.mjs',
     'console.log(JSON.stringify({status: {token: JSON.parse(process.env.KUBERNETES_EXEC_INFO).spec.cluster.server}}))',
@@ -223,7 +227,7 @@ it('gives a plugin the cluster when it asks for it', async () => {
   expect(headers).toEqual({ authorization: 'Bearer https://192.0.2.1:6443' })
 })
 
-it('takes the token of an auth provider', async () => {
+it('uses the access token of an auth provider as the bearer token', async () => {
   const { headers } = await credentialsOf(
     config('auth-provider: {name: gcp, config: {access-token: abc, expiry: 2999-01-01T00:00:00Z}}'),
   )
@@ -257,7 +261,7 @@ it('escapes the keys of as-user-extra for a header name', async () => {
   expect(headers).toEqual({ 'impersonate-user': 'ann', 'impersonate-extra-a%2F%28b%29': ['c'] })
 })
 
-it('has one directory if the user and the cluster are in one file', async () => {
+it('omits userDirectory if the user and the cluster are in the same file', async () => {
   expect(await readKubeconfig({ path: await file('config', config('token: a')) })).toEqual({
     contextName: 'main',
     cluster: { server: 'https://192.0.2.1:6443' },
@@ -266,6 +270,6 @@ it('has one directory if the user and the cluster are in one file', async () => 
   })
 })
 
-it('sends a user name without a password', async () => {
+it('sends basic authentication for a username without a password', async () => {
   expect((await credentialsOf(config('username: me'))).headers).toEqual({ authorization: `Basic ${base64('me:')}` })
 })

@@ -1,5 +1,5 @@
-// Hostile bodies of watches and lists: each is read to its end or refused with a WatchError, nothing else is thrown, and a good
-// frame behind a bad line still arrives. Longer: KUBEWIRE_FUZZ_SECONDS=600 pnpm unit fuzz
+// Fuzzes watch and list bodies. Each must be read to its end or rejected with a WatchError; no other exception is
+// allowed. For a longer run: KUBEWIRE_FUZZ_SECONDS=600 pnpm unit fuzz
 
 import type { ConfigMap } from '@kubewire/kube-model'
 import fc from 'fast-check'
@@ -38,7 +38,7 @@ const watch = [
 ].join('\n')
 const list = `{"kind":"ConfigMapList","apiVersion":"v1","metadata":{"resourceVersion":"9","continue":"c"},"items":[${item},${item}]}`
 
-/** A good body with up to six wounds, or noise, in chunks of any size. */
+/** Generates a valid body with up to six random edits, or random bytes, and a chunk size. */
 function bodies(good: string): fc.Arbitrary<{ readonly bytes: Buffer; readonly size: number }> {
   const wound = fc.record({
     at: fc.nat({ max: good.length }),
@@ -62,7 +62,7 @@ async function* chunksOf(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
 async function feed(good: string, read: (body: AsyncIterable<Buffer>) => Promise<void>): Promise<void> {
   const property = fc.asyncProperty(bodies(good), async ({ bytes, size }) => {
     await read(chunksOf(bytes, size)).catch((error: unknown) => {
-      // A slip of ours would arrive as a WatchError, too, with the words of the runtime.
+      // A bug in the parser would also be wrapped in a WatchError, so check for the runtime's own messages.
       if (!(error instanceof WatchError) || /Cannot read|is not a function|not iterable/.test(error.message))
         throw error
     })
@@ -75,13 +75,13 @@ async function feed(good: string, read: (body: AsyncIterable<Buffer>) => Promise
   })
 }
 
-it('frames of a watch', { timeout: fuzzMs + 20_000 }, () =>
+it('reads a corrupted watch body or rejects it with a WatchError', { timeout: fuzzMs + 20_000 }, () =>
   feed(`${watch}\n`, async (body) => {
     for await (const frame of readFrames<ConfigMap>(body, ConfigMaps, {})) expect(frame.type).toBeTypeOf('string')
   }),
 )
 
-it('pages of a list', { timeout: fuzzMs + 20_000 }, () =>
+it('reads a corrupted list body or rejects it with a WatchError', { timeout: fuzzMs + 20_000 }, () =>
   feed(list, async (body) => {
     const page = readPage<ConfigMap>(body, ConfigMaps, {})
     for await (const object of page.items) expect(object.metadata?.name).toBeTruthy()

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { expect, it, onTestFinished } from 'vitest'
 import { createHttpClient } from './http-client.ts'
 
-/** A server that never finishes `/watch`, and answers anything else with the client's port. */
+/** Starts a server that never finishes `/watch`, and responds to any other path with the client's port. */
 async function connect() {
   const server = createServer((request, response) => {
     if (request.url === '/watch') response.flushHeaders()
@@ -37,7 +37,7 @@ it('reuses an idle connection', async () => {
   expect(await portOfNextRequest()).toBe(await portOfNextRequest())
 })
 
-it('does not reuse it after giving up on a watch, because the same load balancer may hold both', async () => {
+it('does not reuse an idle connection after a watch is aborted, because one load balancer may have stalled both', async () => {
   const { send, portOfNextRequest } = await connect()
   const stop = new AbortController()
   await send('/watch', stop.signal)
@@ -46,7 +46,7 @@ it('does not reuse it after giving up on a watch, because the same load balancer
   expect(await portOfNextRequest()).not.toBe(idle)
 })
 
-it('gives up a list whose body stays silent', async () => {
+it('fails a list with INF_CONNECT if its body is idle for too long', async () => {
   const { send } = await connect()
   const reading = send('/watch', new AbortController().signal, 5).then(({ body }) => body.next())
   await expect(reading).rejects.toMatchObject({ code: 'INF_CONNECT' })

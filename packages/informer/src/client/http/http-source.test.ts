@@ -33,16 +33,16 @@ function sourceOf(
   return { requests, source: createHttpSource(client, resource, scope) }
 }
 
-describe('what is asked', () => {
+describe('the request of an HTTP source', () => {
   it.each<[string, Scope | undefined, ListOptions, string]>([
     [
-      'a page from the cache',
+      'a first page at version 0',
       undefined,
       { limit: 500, resourceVersion: '0' },
       '/api/v1/configmaps?limit=500&resourceVersion=0',
     ],
     [
-      'a page behind a token',
+      'a page with a continue token',
       { namespace: 'shop' },
       { limit: 500, continue: 'a b=' },
       '/api/v1/namespaces/shop/configmaps?limit=500&continue=a%20b%3D',
@@ -55,12 +55,12 @@ describe('what is asked', () => {
       '/api/v1/configmaps?labelSelector=!x&fieldSelector=a!%3Db&resourceVersion=7&resourceVersionMatch=Exact',
     ],
     [
-      'within the scope’s and the call’s selectors',
+      'the objects that match the selectors of both the scope and the call',
       { fieldSelector: 'a=b' },
       { limit: 1, fieldSelector: 'metadata.name=c' },
       '/api/v1/configmaps?fieldSelector=a%3Db%2Cmetadata.name%3Dc&limit=1',
     ],
-  ])('a list of %s', async (_name, scope, options, target) => {
+  ])('has the right URL for a list of %s', async (_name, scope, options, target) => {
     const { requests, source } = sourceOf({}, undefined, scope)
     await source.list(options, signal)
     expect(requests.map((request) => [request.target, request.accept])).toEqual([[target, 'application/json']])
@@ -68,24 +68,24 @@ describe('what is asked', () => {
 
   it.each<[string, Scope | undefined, WatchOptions, string]>([
     [
-      'changes after a version',
+      'changes after a resourceVersion',
       undefined,
       { resourceVersion: '7', allowWatchBookmarks: true, timeoutSeconds: 300 },
       '/api/v1/nodes?watch=1&resourceVersion=7&allowWatchBookmarks=true&timeoutSeconds=300',
     ],
     [
-      'the state streamed',
+      'initial events',
       { namespace: 'ignored for nodes' },
       { resourceVersion: '', resourceVersionMatch: 'NotOlderThan', sendInitialEvents: true },
       '/api/v1/nodes?watch=1&resourceVersion=&resourceVersionMatch=NotOlderThan&sendInitialEvents=true',
     ],
-  ])('a watch of %s', async (_name, scope, options, target) => {
+  ])('has the right URL for a watch of %s', async (_name, scope, options, target) => {
     const { requests, source } = sourceOf({}, Nodes as Resource<KubeObject>, scope)
     await source.watch(options, signal)
     expect(requests.map((request) => request.target)).toEqual([target])
   })
 
-  it('metadata only has one name in lists and another in watches', async () => {
+  it('accepts PartialObjectMetadataList for a list and PartialObjectMetadata for a watch if metadataOnly is set', async () => {
     const { requests, source } = sourceOf({}, undefined, { metadataOnly: true })
     await source.list({}, signal)
     await source.watch({}, signal)
@@ -96,7 +96,7 @@ describe('what is asked', () => {
   })
 })
 
-describe('what is answered', () => {
+describe('an HTTP source that reads a response', () => {
   const read = async (text: string) => {
     const page = await sourceOf({ text }).source.list({}, signal)
     const names: (string | undefined)[] = []
@@ -111,23 +111,27 @@ describe('what is answered', () => {
   }
   it.each<[string, string, Awaited<ReturnType<typeof read>>]>([
     [
-      'a page with more behind it',
+      'returns the continue token and remaining count of a page',
       '{"metadata":{"resourceVersion":"7","continue":"t","remainingItemCount":3},"items":[{"metadata":{"name":"a"}}]}',
       { names: ['a'], version: '7', more: 't', left: 3, problems: [] },
     ],
     [
-      'an empty token is the last page',
+      'treats an empty continue token as the last page',
       '{"items":[{"metadata":{"name":"a"}}],"metadata":{"resourceVersion":"7","continue":""}}',
       { names: ['a'], version: '7', more: undefined, left: undefined, problems: [] },
     ],
     [
-      'no items at all',
+      'treats null items as an empty list',
       '{"metadata":{"resourceVersion":"7"},"items":null}',
       { names: [], version: '7', more: undefined, left: undefined, problems: [] },
     ],
-    ['no version', '{"items":[]}', { names: [], version: '', more: undefined, left: undefined, problems: [] }],
     [
-      'items without a name',
+      'returns an empty resourceVersion if the list has none',
+      '{"items":[]}',
+      { names: [], version: '', more: undefined, left: undefined, problems: [] },
+    ],
+    [
+      'skips and reports items without a name',
       '{"metadata":{"resourceVersion":"7"},"items":[null,{"metadata":{}},{"metadata":{"name":"a"}}]}',
       { names: ['a'], version: '7', more: undefined, left: undefined, problems: ['INF_BAD_LIST', 'INF_BAD_LIST'] },
     ],
@@ -138,11 +142,11 @@ describe('what is answered', () => {
     'no JSON',
     'null',
     '{"kind":"Table","metadata":{"resourceVersion":"7"},"rows":[]}',
-  ])('%j is a bad list', async (text) => {
+  ])('rejects the list %j with INF_BAD_LIST', async (text) => {
     await expect(read(text)).rejects.toMatchObject({ code: 'INF_BAD_LIST', step: 'list' })
   })
 
-  it('anything that is not JSON is refused by its content type', async () => {
+  it('rejects a list or watch whose content type is not JSON', async () => {
     const { source } = sourceOf({ contentType: 'text/html; charset=utf-8' })
     await expect(source.list({}, signal)).rejects.toMatchObject({ code: 'INF_BAD_LIST' })
     await expect(source.watch({}, signal)).rejects.toMatchObject({ code: 'INF_BAD_FRAME' })

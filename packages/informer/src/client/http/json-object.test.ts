@@ -8,59 +8,63 @@ function parse(value: unknown, depth: 1 | 2 = 1): unknown {
   return createObjectParser().parse(bytes, 0, bytes.length, depth)
 }
 
-describe('an object read without its managed fields', () => {
+describe('the object parser', () => {
   it.each<[string, unknown, unknown]>([
     [
-      'in the middle of metadata',
+      'drops managedFields in the middle of metadata',
       { metadata: { name: 'a', managedFields: fields, uid: 'u' }, spec: 1 },
       { metadata: { name: 'a', uid: 'u' }, spec: 1 },
     ],
     [
-      'last in metadata',
+      'drops managedFields at the end of metadata',
       { metadata: { name: 'a', managedFields: fields }, spec: 1 },
       { metadata: { name: 'a' }, spec: 1 },
     ],
-    ['first in metadata', { metadata: { managedFields: fields, name: 'a' } }, { metadata: { name: 'a' } }],
-    ['alone in metadata', { metadata: { managedFields: [] } }, { metadata: {} }],
     [
-      'behind characters of several bytes',
+      'drops managedFields at the start of metadata',
+      { metadata: { managedFields: fields, name: 'a' } },
+      { metadata: { name: 'a' } },
+    ],
+    ['drops managedFields if it is the only field of metadata', { metadata: { managedFields: [] } }, { metadata: {} }],
+    [
+      'drops managedFields after multi-byte characters',
       { metadata: { name: 'ä€😀', managedFields: fields, uid: 'u' } },
       { metadata: { name: 'ä€😀', uid: 'u' } },
     ],
     [
-      'kind in front',
+      'drops managedFields if kind precedes metadata',
       { kind: 'Pod', metadata: { managedFields: fields, name: 'a' } },
       { kind: 'Pod', metadata: { name: 'a' } },
     ],
     [
-      'of an embedded object they stay',
+      'keeps the managedFields of a Pod template',
       { spec: { template: { metadata: { managedFields: fields } } } },
       { spec: { template: { metadata: { managedFields: fields } } } },
     ],
     [
-      'of an embedded object in metadata they stay',
+      'keeps managedFields that are nested deeper in metadata',
       { metadata: { inner: { managedFields: fields } } },
       { metadata: { inner: { managedFields: fields } } },
     ],
-    ['outside of metadata they stay', { managedFields: fields }, { managedFields: fields }],
+    ['keeps managedFields outside metadata', { managedFields: fields }, { managedFields: fields }],
     [
-      'in a string they stay',
+      'keeps managedFields inside a string',
       { metadata: { annotations: { last: JSON.stringify({ metadata: { managedFields: fields } }) } } },
       { metadata: { annotations: { last: JSON.stringify({ metadata: { managedFields: fields } }) } } },
     ],
-    ['without any', { metadata: { name: 'a' } }, { metadata: { name: 'a' } }],
+    ['parses an object without managedFields unchanged', { metadata: { name: 'a' } }, { metadata: { name: 'a' } }],
   ])('%s', (_name, value, expected) => {
     expect(parse(value)).toEqual(expected)
     expect(parse({ type: 'ADDED', object: value }, 2)).toEqual({ type: 'ADDED', object: expected })
   })
 
-  it('keeps them on request', () => {
+  it('keeps managedFields if keepsManagedFields is set', () => {
     const bytes = Buffer.from(JSON.stringify({ metadata: { managedFields: fields } }))
     const parser = createObjectParser({ keepsManagedFields: true })
     expect(parser.parse(bytes, 0, bytes.length, 1)).toEqual({ metadata: { managedFields: fields } })
   })
 
-  it('reads objects one after the other out of one buffer', () => {
+  it('parses consecutive objects from one buffer', () => {
     const one = JSON.stringify({ metadata: { name: 'a', managedFields: fields } })
     const two = JSON.stringify({ metadata: { name: 'b' } })
     const bytes = Buffer.from(one + two + one)
@@ -70,13 +74,13 @@ describe('an object read without its managed fields', () => {
     expect(read).toEqual([{ metadata: { name: 'a' } }, { metadata: { name: 'b' } }, { metadata: { name: 'a' } }])
   })
 
-  it('is a syntax error when it is cut off inside them', () => {
+  it('throws a SyntaxError if the input ends inside managedFields', () => {
     const bytes = Buffer.from('{"metadata":{"name":"a","managedFields":[{"manager":"')
     expect(() => createObjectParser().parse(bytes, 0, bytes.length, 1)).toThrow(SyntaxError)
   })
 })
 
-describe('brackets and quotes', () => {
+describe('closingQuote and skipValue', () => {
   it.each([
     ['"abc"', 4],
     ['"a\\"b"', 5],
@@ -104,7 +108,7 @@ it.each([{ labels: { a: 'b' } }, { finalizers: ['a'] }, { ownerReferences: [{ na
   },
 )
 
-it('parses the objects of a buffer alike in any order', () => {
+it('gives the same result for the objects of a buffer in any parsing order', () => {
   const kept = { metadata: { name: 'a' } }
   const texts = [fields, undefined, fields, undefined].map((managedFields) =>
     JSON.stringify({ metadata: { name: 'a', managedFields } }),

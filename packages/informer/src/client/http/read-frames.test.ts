@@ -46,59 +46,71 @@ function print(frame: WatchFrame<KubeObject>): string {
   }
 }
 
-describe('frames of a watch', () => {
+describe('readFrames', () => {
   it.each<[string, string, readonly string[]]>([
     [
       'changes',
       line('ADDED', object('a')) + line('MODIFIED', object('a')) + line('DELETED', object('a')),
       ['ADDED a', 'MODIFIED a', 'DELETED a'],
     ],
-    ['bookmarks', line('BOOKMARK', { kind: 'ConfigMap', metadata: { resourceVersion: '9' } }), ['BOOKMARK 9']],
     [
-      'the end of the initial events',
+      'yields a bookmark with its resourceVersion',
+      line('BOOKMARK', { kind: 'ConfigMap', metadata: { resourceVersion: '9' } }),
+      ['BOOKMARK 9'],
+    ],
+    [
+      'marks the bookmark that ends the initial events',
       line('BOOKMARK', { metadata: { resourceVersion: '9', annotations: { 'k8s.io/initial-events-end': 'true' } } }),
       ['BOOKMARK 9 end'],
     ],
-    ['an error', line('ERROR', { kind: 'Status', code: 410 }), ['ERROR 410']],
+    ['yields an ERROR event with its status code', line('ERROR', { kind: 'Status', code: 410 }), ['ERROR 410']],
     [
-      'an unknown type is told and skipped',
+      'reports and skips an event of an unknown type',
       line('SURPRISE', object('a')) + line('ADDED', object('b')),
       ['INF_BAD_FRAME', 'ADDED b'],
     ],
     [
-      'another kind is told and skipped',
+      'reports and skips an object of another kind',
       line('ADDED', { ...object('a'), kind: 'Secret' }) + line('ADDED', object('b')),
       ['INF_WRONG_KIND', 'ADDED b'],
     ],
     [
-      'a kind that is no text is another, too',
+      'reports and skips an object whose kind is not a string',
       line('ADDED', { ...object('a'), kind: 7 }) + line('ADDED', object('b')),
       ['INF_WRONG_KIND', 'ADDED b'],
     ],
     [
-      'a table is another kind',
+      'reports a Table as INF_WRONG_KIND',
       line('ADDED', { kind: 'Table', metadata: { name: 'a' }, rows: [] }),
       ['INF_WRONG_KIND'],
     ],
-    ['an object without a name', line('ADDED', { kind: 'ConfigMap', metadata: {} }), ['INF_BAD_FRAME']],
-    ['an object that is null', line('ADDED', null), ['INF_BAD_FRAME']],
-    ['a line that is null', 'null\n', ['INF_BAD_FRAME']],
-    ['a line that is a number', '7\n', ['INF_BAD_FRAME']],
-    ['an object without kind is believed', line('ADDED', { metadata: { name: 'a' } }), ['ADDED a']],
-    ['carriage returns and empty lines', `\r\n${line('ADDED', object('a')).trim()}\r\n\n`, ['ADDED a']],
-    ['no JSON ends the stream', `<html>\n${line('ADDED', object('b'))}`, ['throws INF_BAD_FRAME']],
     [
-      'half a line at the end is a broken connection',
+      'reports an object without a name as INF_BAD_FRAME',
+      line('ADDED', { kind: 'ConfigMap', metadata: {} }),
+      ['INF_BAD_FRAME'],
+    ],
+    ['reports a null object as INF_BAD_FRAME', line('ADDED', null), ['INF_BAD_FRAME']],
+    ['reports a line that is null as INF_BAD_FRAME', 'null\n', ['INF_BAD_FRAME']],
+    ['reports a line that is a number as INF_BAD_FRAME', '7\n', ['INF_BAD_FRAME']],
+    ['accepts an object without a kind', line('ADDED', { metadata: { name: 'a' } }), ['ADDED a']],
+    ['ignores carriage returns and empty lines', `\r\n${line('ADDED', object('a')).trim()}\r\n\n`, ['ADDED a']],
+    [
+      'throws INF_BAD_FRAME at a line that is not JSON',
+      `<html>\n${line('ADDED', object('b'))}`,
+      ['throws INF_BAD_FRAME'],
+    ],
+    [
+      'throws INF_CONNECT if the stream ends in the middle of a line',
       line('ADDED', object('a')) + line('ADDED', object('b')).slice(0, 30),
       ['ADDED a', 'throws INF_CONNECT'],
     ],
-    ['characters of several bytes', line('ADDED', object('a', { data: { text: 'ä€😀' } })), ['ADDED a']],
+    ['reads an object with multi-byte characters', line('ADDED', object('a', { data: { text: 'ä€😀' } })), ['ADDED a']],
   ])('%s', async (_name, text, told) => {
     expect(await read(text)).toEqual(told)
     expect(await read(text, { size: 1 }), 'byte by byte').toEqual(told)
   })
 
-  it('of nine megabytes', async () => {
+  it('reads an event of nine megabytes', async () => {
     const big = 'ä'.repeat(4_500_000)
     for await (const frame of readFrames(
       chunksOf(line('ADDED', object('a', { data: { big } })), 65_536),
@@ -109,7 +121,7 @@ describe('frames of a watch', () => {
     }
   })
 
-  it('of metadata only have a kind of their own', async () => {
+  it('accepts only PartialObjectMetadata if metadataOnly is set', async () => {
     expect(
       await read(line('ADDED', { kind: 'PartialObjectMetadata', metadata: { name: 'a' } }), {
         scope: { metadataOnly: true },
@@ -118,7 +130,7 @@ describe('frames of a watch', () => {
     expect(await read(line('ADDED', object('a')), { scope: { metadataOnly: true } })).toEqual(['INF_WRONG_KIND'])
   })
 
-  it('what a transform keeps out is deleted, what it throws at is told and deleted', async () => {
+  it('yields DELETED for an object that the transform filters out, and also an error if the transform throws', async () => {
     const resource = transformed(ConfigMaps as Resource<KubeObject>, (one) => {
       if (one.metadata?.name === 'bad') throw new Error('no')
       return one.metadata?.name === 'hidden' ? undefined : one
@@ -138,11 +150,11 @@ describe('frames of a watch', () => {
   })
 })
 
-describe('the first frame', () => {
+describe('readFrames with a single event', () => {
   const first = async (text, scope = {}) => (await readFrames(chunksOf(text, 1000), ConfigMaps, scope).next()).value
   const long = 'x'.repeat(100)
 
-  it('keeps managed fields only when asked to', async () => {
+  it('keeps managedFields only if the scope requests them', async () => {
     const metadata = { name: 'a', managedFields: [{ manager: 'kubectl' }] }
     const text = line('ADDED', { metadata })
     expect((await first(text)).object.metadata).toEqual({ name: 'a' })
@@ -161,11 +173,11 @@ describe('the first frame', () => {
   it.each([
     ['<html>\n', 'invalid JSON from the API server'],
     ['{"type":', 'ended in the middle of an event'],
-  ])('fails the watch if it is %j', async (text, reason) => {
+  ])('fails the watch if the body is %j', async (text, reason) => {
     await expect(first(text)).rejects.toMatchObject({ step: 'watch', message: expect.stringContaining(reason) })
   })
 
-  it('may be a bookmark without metadata', async () => {
+  it('yields an empty resourceVersion for a bookmark without metadata', async () => {
     expect(await first(line('BOOKMARK', {}))).toEqual({
       type: 'BOOKMARK',
       resourceVersion: '',

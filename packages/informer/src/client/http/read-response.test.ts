@@ -18,16 +18,16 @@ it('reads only the start of a huge error page, and frees its stream', async () =
 
 it.each([
   ['a Status in two chunks', ['{"message":', '"später"}'], json, { message: 'später' }],
-  ['half a Status', ['{"mess'], json, { message: '{"mess' }],
-  ['text that looks like JSON', [' {"message":"a"}\n'], {}, { message: '{"message":"a"}' }],
+  ['a truncated Status as text', ['{"mess'], json, { message: '{"mess' }],
+  ['JSON without a JSON content type as text', [' {"message":"a"}\n'], {}, { message: '{"message":"a"}' }],
   [
-    'the longer wait, from the header',
+    'the retry delay from the header if that is longer',
     ['{"details":{"retryAfterSeconds":2}}'],
     { ...json, 'retry-after': '5' },
     { retryAfterSeconds: 5 },
   ],
   [
-    'the longer wait, from the body',
+    'the retry delay from the body if that is longer',
     ['{"details":{"retryAfterSeconds":9}}'],
     { ...json, 'retry-after': '5' },
     { retryAfterSeconds: 9 },
@@ -36,7 +36,7 @@ it.each([
   expect(await readStatus(response(chunks, headers), 0)).toMatchObject({ code: 503, ...status })
 })
 
-it('reads the warnings of Kubernetes as UTF-8, and no others', () => {
+it('decodes Warning headers with code 299 as UTF-8, and ignores other codes', () => {
   const warning = Buffer.from('299 - "größe \\"a\\"", 110 cache "stale", 299 api.test "b"').toString('latin1')
   expect(readWarnings({ headers: { warning } })).toEqual(['größe "a"', 'b'])
 })

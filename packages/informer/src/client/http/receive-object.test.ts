@@ -1,4 +1,4 @@
-// An object has one shape, whether it came in a list or in a watch.
+// Checks that an object has the same shape whether it came from a list or from a watch.
 
 import { Readable } from 'node:stream'
 import { describe, expect, it } from 'vitest'
@@ -28,7 +28,7 @@ async function fromWatch(items, resource = widgets(), scope = {}) {
 describe.each([
   ['list', fromList, { code: 'INF_BAD_LIST', step: 'list' }],
   ['watch', fromWatch, { code: 'INF_BAD_FRAME', step: 'frame' }],
-])('from a %s', (_, read, unusable) => {
+])('reading a %s', (_, read, unusable) => {
   it.each([
     ['', 'v1', {}],
     ['apps', 'apps/v1', {}],
@@ -36,14 +36,14 @@ describe.each([
     ['apiextensions.k8s.io', 'apiextensions.k8s.io/v1', { value: null }],
     ['example.org', 'example.org/v1', { value: null }],
   ])(
-    'an object of the group "%s" gets its type, and keeps null only where it is a value',
+    'adds kind and apiVersion to an object of the group "%s", and keeps nulls only for custom resources and CRDs',
     async (group, apiVersion, spec) => {
       const { objects } = await read([{ metadata, spec: { value: null } }], widgets(group))
       expect(objects).toEqual([{ apiVersion, kind: 'Widget', metadata, spec }])
     },
   )
 
-  it('drops only its own managedFields, unless the scope keeps them', async () => {
+  it('drops top-level but not nested managedFields, unless the scope keeps them', async () => {
     const managed = { labels: { a: '}' }, finalizers: [], ...metadata, managedFields: [{ manager: 'a' }] }
     const items = [{ metadata: managed }, { spec: { metadata: managed }, metadata }, { metadata: managed }]
     const hasFields = ({ objects }) => objects.map((object) => JSON.stringify(object).includes('managedFields'))
@@ -75,7 +75,7 @@ describe.each([
   })
 })
 
-it('says in which step a body was unreadable', async () => {
+it('reports whether an unreadable body came from a list or a watch', async () => {
   const watch = (text) => all(readFrames(body(text), widgets(), {}))
   await expect(watch('<html>\n')).rejects.toMatchObject({ code: 'INF_BAD_FRAME', step: 'watch' })
   await expect(watch('{"type"')).rejects.toMatchObject({ code: 'INF_CONNECT', step: 'watch' })
@@ -86,7 +86,7 @@ it('says in which step a body was unreadable', async () => {
   })
 })
 
-it('quotes only the start of a wrong kind', async () => {
+it('truncates an unexpected kind to 80 characters in the error message', async () => {
   const { errors } = await fromWatch([{ kind: 'x'.repeat(10_000), metadata }])
   expect(errors).toMatchObject([{ code: 'INF_WRONG_KIND', step: 'frame', message: expect.stringMatching(/ x{80}$/) }])
 })

@@ -3,24 +3,34 @@ import { parseRetryAfter } from './retry-after.ts'
 
 const nowMs = Date.UTC(2026, 0, 1, 12, 0, 0)
 
-describe('Retry-After', () => {
+describe('parseRetryAfter', () => {
   it.each<[string, string | undefined, string | undefined, number]>([
-    ['absent asks for nothing', undefined, undefined, 0],
-    ['in seconds', '3', undefined, 3],
-    ['in seconds, with blanks around', ' 3 ', undefined, 3],
-    ['in parts of a second, as some proxies send it', '0.05', undefined, 0.05],
-    ['as a date, measured against the date of the answer', 'Thu, 01 Jan 2026 12:00:30 GMT', date('12:00:10'), 20],
-    ['as a date, measured against the local clock', 'Thu, 01 Jan 2026 12:00:30 GMT', undefined, 30],
-    ['as a date, where the answer’s own date is unreadable', 'Thu, 01 Jan 2026 12:00:30 GMT', 'noon', 30],
-    ['as a date that has passed', 'Thu, 01 Jan 2026 11:59:00 GMT', undefined, 0],
-    ['as a date of another calendar', 'Thu, 41 Foo 2026 12:00:30 GMT', undefined, 0],
-    ['of several digits', '120', undefined, 120],
-    ['with a unit', '3s', undefined, 0],
-    ['as a date in another time zone', 'Thu, 01 Jan 2026 12:00:30 GMT-0100', undefined, 0],
-    ['as a date after other text', 'on Thu, 01 Jan 2026 12:00:30 GMT', undefined, 0],
-    ['below zero', '-5', undefined, 0],
-    ['that says nothing', 'soon', undefined, 0],
-    ['empty', '', undefined, 0],
+    ['returns 0 for a missing header', undefined, undefined, 0],
+    ['parses a number of seconds', '3', undefined, 3],
+    ['ignores surrounding spaces', ' 3 ', undefined, 3],
+    ['parses fractional seconds, which some proxies send', '0.05', undefined, 0.05],
+    ['measures a date against the Date header', 'Thu, 01 Jan 2026 12:00:30 GMT', date('12:00:10'), 20],
+    [
+      'measures a date against the local clock if there is no Date header',
+      'Thu, 01 Jan 2026 12:00:30 GMT',
+      undefined,
+      30,
+    ],
+    [
+      'measures a date against the local clock if the Date header is invalid',
+      'Thu, 01 Jan 2026 12:00:30 GMT',
+      'noon',
+      30,
+    ],
+    ['returns 0 for a date in the past', 'Thu, 01 Jan 2026 11:59:00 GMT', undefined, 0],
+    ['returns 0 for an invalid date', 'Thu, 41 Foo 2026 12:00:30 GMT', undefined, 0],
+    ['parses a number with several digits', '120', undefined, 120],
+    ['returns 0 for a number with a unit', '3s', undefined, 0],
+    ['returns 0 for a date with a time zone offset', 'Thu, 01 Jan 2026 12:00:30 GMT-0100', undefined, 0],
+    ['returns 0 for a date after other text', 'on Thu, 01 Jan 2026 12:00:30 GMT', undefined, 0],
+    ['returns 0 for a negative number', '-5', undefined, 0],
+    ['returns 0 for arbitrary text', 'soon', undefined, 0],
+    ['returns 0 for an empty header', '', undefined, 0],
   ])('%s', (_name, text, sentAt, seconds) => {
     expect(parseRetryAfter(text, sentAt, nowMs)).toBe(seconds)
   })

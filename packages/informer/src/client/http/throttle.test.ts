@@ -19,7 +19,7 @@ function bench(status, failures = 0) {
 }
 const { signal } = new AbortController()
 
-it('spaces requests after the burst, and lets watches pass', async () => {
+it('delays requests beyond the burst, except watches', async () => {
   const { sentAt, clock, client } = bench()
   const limited = withRateLimit(client, { qps: 5, burst: 2 }, clock)
   for (const step of ['list', 'request', 'watch', 'list', 'request']) await limited.send({ step, signal })
@@ -32,7 +32,7 @@ it.each([
   [{ code: 429, retryAfterSeconds: 1 }, 11, 429, 10_000],
   [{ code: 500 }, 1, 500, 0],
   [{ code: 409, retryAfterSeconds: 1 }, 1, 409, 0],
-])('%j, %i times, ends with %s after %i ms', async (status, failures, result, lastMs) => {
+])('a request that fails with %j %i times ends with %s after %i ms', async (status, failures, result, lastMs) => {
   const { sentAt, client } = bench(status, failures)
   expect(
     await withRetries(client)

@@ -1,4 +1,4 @@
-// One connection, without TLS and without the pool and the client above it.
+// Tests a single connection, without TLS, the pool or the HTTP client.
 
 import { once } from 'node:events'
 import http from 'node:http'
@@ -65,7 +65,7 @@ describe.each([
     await connection.closed
   })
 
-  it('tells the server when a response is cancelled', async () => {
+  it('closes the response on the server when the client cancels it', async () => {
     const { connection, server } = await start(protocol, open, (_request, response) => response.write('\n'))
     const [[, response], { body, cancel }] = await Promise.all([once(server, 'request'), connection.send(request())])
     cancel()
@@ -85,7 +85,7 @@ describe.each([
     },
   )
 
-  it('fails its request and takes no other once it is cut', async () => {
+  it('fails its request and accepts no more once the socket is destroyed', async () => {
     const { connection, socket } = await start(protocol, open, () => setImmediate(() => socket.destroy()))
     await expect(connection.send(request())).rejects.toHaveProperty('code', 'ECONNRESET')
     await connection.closed
@@ -93,12 +93,12 @@ describe.each([
   })
 })
 
-describe('an HTTP/2 response that nobody reads yet', () => {
+describe('an HTTP/2 response that has not been read yet', () => {
   const size = 900_000
   const endings = [
     ['the socket closes', ({ socket }) => socket.end()],
-    ['the server says goodbye', ({ session }) => session.destroy()],
-    ['the server reports an error', ({ session }) => session.goaway(http2.constants.NGHTTP2_INTERNAL_ERROR)],
+    ['the server closes the session', ({ session }) => session.destroy()],
+    ['the server sends GOAWAY with an error', ({ session }) => session.goaway(http2.constants.NGHTTP2_INTERNAL_ERROR)],
   ]
   async function endAfter(method, end) {
     const { connection, server, socket } = await start(http2, openHttp2, () => {})
@@ -114,23 +114,23 @@ describe('an HTTP/2 response that nobody reads yet', () => {
     return text(body)
   }
 
-  it.each(endings)('is kept if it is whole when %s', async (_name, end) => {
+  it.each(endings)('stays readable if it was complete when %s', async (_name, end) => {
     expect(await endAfter('end', end)).toHaveLength(size)
   })
 
-  it.each(endings)('fails if it is not whole when %s', async (_name, end) => {
+  it.each(endings)('fails if it was incomplete when %s', async (_name, end) => {
     await expect(endAfter('write', end)).rejects.toThrow()
   })
 })
 
-it('refuses HTTP/2 push, and gives each stream a window of 1 MiB', async () => {
+it('disables HTTP/2 push, and gives each stream a window of 1 MiB', async () => {
   const showSettings = ({ stream }, response) => response.end(JSON.stringify(stream.session.remoteSettings))
   const { connection } = await start(http2, openHttp2, showSettings)
   const { body } = await connection.send(request())
   expect(JSON.parse(await text(body))).toMatchObject({ enablePush: false, initialWindowSize: 1 << 20 })
 })
 
-it('asks an HTTP proxy for the whole URL of a plain HTTP server', async () => {
+it('sends an absolute URL and the proxy credentials to an HTTP proxy for a plain HTTP server', async () => {
   const server = new URL('http://api.invalid:8080')
   const { connection } = await start(http, ({ host }) => dial({ server, proxy: new URL(`http://ann:secret@${host}`) }))
   const { body } = await connection.send(request())

@@ -1,4 +1,4 @@
-// Certificates that Go accepts and OpenSSL does not, beside their nearest neighbours that both must refuse.
+// Tests certificates that Go accepts and OpenSSL does not, along with similar ones that both must reject.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -17,20 +17,24 @@ const damaged = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'
 it.each([
   ['a damaged certificate before its CA', true, { listed: (ca) => damaged + ca }],
   ['only a damaged certificate as its CA', false, { listed: () => damaged }],
-  ['any usage', true, { leaf: any }],
-  ['a CA of any usage', true, { ca: any }],
-  ['the usage of a client', false, { leaf: 'extendedKeyUsage=clientAuth', ca: any }],
-  ['any usage from a CA for clients', false, { leaf: any, ca: 'extendedKeyUsage=clientAuth' }],
+  ['anyExtendedKeyUsage', true, { leaf: any }],
+  ['a CA that has anyExtendedKeyUsage', true, { ca: any }],
+  ['only the clientAuth usage', false, { leaf: 'extendedKeyUsage=clientAuth', ca: any }],
+  ['anyExtendedKeyUsage from a CA limited to clientAuth', false, { leaf: any, ca: 'extendedKeyUsage=clientAuth' }],
   [
-    'any usage from another CA of the same name',
+    'anyExtendedKeyUsage from another CA of the same name',
     false,
     { leaf: `${any}\nauthorityKeyIdentifier=none`, listed: (_, other) => other },
   ],
-  ['any usage from a certificate that is no CA', false, { leaf: any, isCa: false }],
-  ['any usage for another name', false, { leaf: any, name: 'other.test' }],
-  ['any usage for a name that its CA may not sign', false, { leaf: any, ca: 'nameConstraints=permitted;DNS:b.test' }],
-  ['any usage and an unknown critical extension', false, { leaf: `${any}\n1.2.3.4=critical,ASN1:NULL` }],
-  ['any usage from an expired CA', false, { leaf: any, caDays: 0 }],
+  ['anyExtendedKeyUsage from an issuer that is not a CA', false, { leaf: any, isCa: false }],
+  ['anyExtendedKeyUsage for another host name', false, { leaf: any, name: 'other.test' }],
+  [
+    'anyExtendedKeyUsage for a name outside the name constraints of its CA',
+    false,
+    { leaf: any, ca: 'nameConstraints=permitted;DNS:b.test' },
+  ],
+  ['anyExtendedKeyUsage and an unknown critical extension', false, { leaf: `${any}\n1.2.3.4=critical,ASN1:NULL` }],
+  ['anyExtendedKeyUsage from an expired CA', false, { leaf: any, caDays: 0 }],
 ])('a server with %s is trusted: %s', async (_, isTrusted, how) => {
   const { leaf = '', ca = '', isCa = true, name = 'api.test', caDays = 1, listed = (own) => own } = how
   const cwd = mkdtempSync(join(tmpdir(), 'trust-'))
@@ -58,6 +62,6 @@ it.each([
       (one) => one.destroy() ?? true,
       () => false,
     )
-  // A certificate of zero days may hold for the rest of its second.
+  // A certificate that is valid for zero days may still be valid for the rest of the current second.
   await expect.poll(isAccepted, { timeout: 30_000 }).toBe(isTrusted)
 })

@@ -12,7 +12,7 @@ it.each([
     60,
     (address) => ({ server: new URL('https://api.invalid'), proxy: new URL(`http://${address}`) }),
   ],
-])('waits for %s for %i s', async (step, seconds, routeTo) => {
+])('times out waiting for %s after %i s', async (step, seconds, routeTo) => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const silent = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => silent.close())

@@ -6,11 +6,11 @@ import { systemAuthorities } from './go-trust.ts'
 
 const pem = (text) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----`
 
-it('has authorities by default', () => {
+it('finds system CAs without SSL_CERT_FILE', () => {
   expect(systemAuthorities({ SSL_CERT_FILE: '', SSL_CERT_DIR: '/dev/null' }).length).toBeGreaterThan(50)
 })
 
-it('takes each certificate that the variables name once, and no other', () => {
+it('returns each certificate from SSL_CERT_FILE, SSL_CERT_DIR and NODE_EXTRA_CA_CERTS once, and no others', () => {
   const root = mkdtempSync(join(tmpdir(), 'authorities-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   mkdirSync(join(root, 'certs/directory'), { recursive: true })

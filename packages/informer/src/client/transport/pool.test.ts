@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { connectionError } from './connection.ts'
 import { ConnectionPool } from './pool.ts'
 
-/** A pool of scripted connections, which are `open`, `retired` or `destroyed`. */
+/** Creates a pool of fake connections. `states` records whether each is `open`, `retired` or `destroyed`. */
 function poolOf(overrides = {}) {
   const states = []
   const pool = new ConnectionPool(async () => {
@@ -28,7 +28,7 @@ function poolOf(overrides = {}) {
 }
 const get = (signal = new AbortController().signal) => ({ method: 'GET', signal })
 
-it('is empty only without connections and dials, and takes no request once closed', async () => {
+it('is empty only without connections and connection attempts, and rejects requests after close()', async () => {
   const { pool, states } = poolOf()
   expect(pool.isEmpty).toBe(true)
   const sent = pool.send(get())
@@ -58,7 +58,7 @@ it.each([
   ['ECONNRESET', 1],
   ['ETIMEDOUT', 1],
   ['REFUSED_STREAM', 4],
-])('after %s on a new connection, sends %i times in all', async (code, times) => {
+])('after %s on a new connection, sends the request %i times in total', async (code, times) => {
   const send = vi.fn().mockRejectedValue(connectionError(code, 'lost'))
   await expect(poolOf({ send }).pool.send(get())).rejects.toHaveProperty('code', code)
   expect(send).toHaveBeenCalledTimes(times)
@@ -72,7 +72,7 @@ it.each([
     [method, 'ECONNRESET', 1],
     [method, 'REFUSED_STREAM', 2],
   ]),
-])('sends a %s that meets %s on a reused connection %i times', async (method, code, times) => {
+])('sends a %s that fails with %s on a reused connection %i times in total', async (method, code, times) => {
   const send = vi.fn().mockResolvedValue({ body: new PassThrough() })
   const { pool } = poolOf({ send })
   await pool.send(get())
@@ -81,7 +81,7 @@ it.each([
   expect([send.mock.calls.length, status]).toEqual([times, times === 1 ? 'rejected' : 'fulfilled'])
 })
 
-it('sends no aborted request on an open connection', async () => {
+it('rejects an already aborted request although a connection is open', async () => {
   const { pool } = poolOf()
   await pool.send(get())
   await expect(pool.send(get(AbortSignal.abort()))).rejects.toThrow('aborted')
@@ -100,9 +100,9 @@ it.each([
 })
 
 it.each([
-  ['when its last request gives up', (_pool, stop) => stop.abort()],
+  ['when its last request is aborted', (_pool, stop) => stop.abort()],
   ['at close()', (pool) => pool.close()],
-])('stops a dial %s', async (_when, act) => {
+])('aborts a connection attempt %s', async (_when, act) => {
   const dial = vi.fn((signal) => once(signal, 'abort').then(() => Promise.reject(signal.reason)))
   const [pool, stop] = [new ConnectionPool(dial), new AbortController()]
   const sent = pool.send(get(stop.signal)).catch((error) => error.message)

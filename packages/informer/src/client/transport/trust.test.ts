@@ -14,7 +14,7 @@ it.each([
 it.each([
   ['api.test.', 'api.test'],
   ['192.0.2.1', undefined],
-])('names %s in SNI as %s', (host, servername) => {
+])('for the host %s, sets the SNI name to %s', (host, servername) => {
   expect(serverTrust(host, { ca: 'CA' }, {}).servername).toBe(servername)
 })
 

@@ -6,7 +6,7 @@ it.each([
   ['https://proxy', 'proxy', 443],
   ['socks5://proxy', 'proxy', 1080],
   ['https://[::1]:6443', '::1', 6443],
-])('%s is at %s, port %i', (url, host, port) => expect(socketAddress(new URL(url))).toEqual({ host, port }))
+])('%s has the host %s and port %i', (url, host, port) => expect(socketAddress(new URL(url))).toEqual({ host, port }))
 
 it.each([
   ['http://proxy', {}],
