@@ -1,2 +1,5 @@
-/** The release of Kubernetes whose kube-proxy this program stands for: it says so to whoever asks for its version. */
+/**
+ * The kube-proxy release that this program is compatible with. It is reported by `--version`, `/statusz` and
+ * `kubernetes_build_info`.
+ */
 export const kubernetesVersion = '1.37.2'

@@ -1,4 +1,5 @@
-// Entry of kube-proxy-ts: flags, configuration, and then `serve` until a signal.
+// The entry point of kube-proxy-ts. Parses the flags, loads the configuration, handles one-off modes such as
+// `--cleanup`, and otherwise runs `serve` until a signal or a fatal error.
 
 import './signals.ts'
 import { writeFile } from 'node:fs/promises'
@@ -25,8 +26,8 @@ import { suggestFix } from './report/suggest-fix.ts'
 import { serve } from './serve.ts'
 import { version } from './version.ts'
 
-// The first sync is over before optimized code pays off: with Node 20's default budget it takes twice the CPU.
-// Later versions of V8 do not have this flag.
+// Make V8 optimize later. The first sync finishes before optimized code pays off, and takes twice the CPU with Node
+// 20's default budget. Later versions of V8 do not have this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000')
 
 process.exitCode = await main(process.argv.slice(2))
@@ -65,7 +66,7 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   if (flags.initOnly) {
     await writeSysctls(configuration, log)
-    // Whether node ports answer on loopback does not depend on the node's addresses.
+    // The node's addresses are not needed to determine whether NodePorts are served on localhost.
     if (needsRouteLocalnet(configuration, detectNodeIps([], ''), [4])) await writeSysctl(routeLocalnet, 1)
     return 0
   }
@@ -121,7 +122,7 @@ async function run(
   await shutdown.done
   if (failure !== undefined) log.error('Exiting with an error', failure)
   log.flush()
-  // Sockets that are still closing must not keep a daemon that has ended its work.
+  // Force the exit if sockets that are still closing keep the event loop alive.
   setTimeout(() => process.exit(), 1000).unref()
   return failure === undefined ? 0 : 1
 }

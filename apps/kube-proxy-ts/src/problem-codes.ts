@@ -1,6 +1,6 @@
-// Codes that this daemon reports beside those of the libraries.
+// The error codes that this daemon reports in addition to those of the libraries.
 
-/** Code → what it means, for the documentation. */
+/** Maps each code to its description, from which the documentation is generated. */
 export const proxyProblemCodes = {
   IPT_RESTORE: 'iptables-restore rejected its input; the installed rules are unchanged.',
   IPT_SAVE: 'iptables-save failed.',

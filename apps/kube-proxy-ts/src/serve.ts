@@ -1,4 +1,5 @@
-// The daemon from top to bottom: watch the cluster, prepare the node, report on it, and keep its rules current.
+// The top-level wiring of the daemon, called by main.ts. It starts the informers, prepares the node, opens the health
+// and metrics ports, and then keeps the rules in sync with the cluster.
 
 import { hostname } from 'node:os'
 import { connectCluster, createMetrics, systemClock } from '@kubewire/daemon-kit'
@@ -17,14 +18,14 @@ import { startProxying } from './startup/start-proxying.ts'
 import { startServers } from './startup/start-servers.ts'
 import { version } from './version.ts'
 
-/** Starts everything; returns when the first sync is on its way. Rejects when the node cannot be served. */
+/** Starts the proxy, and resolves after the first sync attempt. Rejects if the proxy cannot run on this node. */
 export async function serve(options: ServeOptions): Promise<void> {
   const { configuration, log, shutdown, master } = options
   const clock = systemClock
   const registry = createMetrics()
   await setOomScore(configuration.oomScoreAdj, log)
 
-  // Watch: Services, EndpointSlices and this Node. The lists are under way while the rest of the start goes on.
+  // Watch Services, EndpointSlices and this Node. The initial lists load while the rest of the startup continues.
   const access = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
   const [connection, server] = await Promise.all([connectCluster(access), apiServerHost(access)])
   const cluster = createContactMetric(registry)(createRestClientMetrics(registry)(connection, server))
@@ -34,13 +35,14 @@ export async function serve(options: ServeOptions): Promise<void> {
   const nodeInformer = watchNode(cluster, nodeName, log)
   shutdown.defer('node', () => nodeInformer.close())
 
-  // Prepare: the Node's addresses decide which IP families are served.
+  // Prepare the node. Its addresses determine the primary IP family.
   log.info('Waiting for the API server; installed rules stay until the first sync', { server, node: nodeName })
   const usesPodCidrs = configuration.detectLocalMode === 'NodeCIDR'
   const node = await awaitNode(nodeInformer, { nodeName, usesPodCidrs, clock, log, signal: shutdown.signal })
   const { nodeIps, families, isTcpLiberal } = await prepareNode(node, options)
 
-  // Report: health and metrics. A Node that goes during the start must end the proxy before they say that it is up.
+  // Report health and metrics. Watch the Node first, so that if it is deleted during startup, the proxy exits before it
+  // reports healthy.
   const familyNames = families.map(({ family }) => familyName(family))
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
   const state = { health: initialHealth, hasSynced: false }
@@ -49,6 +51,6 @@ export async function serve(options: ServeOptions): Promise<void> {
   followConfigFile(shared)
   await startServers(shared)
 
-  // Generate and apply: the rules of each family, now and after every change.
+  // Generate and apply the rules of each IP family, now and after every change.
   await startProxying(shared, families, watched, isTcpLiberal)
 }

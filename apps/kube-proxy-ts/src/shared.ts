@@ -1,4 +1,4 @@
-// What the daemon is started with, and what everything in its process shares.
+// The options of `serve`, and the process-wide state that it passes to the startup and sync code.
 
 import type { Clock, ConnectClusterOptions, Log, Shutdown } from '@kubewire/daemon-kit'
 import type { Cluster, Informer } from '@kubewire/informer'
@@ -10,24 +10,24 @@ import type { ProxyHealth } from './health/proxy-health.ts'
 import type { ProcessFacts } from './health/zpages.ts'
 import type { ProxyMetrics } from './metrics/metrics.ts'
 
-/** What the daemon is started with. */
+/** The settings that main.ts derives from the flags and the configuration file. */
 export interface ServeOptions {
   readonly configuration: ProxyConfiguration
   /** Undefined without `--config`. */
   readonly configFile: ConfigFile | undefined
-  /** The configuration that a start with the same flags would get from a file with this text. */
+  /** Returns the configuration that a restart with the same flags would load from a file with this text. */
   readonly loadText: (text: string) => Promise<LoadedConfiguration>
   readonly master: string
   readonly nftablesLayout: NftLayout
-  /** Facts for `/flagz` and `/statusz`. */
+  /** The process information for `/flagz` and `/statusz`. */
   readonly process: ProcessFacts
   readonly log: Log
   readonly shutdown: Shutdown
-  /** Ends the process with status 1 so that its supervisor starts it again. */
+  /** Shuts the process down with exit status 1, so that its supervisor restarts it. */
   readonly fail: (reason: string) => void
 }
 
-/** What everything in the process shares. */
+/** The services and state that both IP families and the HTTP servers share. */
 export interface Shared {
   readonly options: ServeOptions
   readonly cluster: Cluster
@@ -39,7 +39,7 @@ export interface Shared {
   readonly state: { health: ProxyHealth; hasSynced: boolean }
 }
 
-/** How a configuration and `--master` reach the API server. */
+/** Returns the API client options for a configuration and the `--master` flag. */
 export function clusterOptions({ qps, burst, kubeconfig }: ProxyConfiguration, master: string): ConnectClusterOptions {
   return { qps, burst, ...(kubeconfig === '' ? {} : { kubeconfig }), ...(master === '' ? {} : { server: master }) }
 }

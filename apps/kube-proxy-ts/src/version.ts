@@ -1,4 +1,4 @@
-// The version of this program, the same as in its package.json.
+// The version of kube-proxy-ts, for the startup log and the User-Agent header.
 
-/** Semantic version. */
+/** Must match the version in package.json. */
 export const version = '0.4.0'

@@ -1,4 +1,4 @@
-// This node as the API server knows it: its informer, and the wait for it at start.
+// Watches the Node that the proxy runs on, and waits for its addresses and pod CIDRs at startup. Called by `serve`.
 // Source: kube-proxy 1.37 pkg/proxy/node.go.
 
 import type { Clock, Log } from '@kubewire/daemon-kit'
@@ -8,12 +8,12 @@ import { nodeAddresses } from '@kubewire/iptables-gen/config'
 import { type Node, objectKey, zoneLabel } from '@kubewire/kube-model'
 import { createLoggingInformer } from './watch-objects.ts'
 
-/** The one label that rules depend on. */
+/** Returns the Node's topology zone, which is the only Node label that the rules depend on. */
 export function zoneOf(node: Node | undefined): string | undefined {
   return node?.metadata?.labels?.[zoneLabel]
 }
 
-/** An informer of the one node. */
+/** Starts an informer that watches only the named Node. */
 export function watchNode(cluster: Cluster, nodeName: string, log: Log): Informer<Node> {
   return createLoggingInformer(
     'Node',
@@ -22,13 +22,12 @@ export function watchNode(cluster: Cluster, nodeName: string, log: Log): Informe
   ).start()
 }
 
-/** Limits of the waiting at start. */
 export interface AwaitNodeOptions {
   readonly nodeName: string
   readonly usesPodCidrs: boolean
   readonly clock: Clock
   readonly log: Log
-  /** Ends the waiting. */
+  /** Aborts the wait. */
   readonly signal: AbortSignal
 }
 
@@ -36,13 +35,14 @@ const addressLimitMs = 30_000
 const podCidrLimitMs = 5 * 60_000
 
 /**
- * Waits until the node has addresses (30 s, then it goes on without), and with mode NodeCIDR until it has pod CIDRs.
+ * Waits until the Node has an IP address and, with `detectLocalMode: NodeCIDR`, pod CIDRs. In other modes, it logs an
+ * error after 30 s and returns the Node without an address, or `undefined` if the Node does not exist.
  *
- * @throws Error when pod CIDRs do not come within five minutes, or the reason of the signal
+ * @throws Error in NodeCIDR mode when the wait exceeds five minutes, or the signal's reason when it is aborted
  */
 export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOptions): Promise<Node | undefined> {
   const { nodeName, usesPodCidrs, clock, log, signal } = options
-  // Time without an API server does not count.
+  // The timeouts start only after the initial list, so that time without an API server does not count.
   await informer.synced({ signal }).catch((error: unknown) => {
     signal.throwIfAborted()
     throw error

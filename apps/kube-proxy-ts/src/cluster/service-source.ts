@@ -1,4 +1,5 @@
-// The Services that the proxy watches.
+// Lists and watches the Services that the proxy handles: those that are not labelled for another service proxy. Used by
+// `watchObjects`.
 
 import { type Cluster, type ResourceSource, WatchError } from '@kubewire/informer'
 import { Services } from '@kubewire/informer/resources'
@@ -6,7 +7,10 @@ import type { Service } from '@kubewire/kube-model'
 
 const labelSelector = '!service.kubernetes.io/service-proxy-name'
 
-/** Leaves headless Services on the server, unless it is older than 1.31 and rejects the selector. They get no rules anyway. */
+/**
+ * Returns a source that filters out headless Services on the API server, since they get no rules. API servers before
+ * 1.31 reject that field selector with 400, and the source then drops the selector.
+ */
 export function serviceSource(cluster: Cluster): ResourceSource<Service> {
   const all = cluster.source(Services, { labelSelector })
   let source = cluster.source(Services, { labelSelector, fieldSelector: 'spec.clusterIP!=None' })

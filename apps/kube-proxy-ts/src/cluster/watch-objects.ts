@@ -1,4 +1,4 @@
-// The informers of the proxy.
+// Creates the informers for the objects from which the rules are generated. Called by `serve`.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
@@ -15,7 +15,9 @@ import type { ServeOptions } from '../shared.ts'
 import type { WatchedObjects } from '../startup/start-family.ts'
 import { serviceSource } from './service-source.ts'
 
-/** Everything rules are made of, as it is in the cluster. */
+/**
+ * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.
+ */
 export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ServeOptions): WatchedObjects {
   const options = { ...compressedList, resyncPeriodMs: configuration.configSyncPeriodMs }
   const services = createLoggingInformer<Service>('Service', serviceSource(cluster), log, options)
@@ -35,7 +37,7 @@ export function watchObjects(cluster: Cluster, { configuration, log, shutdown }:
   return { services, slices, serviceCidrs }
 }
 
-/** An informer that logs each cause of a failing list or watch once. */
+/** Creates an informer that logs each distinct list or watch error once, and logs the recovery. */
 export function createLoggingInformer<T extends KubeObject>(
   kind: string,
   unlogged: ResourceSource<T>,

@@ -1,4 +1,5 @@
-// Whether the proxy could start with another configuration, found out without changing the node.
+// Checks whether the proxy could start with a changed configuration file, without modifying the node.
+// `followConfigFile` uses it to avoid restarting into a crash loop.
 
 import { connectCluster, createLog } from '@kubewire/daemon-kit'
 import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
@@ -9,7 +10,10 @@ import { clusterOptions, type ServeOptions } from '../shared.ts'
 
 type Running = Pick<ServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 
-/** Why a start with this file might fail; empty if it would succeed. Rejects if the mode or the kubeconfig is unusable. */
+/**
+ * Returns the reasons why a restart with `text` as the configuration file might fail, or an empty list if it would
+ * succeed. Rejects if the proxy mode or the kubeconfig is unusable.
+ */
 export async function restartObstacles(
   text: string,
   running: Running,

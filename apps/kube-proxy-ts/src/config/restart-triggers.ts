@@ -1,4 +1,5 @@
-// What the proxy cannot follow while it runs. It ends instead, and its supervisor starts it anew.
+// Watches for the changes that the proxy cannot apply while it runs: to the Node's addresses and to the configuration
+// file. The process exits on such a change, and its supervisor restarts it. Called by `serve`.
 
 import { type NodeBasis, nodeFault, nodeFaultMessages } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
@@ -6,7 +7,10 @@ import type { Shared } from '../shared.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 import { watchConfig } from './watch-config.ts'
 
-/** Ends the process when the Node goes, or no longer has the addresses that the proxy was set up from. */
+/**
+ * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `basis`, the values at
+ * startup.
+ */
 export function watchNodeFaults({ options, nodeInformer, nodeName }: Shared, basis: NodeBasis): void {
   const usesPodCidrs = options.configuration.detectLocalMode === 'NodeCIDR'
   const check = (): void => {
@@ -14,11 +18,11 @@ export function watchNodeFaults({ options, nodeInformer, nodeName }: Shared, bas
     if (fault !== undefined) options.fail(`Node ${nodeName} ${nodeFaultMessages[fault]}; the proxy has to be restarted`)
   }
   nodeInformer.changes$.subscribe(check)
-  // What happened between the waiting for the node and the subscription.
+  // Catch changes that happened between `awaitNode` and this subscription.
   check()
 }
 
-/** Ends the process when its configuration file is rewritten, unless the next start would fail. */
+/** Exits the process when its configuration file is rewritten in place, unless the restart might fail. */
 export function followConfigFile({ options, metrics, nodeInformer, nodeName }: Shared): void {
   if (options.configFile === undefined) return
   const subscription = watchConfig({

@@ -1,35 +1,38 @@
-// What happens when the configuration file changes. kube-proxy exits when the file is written in place, and ignores
-// the kubelet's symlink swap: that reaches all nodes at once, where no rollout can stop it.
+// Reads the configuration file, and watches it for `followConfigFile`. As in kube-proxy, a write in place restarts the
+// proxy, but the kubelet's symlink swap of a ConfigMap volume does not. A ConfigMap edit reaches all nodes at once, so
+// no rollout could stop a bad one.
 // Source: kube-proxy 1.37 cmd/kube-proxy/app/options.go, eventHandler.
 
 import { readFile, realpath } from 'node:fs/promises'
 import { type FileState, type Log, watchFile } from '@kubewire/daemon-kit'
 
-/** The configuration file as the running proxy read it. */
+/** The configuration file as it was read at startup. */
 export interface ConfigFile {
   readonly path: string
-  /** Changes when the kubelet swaps the volume. */
+  /** The path with symlinks resolved. It changes when the kubelet updates a ConfigMap volume. */
   readonly realPath: string
   readonly text: string
 }
 
-/** What `watchConfig` needs. */
 export interface WatchConfigOptions {
   readonly file: ConfigFile
-  /** Why a start with this text might fail; empty if it would succeed. */
+  /** Returns the reasons why a restart with this text might fail, or an empty list if it would succeed. */
   readonly obstaclesTo: (text: string) => Promise<readonly string[]>
   readonly onPending: (isPending: boolean) => void
   readonly restart: (reason: string) => void
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
 }
 
-/** Reads the file at startup. */
+/** Reads the file at startup, and records its real path so that a later symlink swap can be recognized. */
 export async function readConfigFile(path: string): Promise<ConfigFile> {
   // A pipe such as /dev/stdin has no real path.
   return { path, realPath: await realpath(path).catch(() => path), text: await readFile(path, 'utf8') }
 }
 
-/** Watches the file until the subscription ends. */
+/**
+ * Watches the file until unsubscribed. Calls `restart` after a write in place that passes `obstaclesTo`, and only logs
+ * other changes.
+ */
 export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void } {
   const { file, log } = options
   let isPending = false
@@ -47,7 +50,7 @@ export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void 
         err: obstacles.join('; '),
       })
     else if ((await realpath(file.path).catch(() => undefined)) === file.realPath) {
-      // The file may have changed again while it was checked, and then its next state decides.
+      // If the file changed again during the check, leave the decision to the next event.
       if (text === (await readFile(file.path, 'utf8').catch(() => undefined)))
         options.restart("content of the proxy server's configuration file was updated")
     } else

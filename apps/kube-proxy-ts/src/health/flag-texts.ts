@@ -1,9 +1,9 @@
-// The flags of a command line as pflag prints their values, given or not: what `/flagz` shows.
+// Formats flag values for `/flagz` as Go's pflag library prints them. Called by `readFlags`.
 
 import type { FlagDefinition, FlagTable } from '@kubewire/daemon-kit'
 import { printGoDuration } from '@kubewire/kube-model'
 
-/** Every flag of a table by name, with the text of its value. */
+/** Returns the formatted value of every flag in `table` by name, including flags that have their default value. */
 export function flagTexts(table: FlagTable, values: Readonly<Record<string, unknown>>): ReadonlyMap<string, string> {
   return new Map(Object.entries(table).map(([name, { kind }]) => [name, printValue(kind, values[name])]))
 }

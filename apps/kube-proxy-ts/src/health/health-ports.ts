@@ -1,42 +1,53 @@
-// Health check node ports: one small server for each Service and address. They follow both after every successful sync.
+// Serves the `healthCheckNodePort` of LoadBalancer Services with `externalTrafficPolicy: Local`, with one HTTP server
+// per Service and node address. The proxier updates the servers after every successful sync.
 
 import { type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import { type HealthCheck, healthCheckAnswer } from '@kubewire/iptables-gen'
 
-/** What the servers need. */
 export interface HealthPortsOptions {
-  /** Addresses to listen on: all of the family, or the NodePort addresses. Read at every `setServices`. */
+  /**
+   * The addresses to listen on: the family's wildcard, or the NodePort addresses. Read again by every `setServices`.
+   */
   readonly addresses: readonly string[]
   readonly isProxyHealthy: () => boolean
   readonly log: Log
-  /** Listening failed on an address. The other addresses are served, and the next `setServices` tries again. */
+  /**
+   * Called when listening fails on an address. The other addresses are still served, and the next `setServices` tries
+   * again.
+   */
   readonly onListenFailure: (service: { readonly namespace: string; readonly name: string }, message: string) => void
 }
 
-/** The servers of one family. */
+/** The health check servers of one IP family. */
 export interface HealthPorts {
-  /** Opens and closes ports. A changed port closes and opens anew; its count starts at 0. */
+  /**
+   * Opens and closes servers to match `services`. If a Service's port has changed, its servers are reopened, and its
+   * endpoint count restarts at 0.
+   */
   setServices(
     services: ReadonlyMap<string, { readonly namespace: string; readonly name: string; readonly port: number }>,
   ): Promise<void>
-  /** Counts by `namespace/name`; a service that is missing here drops to 0. */
+  /**
+   * Sets the number of local endpoints of each Service, keyed by `namespace/name`. A Service that is not in the map
+   * gets 0.
+   */
   setCounts(counts: ReadonlyMap<string, number>): void
   readonly ports: readonly number[]
-  /** Every port is open on every address. */
+  /** Whether the last `setServices` opened every port on every address. */
   readonly isComplete: boolean
   close(): Promise<void>
 }
 
 interface OpenPort {
   readonly port: number
-  /** By address. */
+  /** The HTTP servers by listening address. */
   readonly servers: Map<string, Endpoints>
   count: number
-  /** Why the last attempt to listen failed, so that a retry does not report it again. */
+  /** The error of the last attempt to listen, kept so that a retry does not report the same error again. */
   failure?: string
 }
 
-/** No port is open at first. */
+/** Creates the set of servers, which is empty until the first `setServices`. */
 export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
   const open = new Map<string, OpenPort>()
   let isComplete = true
@@ -76,7 +87,7 @@ export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
   }
 }
 
-/** Opens and closes the servers of one Service; resolves to the errors. */
+/** Opens and closes the servers of one Service to match `addresses`. Resolves to the listen errors. */
 async function followAddresses(
   service: { readonly namespace: string; readonly name: string },
   entry: OpenPort,
@@ -96,7 +107,7 @@ async function followAddresses(
   }
   const errors: string[] = []
   for (const address of addresses.filter((one) => !servers.has(one))) {
-    // Any request is answered, whatever it carries.
+    // Every request gets the same response, whatever its path or body.
     await serveEndpoints({
       address,
       port,
@@ -112,7 +123,7 @@ async function followAddresses(
   return errors
 }
 
-/** Counts of `healthChecks`, as `setCounts` takes them. */
+/** Extracts the number of local endpoints from each health check, for `setCounts`. */
 export function countsOf(checks: ReadonlyMap<string, HealthCheck>): ReadonlyMap<string, number> {
   return new Map([...checks].map(([key, check]) => [key, check.localEndpoints]))
 }

@@ -1,49 +1,53 @@
-// Health of the proxy, as a pure state: a family is late when the oldest sync asked for waits for two periods.
+// Computes the health of the proxy for `/healthz`, `/livez` and the health check node ports, as pure functions over an
+// immutable state. An IP family is unhealthy once a requested sync has been pending for twice `syncPeriod`.
 // Source: kube-proxy 1.36 pkg/proxy/healthcheck/proxy_health.go.
 
 import type { Node } from '@kubewire/kube-model'
 
-/** Times of one family, milliseconds since the epoch. */
+/**
+ * The time of an IP family's last successful sync, and of its oldest pending sync request, in milliseconds since the
+ * epoch.
+ */
 export interface FamilyHealth {
   readonly updatedAtMs?: number
   readonly queuedAtMs?: number
-  /** It has no Service, so no client misses its rules. */
+  /** The family has no Services, so it counts as healthy even if its syncs fail. */
   readonly isUnused?: boolean
 }
 
-/** Health of all families that reported. */
+/** The sync state of each IP family, keyed by `IPv4` or `IPv6`. */
 export interface ProxyHealth {
   readonly families: { readonly [family: string]: FamilyHealth }
 }
 
-/** An HTTP answer. */
+/** The HTTP response of a health endpoint. */
 export interface HealthAnswer {
   readonly status: 200 | 503
   readonly headers: { readonly [name: string]: string }
   readonly body: string
 }
 
-/** Nobody reported yet. */
+/** The state before any IP family has started. */
 export const initialHealth: ProxyHealth = { families: {} }
 
-/** A sync of the family succeeded, or its loop started. */
+/** Records that a family has synced successfully or has just started, and clears its pending request. */
 export function healthUpdated(health: ProxyHealth, family: string, nowMs: number): ProxyHealth {
   return { families: { ...health.families, [family]: { updatedAtMs: nowMs } } }
 }
 
-/** A sync of the family was asked for; the start of the wait does not move. */
+/** Records a sync request. If one is already pending, its earlier time is kept. */
 export function healthQueued(health: ProxyHealth, family: string, nowMs: number, isUnused = false): ProxyHealth {
   const known = health.families[family]
   if (known?.queuedAtMs !== undefined && known.isUnused === isUnused) return health
   return { families: { ...health.families, [family]: { queuedAtMs: nowMs, ...known, isUnused } } }
 }
 
-/** Whether the family is in time. */
+/** Reports whether the family is unused, or has no sync that has been pending for twice the sync period. */
 function isFamilyHealthy(family: FamilyHealth, nowMs: number, syncPeriodMs: number): boolean {
   return family.isUnused || family.queuedAtMs === undefined || nowMs - family.queuedAtMs < 2 * syncPeriodMs
 }
 
-/** Whether every family that ever reported is in time. */
+/** Reports whether every family that has started is healthy. */
 export function isHealthy(health: ProxyHealth, nowMs: number, syncPeriodMs: number): boolean {
   return Object.values(health.families).every(
     (family) => family.updatedAtMs === undefined || isFamilyHealthy(family, nowMs, syncPeriodMs),
@@ -52,16 +56,20 @@ export function isHealthy(health: ProxyHealth, nowMs: number, syncPeriodMs: numb
 
 const autoscalerTaint = 'ToBeDeletedByClusterAutoscaler'
 
-/** Whether load balancers may use this node: known, not being deleted, not about to be scaled away. */
+/**
+ * Reports whether load balancers may send traffic to this node: it exists, is not being deleted, and is not tainted for
+ * removal by the cluster autoscaler.
+ */
 export function isNodeEligible(node: Node | undefined): boolean {
   if (node === undefined || node.metadata?.deletionTimestamp !== undefined) return false
   return !(node.spec?.taints ?? []).some((taint) => taint.key === autoscalerTaint)
 }
 
 /**
- * The answer of `/healthz` (with the node) or `/livez` (without).
+ * Builds the response of `/healthz`, or of `/livez` if `isEligible` is `undefined`.
  *
- * @param offsetMs - what the time of day is ahead of the clock that the health was noted by
+ * @param offsetMs - how far the wall clock is ahead of the monotonic clock of `nowMs` and `health`. It is added to the
+ * printed times.
  */
 export function healthAnswer(
   health: ProxyHealth,
@@ -94,10 +102,10 @@ export function healthAnswer(
   return { status: isOk ? 200 : 503, headers, body: JSON.stringify(body) }
 }
 
-// What Go prints for a time that was never set.
+// Go's representation of an unset time.
 const zeroTime = '0001-01-01T00:00:00Z'
 
-/** RFC 3339 in UTC, as Go prints a time with fractions. */
+/** Formats a time as RFC 3339 in UTC without trailing zeros in the fraction, as Go does. */
 export function printTime(ms: number): string {
   return new Date(ms).toISOString().replace(/\.?0*Z$/, 'Z')
 }

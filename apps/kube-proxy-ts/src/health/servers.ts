@@ -1,4 +1,5 @@
-// The two HTTP servers of the proxy: health (10256) and metrics (10249).
+// The routes of the proxy's two HTTP servers: health (port 10256 by default) and metrics (port 10249). `startServers`
+// opens them.
 
 import { type Clock, type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
@@ -8,22 +9,22 @@ import type { ProxyMetrics } from '../metrics/metrics.ts'
 import { type HealthAnswer, healthAnswer, type ProxyHealth } from './proxy-health.ts'
 import { flagzReply, type ProcessFacts, statuszReply } from './zpages.ts'
 
-/** What the servers tell. */
+/** The configuration and state that the servers report. */
 export interface ServersOptions {
   readonly configuration: ProxyConfiguration
   readonly process: ProcessFacts
   readonly metrics: ProxyMetrics
   readonly clock: Clock
-  /** The time of day, milliseconds since the epoch. */
+  /** Returns the wall-clock time in milliseconds since the epoch. */
   readonly wallMs: () => number
   readonly log: Log
   readonly health: () => ProxyHealth
-  /** The rules of every family have been installed at least once. */
+  /** Reports whether the initial sync has succeeded for every IP family that has Services. */
   readonly hasSynced: () => boolean
   readonly isNodeEligible: () => boolean
 }
 
-/** Starts the health server; rejects when the address cannot be bound. */
+/** Starts the server for `/healthz` and `/livez`. Rejects if the address cannot be bound. */
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
   const answer = (isEligible: boolean | undefined): HealthAnswer =>
@@ -37,7 +38,8 @@ export function serveHealth(options: ServersOptions): Promise<Endpoints> {
     log,
     routes: {
       '/healthz': ({ query }) => {
-        // COMPAT: a proxy that has not synced yet is healthy. A readiness probe needs more; kube-proxy ignores the query.
+        // COMPAT: as in kube-proxy, the proxy is healthy before its first sync. A readiness probe can add `?synced` to
+        // require one. kube-proxy ignores that parameter.
         if (query.has('synced') && !options.hasSynced()) return { status: 503, body: 'no successful sync yet\n' }
         const found = answer(options.isNodeEligible())
         metrics.healthz.inc({ code: String(found.status) })
@@ -52,7 +54,7 @@ export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   })
 }
 
-/** Starts the metrics server; rejects when the address cannot be bound. */
+/** Starts the server for `/metrics` and the debugging endpoints. Rejects if the address cannot be bound. */
 export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, log } = options
   const startSeconds = performance.timeOrigin / 1000
@@ -88,12 +90,14 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
   })
 }
 
-// Both gates are beta in 1.37: on, unless they or all of their stage are switched off.
+// Reports whether a beta feature gate is on. ComponentFlagz and ComponentStatusz are beta in 1.37, so they are on
+// unless disabled by name or by `AllBeta=false`.
 function hasGate({ featureGates }: ProxyConfiguration, name: string): boolean {
   return featureGates[name] ?? featureGates['AllBeta'] ?? true
 }
 
-// The one health check of the metrics server, as k8s.io/component-base/metrics/prometheus/slis shows it once it was asked.
+// Returns the body of `/metrics/slis`, as k8s.io/component-base/metrics/prometheus/slis prints it. The only check,
+// `ping`, appears after the first request to `/healthz`.
 function sliText(pings: number, startSeconds: number): string {
   const start = [
     '# HELP process_start_time_seconds [ALPHA] Start time of the process since unix epoch in seconds.',
@@ -113,7 +117,10 @@ function sliText(pings: number, startSeconds: number): string {
   ].join('\n')
 }
 
-/** Tries until it listens, every five seconds; with `isFatal` the first failure is thrown. */
+/**
+ * Calls `listen` every five seconds until it succeeds. With `isFatal`, throws the first error instead. Returns
+ * `undefined` if the signal aborts first.
+ */
 export async function listenUntilBound(
   name: string,
   listen: () => Promise<Endpoints>,

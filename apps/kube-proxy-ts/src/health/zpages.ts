@@ -1,29 +1,31 @@
-// `/flagz` and `/statusz` of the metrics server: how the process was started, for people, and for programs that ask for a
-// version. Source: kube-proxy 1.37 as it answers (KEP-4828, KEP-4827); the separator of its lines is drawn at random there.
+// Renders `/flagz` and `/statusz` for the metrics server. They show the process's flags, version and uptime, as plain
+// text or as a versioned JSON or YAML object.
+// Source: the responses of kube-proxy 1.37 (KEP-4828, KEP-4827). kube-proxy picks the separator in its text lines at
+// random, while this file always uses a colon.
 
 import type { EndpointReply, EndpointRequest } from '@kubewire/daemon-kit'
 import { stringify } from 'yaml'
 
-/** What both pages tell. */
+/** The information about this process that the two pages show. */
 export interface ProcessFacts {
   /** Every flag by name, as pflag prints its value. */
   readonly flags: ReadonlyMap<string, string>
-  /** Milliseconds since the epoch. */
+  /** The start time of the process, in milliseconds since the epoch. */
   readonly startMs: number
-  /** For example `1.37.2`. */
+  /** The Kubernetes version, such as `1.37.2`. */
   readonly version: string
-  /** What the program runs on. */
+  /** The Node.js version, which is shown in place of the Go version. */
   readonly runtime: string
 }
 
 const component = 'kube-proxy'
 const versions = ['v1alpha1', 'v1beta1']
-// COMPAT: this list is fixed in the original, whatever else the server offers.
+// COMPAT: kube-proxy lists exactly these paths, regardless of the other routes that it serves.
 const paths = ['/configz', '/flagz', '/healthz', '/metrics', '/proxyMode']
 const note =
   'Warning: This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees and is for debugging purposes only.'
 
-/** Answers `/flagz`. */
+/** Returns the `/flagz` response in the format that the `Accept` header selects. */
 export function flagzReply({ headers }: Pick<EndpointRequest, 'headers'>, { flags }: ProcessFacts): EndpointReply {
   const sorted = [...flags].sort(([a], [b]) => (a < b ? -1 : 1))
   return reply('Flagz', headers.accept, {
@@ -32,7 +34,10 @@ export function flagzReply({ headers }: Pick<EndpointRequest, 'headers'>, { flag
   })
 }
 
-/** Answers `/statusz` at a time of day in milliseconds. */
+/**
+ * Returns the `/statusz` response in the format that the `Accept` header selects. `nowMs` is in milliseconds since the
+ * epoch.
+ */
 export function statuszReply(
   { headers }: Pick<EndpointRequest, 'headers'>,
   { startMs, version, runtime }: ProcessFacts,
@@ -82,7 +87,8 @@ type Form =
   | { readonly kind: 'text' }
   | { readonly kind: 'object'; readonly mediaType: string; readonly version: string }
 
-// COMPAT: `application/json` alone is refused: a program has to name kind and version.
+// Negotiates the response format, and returns `undefined` if none is acceptable.
+// COMPAT: plain `application/json` is rejected. The client must also give the group, version and kind.
 function chooseForm(kind: string, accept = ''): Form | undefined {
   if (accept.trim() === '') return { kind: 'text' }
   const clauses = accept.split(',').map(parseClause)
@@ -110,7 +116,7 @@ function notAcceptable(accept = ''): EndpointReply {
   return { status: 406, contentType, body: print(contentType, { ...status, reason: 'NotAcceptable', code: 406 }) }
 }
 
-/** Go's `time.UnixDate` in UTC: `Mon Jan  2 15:04:05 UTC 2006`. */
+/** Formats a time like Go's `time.UnixDate` in UTC: `Mon Jan  2 15:04:05 UTC 2006`. */
 function printUnixDate(ms: number): string {
   const [weekday = '', day = '', month = '', year = '', time = ''] = new Date(ms)
     .toUTCString()

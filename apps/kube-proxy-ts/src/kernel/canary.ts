@@ -1,6 +1,11 @@
-// Notices that somebody flushed our rules: three empty chains, one a table. The one in mangle is looked for every
-// period; when it is gone the others are waited for, because a flush goes table by table.
-// Source: kube-proxy 1.36 pkg/util/iptables/monitor; the exit status 4 of the listing is handled as it was meant.
+// Detects that another program, such as a firewall reload, has flushed iptables. `watchKernel` runs it for each IP
+// family.
+//
+// An empty canary chain is created in the mangle, nat and filter tables, and the one in mangle is checked every period.
+// A flush proceeds table by table, so once that chain is gone, the monitor waits for the other two to disappear before
+// it resyncs.
+// Source: kube-proxy 1.36 pkg/util/iptables/monitor. Exit status 4 of the check is treated as inconclusive, as upstream
+// intends.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import { chainNames } from '@kubewire/iptables-gen'
@@ -10,18 +15,17 @@ const tables = ['mangle', 'nat', 'filter'] as const
 const flushPollMs = 100
 const flushLimitMs = 5000
 
-/** What the monitor needs. */
 export interface CanaryOptions {
   readonly iptables: Pick<Iptables, 'ensureChain' | 'hasChain'>
   readonly periodMs: number
   readonly clock: Clock
   readonly signal: AbortSignal
-  /** The rules are gone: make them all again. */
+  /** Called after a flush, to reinstall all rules. */
   readonly onFlush: () => Promise<void>
   readonly onProblem: (message: string) => void
 }
 
-/** Watches until the signal aborts. */
+/** Creates the canary chains and monitors them until the signal aborts. Recreates them after each flush. */
 export async function watchCanary(options: CanaryOptions): Promise<void> {
   const { clock, signal, periodMs } = options
   while (!signal.aborted) {
@@ -29,7 +33,8 @@ export async function watchCanary(options: CanaryOptions): Promise<void> {
       await clock.sleep(periodMs, signal)
       continue
     }
-    // Waits first: an iptables that always exits with 1 seems to have the chain, and then to have lost it.
+    // Sleep before the first check. If iptables always exits with 1, the chain seems to exist when created and to be
+    // gone when checked, which would cause a busy loop.
     do await clock.sleep(periodMs, signal)
     while (!signal.aborted && !(await isGone(options, 'mangle')))
     if (signal.aborted) return
@@ -52,7 +57,7 @@ async function isGone({ iptables, onProblem }: CanaryOptions, table: string): Pr
   try {
     return !(await iptables.hasChain(table, chainNames.canary))
   } catch (error) {
-    // A lock or resource problem says nothing about the chain.
+    // A lock or resource error does not show that the chain is gone.
     onProblem(`Failed to check the canary chain; retrying: ${messageOf(error)}`)
     return false
   }

@@ -1,4 +1,5 @@
-// Netlink where koffi loads, and the `conntrack` program elsewhere.
+// Selects how `startFamily` accesses conntrack: through netlink if the optional FFI package koffi loads, and otherwise
+// through the `conntrack` program.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { Conntrack } from './conntrack.ts'
@@ -6,7 +7,7 @@ import { createConntrackNetlink } from './conntrack-netlink.ts'
 import { createConntrackProgram } from './conntrack-program.ts'
 import { loadNetlink } from './netlink.ts'
 
-/** Chooses at the first clean-up, so that a node without UDP Services never loads koffi. */
+/** Returns a client that makes the choice on first use, so that a node without UDP Services never loads koffi. */
 export function chooseConntrack(log: Log): Conntrack {
   let chosen: Conntrack | undefined
   const choose = (): Conntrack => {

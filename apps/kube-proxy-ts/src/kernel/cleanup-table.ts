@@ -1,18 +1,19 @@
-// Removes a proxy's rules from one iptables table, whether or not iptables-save can list it.
+// Removes a proxy's rules from one iptables table, for cleanup.ts. If iptables-save cannot list the table, such as when
+// it contains native nft rules, the well-known chains and jumps are removed by name.
 
 import { planCleanup } from '@kubewire/iptables-gen'
 import { type CleanupScope, knownChains, knownJumps } from '@kubewire/iptables-gen/internal'
 import type { Iptables, IptablesVariant } from './iptables.ts'
 import { isMissingLegacyTable, readTable } from './read-table.ts'
 
-/** Something that could not be removed. */
+/** Rules or other state that a cleanup failed to remove. */
 export interface Leftover {
   readonly reason: string
-  /** Only chains remain, and the proxy's jumps to them are gone. */
+  /** True if only chains remain and the jumps to them are gone, so that they match no packets. */
   readonly isUnreferenced?: boolean
 }
 
-/** Gets the listing of rules that are about to be removed. */
+/** Receives the listing of rules that are about to be removed. */
 export type OnListed = (listing: string) => void
 
 interface TableCleanup {
@@ -22,17 +23,20 @@ interface TableCleanup {
   readonly scope: CleanupScope
 }
 
-/** Turns the error of a removal into its result. */
+/** Converts an error thrown by a cleanup into a list with one leftover. */
 export function failedRemoval(error: unknown): readonly Leftover[] {
   return [{ reason: error instanceof Error ? error.message : String(error) }]
 }
 
-/** Whether a packet may still reach an old rule. */
+/** Reports whether packets may still reach any of the leftover rules. */
 export function mayBeActive(leftovers: readonly Leftover[]): boolean {
   return leftovers.some(({ isUnreferenced }) => !isUnreferenced)
 }
 
-/** Never rejects, and creates no table. */
+/**
+ * Removes the rules in `scope`, and resolves to what could not be removed. Never rejects, and never creates a missing
+ * table.
+ */
 export async function cleanUpTable(cleanup: TableCleanup, onListed?: OnListed): Promise<readonly Leftover[]> {
   const { iptables, variant, table, scope } = cleanup
   try {
@@ -44,7 +48,7 @@ export async function cleanUpTable(cleanup: TableCleanup, onListed?: OnListed): 
     if (plan === '') return []
     onListed?.(reading.saved)
     await iptables.restore([plan]).catch(async (error: unknown) => {
-      // A chain that cannot be deleted must not keep the old rules active.
+      // If a chain cannot be deleted, at least delete the jumps, so that the old rules become inactive.
       await deleteJumps(cleanup)
       throw error
     })
@@ -71,7 +75,8 @@ async function cleanUpUnreadable(
   await deleteJumps(cleanup)
   const where = `table ${table} of iptables-${variant} (IPv${iptables.family})`
   const unreferenced = [{ reason: `${where} cannot be read: ${reason}`, isUnreferenced: true }]
-  // Only nat has chains whose names depend on the Services.
+  // The nat table has per-Service chains, whose names are unknown without a listing. The chains of other tables have
+  // fixed names and can be deleted.
   if (table === 'nat') return unreferenced
   const declarations = chains.map((chain) => `:${chain} - [0:0]\n`).join('')
   return iptables.restore([planCleanup(`*${table}\n${declarations}`, scope)]).then(
@@ -80,7 +85,7 @@ async function cleanUpUnreadable(
   )
 }
 
-// A jump can be repeated, and each call deletes one copy.
+// A jump rule may have duplicates, and each `iptables -D` deletes only one. This bounds the loop.
 const maxCopies = 100
 
 async function deleteJumps({ iptables, table, scope }: TableCleanup): Promise<void> {

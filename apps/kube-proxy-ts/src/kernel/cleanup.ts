@@ -1,4 +1,6 @@
-// Removes what a proxy left in iptables (jumps, chains, canaries) and nftables. What the kubelet shares stays.
+// Removes the iptables jumps, chains and canaries, and the nftables table, that a proxy has left on the node. Chains
+// that are shared with the kubelet are kept. Used by `--cleanup`, and after the first sync to remove the rules of other
+// proxy modes.
 // Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, CleanupLeftovers.
 
 import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
@@ -10,7 +12,7 @@ import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
 import { throwIfUnanswered } from './unanswered.ts'
 
-/** Removes the proxy's jumps and chains from the tables of one family and variant. */
+/** Removes the proxy's jumps and chains from the tables of one IP family and iptables variant (legacy or nft). */
 export async function cleanUpIptables(
   iptables: Iptables,
   variant: IptablesVariant,
@@ -19,7 +21,8 @@ export async function cleanUpIptables(
 ): Promise<readonly Leftover[]> {
   const cleanUp = (table: string) => cleanUpTable({ iptables, variant, table, scope }, onListed)
   const [filter, mangle] = await Promise.all([cleanUp('filter'), cleanUp('mangle')])
-  // nat comes last. Its chains show that an obsolete mode has run, so an interrupted cleanup is repeated at the next start.
+  // Clean up nat last. Its chains are the evidence that an obsolete mode has run, so an interrupted cleanup is repeated
+  // at the next start.
   return [...filter, ...mangle, ...(await cleanUp('nat'))]
 }
 
@@ -35,16 +38,19 @@ async function cleanUpObsoleteChains(iptables: Iptables, variant: IptablesVarian
   return []
 }
 
-/** Removes the table of nftables mode. A machine without nft has none. */
+/** Removes the table of nftables mode. Does nothing if nft is not installed. */
 export async function cleanUpNftables(family: IpFamily, onListed?: OnListed): Promise<readonly Leftover[]> {
   const nft = createNft()
   if (!(await nft.hasTable(family))) return []
-  // The table must go even if this nft cannot list it.
+  // Delete the table even if this version of nft cannot list it.
   onListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
   return nft.deleteTable(family).then(() => [], failedRemoval)
 }
 
-/** Removes the proxy's rules from both variants. On some nodes only the default programs are installed. */
+/**
+ * Removes the proxy's rules from both iptables-nft and iptables-legacy. The default variant is called as plain
+ * `iptables`, because some nodes have only that program.
+ */
 async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promise<readonly Leftover[]> {
   const byDefault = createIptables(family)
   const defaultVariant = (await byDefault.version().catch(throwIfUnanswered))?.backend
@@ -57,10 +63,12 @@ async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promi
 }
 
 /**
- * Removes the rules of one family that the running proxy did not write: those of the other mode, of the other iptables
- * variant, and of IPVS and userspace mode. Until its first successful sync, they may be all that serves the node.
+ * Removes the rules of one IP family that the running proxy did not write: those of the other mode, of the other
+ * iptables variant, and of IPVS and userspace mode. Call it only after a successful sync, because until then those
+ * rules may be all that serves the node.
  *
- * @param mayHaveObsoleteChains - false if the first sync has read the nat table and found no chain of IPVS or userspace mode
+ * @param mayHaveObsoleteChains - false if the first sync has read the nat table and found no chain of IPVS or userspace
+ * mode
  */
 export async function cleanUpOtherModes(
   used: UsableFamily,
@@ -77,7 +85,7 @@ export async function cleanUpOtherModes(
   ]
 }
 
-/** Removes the rules of every mode and variant. */
+/** Removes the iptables and nftables rules of every mode, variant and IP family, for `--cleanup`. */
 export async function cleanUpEverything(): Promise<readonly Leftover[]> {
   const leftovers: Leftover[] = []
   for (const family of [4, 6] as const)

@@ -1,4 +1,5 @@
-// The netlink messages of connection tracking, on a little-endian machine.
+// Encodes and decodes the netlink messages with which conntrack-netlink.ts lists and deletes conntrack entries. Assumes
+// a little-endian machine.
 // Source: Linux include/uapi/linux/netlink.h and netfilter/nfnetlink_conntrack.h.
 
 import { getSystemErrorName } from 'node:util'
@@ -18,17 +19,26 @@ const CTA_FILTER_ORIG_FLAGS = 1
 const CTA_FILTER_FLAG_PROTO_NUM = 8
 const IPPROTO_UDP = 17
 const ENOENT = 2
-// struct nlmsghdr and struct nfgenmsg.
+// The combined size of struct nlmsghdr and struct nfgenmsg.
 const headerBytes = 20
 
-/** A UDP entry of a dump. Its functions read the datagram, so they must be called before the next one is received. */
+/**
+ * A UDP entry of a conntrack dump. `identity` reads the receive buffer, so it must be called before the next datagram
+ * is received.
+ */
 export interface DumpedEntry {
   readonly flow: TrackedFlow
-  /** The attributes that name this entry and no other, one character for each byte. */
+  /**
+   * Returns the raw netlink attributes that uniquely identify this entry, as a latin1 string with one character per
+   * byte.
+   */
   identity(): string
 }
 
-/** Asks for the UDP entries of a family. Kernels before 5.8 ignore the filter and send all protocols. */
+/**
+ * Encodes a request to dump the UDP entries of an IP family. Kernels before 5.8 ignore the filter and return all
+ * protocols.
+ */
 export function encodeDump(family: IpFamily): Buffer {
   const protocol = nested(CTA_TUPLE.PROTO, attribute(CTA_PROTO.NUM, Buffer.of(IPPROTO_UDP)))
   const flags = attribute(CTA_FILTER_ORIG_FLAGS, Buffer.of(CTA_FILTER_FLAG_PROTO_NUM, 0, 0, 0))
@@ -36,16 +46,18 @@ export function encodeDump(family: IpFamily): Buffer {
   return encodeRequests(CT.GET, NLM_F.DUMP, family, [filter.toString('latin1')])
 }
 
-/** One deletion for each identity. The kernel replies only to those that fail. */
+/**
+ * Encodes one delete request for each result of `DumpedEntry.identity`. The kernel replies only to requests that fail.
+ */
 export function encodeDeletions(family: IpFamily, identities: readonly string[]): Buffer {
   if (identities.includes('')) throw new Error('a deletion without a tuple would flush the table')
   return encodeRequests(CT.DELETE, 0, family, identities)
 }
 
 /**
- * Calls back for each UDP entry of a datagram, and returns whether it ends a dump.
+ * Calls `onEntry` for each UDP entry in a datagram, and returns whether the datagram ends the dump.
  *
- * @throws ConntrackError for every error but a missing entry
+ * @throws ConntrackError if the kernel reports any error other than ENOENT
  */
 export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: DumpedEntry) => void): boolean {
   for (let at = 0; at < data.length; ) {
@@ -77,7 +89,7 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
   return {
     flow: {
       protocol: 'udp',
-      // No decision depends on the client.
+      // Staleness does not depend on the client, so its address and port are not decoded.
       source: '',
       sourcePort: 0,
       destination: address(original, CTA_IP[family].DST),
@@ -85,19 +97,19 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
       replySource: address(reply, CTA_IP[family].SRC),
       replySourcePort: port(inside(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
     },
-    // With the ID, a newer entry of the same client is not deleted.
+    // Including the ID prevents the deletion of a newer entry with the same tuple.
     identity: () => [original, find(data, start, end, CTA.ZONE), find(data, start, end, CTA.ID)].map(raw).join(''),
   }
 }
 
-/** The offset of an attribute, or -1. */
+/** Returns the offset of the attribute of the given type between `start` and `end`, or -1. */
 function find(data: Buffer, start: number, end: number, type: number): number {
   for (let at = start; at < end; at = aligned(at + Math.max(data.readUInt16LE(at), 4)))
     if ((data.readUInt16LE(at + 2) & ~NLA_F_NESTED) === type) return at
   return -1
 }
 
-// Few addresses make up most of a table, and the canonical form of an IPv6 address is slow to make.
+// Caches formatted IPv6 addresses. Formatting is slow, and most entries share a few addresses.
 const printed = new Map<string, string>()
 const maxPrinted = 4096
 

@@ -1,4 +1,5 @@
-// Conntrack entries through netlink: one walk of the table, then a deletion by exact tuple for each stale entry.
+// Implements `Conntrack` over netlink: it dumps the table once, and then deletes each stale entry by its exact tuple.
+// `chooseConntrack` prefers this implementation.
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
@@ -10,10 +11,14 @@ interface DumpedGroup extends FlowGroup {
   readonly identities: string[]
 }
 
-// If all entries of a batch are gone already, the errors must fit into the socket's default receive buffer.
+// The number of deletions per send. If all of them fail with ENOENT, the error replies must still fit in the socket's
+// default receive buffer.
 const batchEntries = 64
 
-/** Gives the event loop a turn after each datagram, so that syncs and probes go on. */
+/**
+ * Creates the client. It yields to the event loop after each datagram or batch, so that syncs and health probes are not
+ * blocked.
+ */
 export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<DumpedGroup> {
   const withSocket = async <T>(use: (socket: NetlinkSocket) => Promise<T>): Promise<T> => {
     const socket = open()
@@ -39,7 +44,7 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
       }),
     remove: (family, groups) =>
       withSocket(async (socket) => {
-        // The smallest first: a busy Service does not delay the others.
+        // Delete the smallest groups first, so that a Service with many flows does not delay the others.
         const identities = groups.toSorted((a, b) => a.count - b.count).flatMap((group) => group.identities)
         for (let at = 0; at < identities.length; at += batchEntries) {
           socket.send(encodeDeletions(family, identities.slice(at, at + batchEntries)))

@@ -1,4 +1,5 @@
-// Conntrack entries through the `conntrack` program, where netlink is not available. Each deletion walks the whole table.
+// Implements `Conntrack` by running the `conntrack` program. `chooseConntrack` falls back to it when netlink is
+// unavailable. Every `conntrack -D` scans the whole table, so this file minimizes the number of calls.
 
 import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { TrackedFlow } from '@kubewire/iptables-gen'
@@ -6,23 +7,24 @@ import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
 
 interface ListedGroup extends FlowGroup {
-  /** How many groups of the listing have this destination, stale or not. */
+  /** The number of groups in the listing that have this destination, including those that are not stale. */
   readonly groups: number
 }
 
 const timeoutMs = 60_000
 const dumpAttempts = 5
-// Further endpoints of one destination wait for the next round, so that other Services get their turn.
+// The maximum number of `conntrack -D` calls per destination and round. Further endpoints wait for the next round, so
+// that other Services are not delayed.
 const walksPerDestination = 4
 const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/
-// conntrack prints every flow that it deletes.
+// Discard the output, because conntrack prints every flow that it deletes.
 const quiet: CommandOptions = { timeoutMs, onOutputLine: () => {} }
 
 type Run = (args: readonly string[], options: CommandOptions) => Promise<CommandResult>
 
 const runConntrack: Run = (args, options) => runCommand('conntrack', args, options)
 
-/** The real tool, or what stands for it in tests. */
+/** Creates the client. Tests pass `run` to replace the real program. */
 export function createConntrackProgram(run: Run = runConntrack): Conntrack<ListedGroup> {
   const runTool = async (args: readonly string[]): Promise<string> => outputOf(args, await run(args, quiet))
   return {
@@ -37,7 +39,8 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
           groups.set(key, group)
         }
         const result = await run(args, { timeoutMs, onOutputLine })
-        // The table changed while it was read: try again, and in the end use what could be read.
+        // A listing is interrupted if the table changes while it is read. Retry, and on the last attempt use the
+        // partial listing.
         if (isInterrupted(result) && attempt < dumpAttempts) continue
         if (!isInterrupted(result)) outputOf(args, result)
         const flows = [...groups.values()].flatMap(({ line, count }) =>
@@ -52,7 +55,7 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
       for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
         const [first] = groups
         if (groups.length > walksPerDestination && first?.groups === groups.length) {
-          // No client of this destination has a good entry, so one walk deletes them all.
+          // Every flow to this destination is stale, so one call can delete them all.
           await runTool(deletionWords(family, first))
           deleted.push(...groups)
           continue
@@ -96,7 +99,10 @@ function deletionWords(family: IpFamily, flow: TrackedFlow): string[] {
   ]
 }
 
-/** Reads `conntrack -L -o extended`; the first tuple of a line is the client's, the second the answer's. */
+/**
+ * Parses the output of `conntrack -L -o extended`. The first tuple of a line is the original direction, and the second
+ * is the reply direction.
+ */
 export function parseConntrack(text: string): readonly TrackedFlow[] {
   return text.split('\n').flatMap((line) => {
     const protocol = /^ipv[46]\s+[0-9]+\s+([a-z0-9]+)\s/.exec(line)?.[1]
@@ -130,7 +136,7 @@ function isInterrupted({ exitCode, stderr }: CommandResult): boolean {
 }
 
 function outputOf(args: readonly string[], { exitCode, stdout, stderr }: CommandResult): string {
-  // Status 1 with this text: nothing was deleted.
+  // conntrack exits with status 1 and prints this text when no entry matched, which is not an error.
   if (exitCode === 0 || stderr.includes('0 flow entries')) return stdout
   throw new ConntrackError(`conntrack ${args.join(' ')} exited with status ${exitCode}: ${stderr.trim().slice(0, 500)}`)
 }

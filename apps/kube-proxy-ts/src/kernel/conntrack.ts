@@ -1,23 +1,31 @@
-// What the flow cleaner needs of the kernel's connection tracking. Which flows go is decided elsewhere.
+// The interface through which the flow cleaner (sync/flow-cleaner.ts) lists and deletes UDP conntrack entries.
+// conntrack-netlink.ts and conntrack-program.ts implement it. iptables-gen's `UdpFlowTracker` decides which flows are
+// stale.
 
 import type { TrackedFlow } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 
-/** Entries could not be listed or deleted. */
+/** Thrown when conntrack entries cannot be listed or deleted. */
 export class ConntrackError extends Error {
   override readonly name = 'ConntrackError'
   readonly code = 'IPT_CONNTRACK'
 }
 
-/** One flow that stands for all with the same destination and reply source. */
+/** Represents `count` flows with the same destination (Service address) and reply source (endpoint). */
 export interface FlowGroup extends TrackedFlow {
   readonly count: number
 }
 
-/** UDP flows of a family. */
+/** Lists and deletes the UDP flows of an IP family. */
 export interface Conntrack<Group extends FlowGroup = FlowGroup> {
-  /** Walks the table once. `isStale` must not depend on the client's address or port. */
+  /**
+   * Scans the table once and returns the stale flows in groups. `isStale` must not depend on the client's address or
+   * port.
+   */
   list(family: IpFamily, isStale: (flow: TrackedFlow) => boolean): Promise<readonly Group[]>
-  /** Deletes groups of one listing, and returns them. Missing entries are fine. What is not returned needs another round. */
+  /**
+   * Deletes groups from one `list` result, and returns those that it deleted. The others need another round. Entries
+   * that are already gone are ignored.
+   */
   remove(family: IpFamily, groups: readonly Group[]): Promise<readonly Group[]>
 }

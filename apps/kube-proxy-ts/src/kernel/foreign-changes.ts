@@ -1,21 +1,21 @@
-// Notices single rules that somebody else changed, which the canary does not: every period a few chains are compared
-// with what was installed, so that all of them have their turn sooner or later.
+// Periodically runs the backend's audit, which compares the kernel's rules with those that the proxy installed. This
+// detects individual rules that another process changed, which the canary chains do not. With iptables, each audit
+// checks only a few chains, in rotation. Started by `watchKernel`.
 
 import type { Clock } from '@kubewire/daemon-kit'
 
-/** What the audit needs. */
 export interface ForeignChangesOptions {
-  /** Looks at the next chains and says what is wrong, in words. */
+  /** Checks the next chains, and resolves to a description of the difference, or `undefined` if there is none. */
   readonly audit: () => Promise<string | undefined>
   readonly periodMs: number
   readonly clock: Clock
   readonly signal: AbortSignal
-  /** Something is not as it was installed. */
+  /** Called with the description when the kernel's rules differ from the installed ones. */
   readonly onFound: (what: string) => void
   readonly onProblem: (message: string) => void
 }
 
-/** Looks every period until the signal aborts. */
+/** Runs the audit once per period until the signal aborts. */
 export async function watchForeignChanges(options: ForeignChangesOptions): Promise<void> {
   const { audit, periodMs, clock, signal, onFound, onProblem } = options
   for (;;) {

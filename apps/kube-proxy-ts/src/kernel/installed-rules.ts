@@ -1,5 +1,6 @@
-// Reads the installed filter and nat tables back from the kernel. Of an unreadable table only the jumps are looked up, so
-// the sync rewrites all of its chains and cannot delete the stale ones.
+// Reads the filter and nat tables back from the kernel, for the full syncs of the iptables backend. If iptables-save
+// cannot print a table, only the jumps from built-in chains are looked up. The sync then rewrites all of the proxy's
+// chains in that table, but cannot delete stale ones.
 
 import type { Clock, Log } from '@kubewire/daemon-kit'
 import { type Chain, jumpHooks, parseSave, printRestoreRule, type Ruleset, splitWords } from '@kubewire/iptables-gen'
@@ -7,7 +8,6 @@ import type { IpFamily } from '@kubewire/kube-model'
 import type { Iptables } from './iptables.ts'
 import { readTable, type TableReading } from './read-table.ts'
 
-/** What the reader works with. */
 export interface InstalledReaderOptions {
   readonly family: IpFamily
   readonly iptables: Pick<Iptables, 'save' | 'hasRule'>
@@ -15,20 +15,23 @@ export interface InstalledReaderOptions {
   readonly clock: Pick<Clock, 'nowMs'>
 }
 
-/** Logs an unreadable table once, and again only if it was readable in between. */
+/** Reads the installed rules. An unreadable table is logged once, and again only if it was readable in between. */
 export interface InstalledReader {
-  /** @param onListed - gets the output of iptables-save for the nat table */
+  /** @param onListed - receives the output of iptables-save for the nat table */
   read(onListed?: (listing: string) => void): Promise<Ruleset>
-  /** Retries a nat table that was unreadable, for at most 1% of the time. */
+  /**
+   * Tries to read a nat table that was unreadable, and reports whether that works now. Attempts are spaced so that they
+   * take at most 1% of the time.
+   */
   hasNatBecomeReadable(): Promise<boolean>
 }
 
 type TableName = 'filter' | 'nat'
 
-/** Starts without having read anything. */
+/** Creates a reader for one IP family. It runs no command until `read` is called. */
 export function createInstalledReader(options: InstalledReaderOptions): InstalledReader {
   const { family, iptables, log, clock } = options
-  // Unreadable table → the earliest time for a retry.
+  // Maps each unreadable table to the earliest time for another attempt.
   const retryAtMs = new Map<TableName, number>()
   const attempt = async (table: TableName): Promise<TableReading> => {
     const startMs = clock.nowMs()
@@ -67,6 +70,9 @@ function logUnreadable(table: TableName, err: string, { family, log }: Installed
   else log.info('Failed to read a table; rewriting its chains', fields)
 }
 
+/**
+ * Uses `iptables -C` to find which of the proxy's jumps from built-in chains exist in a table that cannot be listed.
+ */
 async function presentJumps(table: TableName, { iptables, family }: InstalledReaderOptions) {
   const chains = new Map<string, Chain>()
   for (const { from, rule } of jumpHooks.filter((hook) => hook.table === table)) {

@@ -1,21 +1,28 @@
-// The addresses of this machine's interfaces. Node.js omits links without carrier, so /proc is read as well.
+// Lists this node's IP addresses, to select NodePort addresses and to recognize conntrack entries for NodePorts.
+// Node.js omits interfaces without carrier, so /proc is read as well.
 
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { type Ip, type IpFamily, parseIp } from '@kubewire/kube-model'
 
-/** The addresses that `nodePortAddresses` chooses from, in the family of `nodeIp`. */
+/**
+ * Returns the candidate addresses for `nodePortAddresses`, or none if that setting is empty. Addresses on interfaces
+ * without carrier are included only for the family of `nodeIp`.
+ */
 export function interfaceAddresses(nodePortAddresses: readonly string[], nodeIp: Ip): readonly Ip[] {
   if (nodePortAddresses.length === 0) return []
   const running = runningAddresses()
-  // Reading the routing table takes longer the more nodes there are.
+  // Skip /proc if possible, because reading the routing table gets slower as the cluster grows.
   const isEnough = nodePortAddresses.every((entry) => entry === 'primary') && running.includes(nodeIp.text)
   const more = isEnough ? [] : kernelAddresses(nodeIp.family)
   const all = [...running, ...more].flatMap((text) => parseIp(text) ?? [])
   return [...new Map(all.map((ip) => [ip.text, ip])).values()]
 }
 
-/** Tells whether an address in canonical form is this machine's. It reads them once, at the first call. */
+/**
+ * Returns a predicate that reports whether an address in canonical form belongs to this node. The addresses are read
+ * once, on its first call.
+ */
 export function localAddressTest(family: IpFamily): (address: string) => boolean {
   let known: ReadonlySet<string | undefined> | undefined
   return (address) => {

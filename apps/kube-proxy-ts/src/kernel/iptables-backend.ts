@@ -1,4 +1,5 @@
-// Rules through iptables: the installed ruleset is kept as a model, planned against, and read back on full syncs.
+// The `RuleBackend` of iptables mode, created by `startFamily`. It remembers the installed ruleset, and sends only the
+// difference to iptables-restore. A full sync first reads the installed rules back from the kernel.
 
 import {
   auditChain,
@@ -14,28 +15,34 @@ import { createInstalledReader, type InstalledReaderOptions } from './installed-
 import { type Iptables, unprintable } from './iptables.ts'
 import type { RuleBackend, WrittenRules } from './rule-backend.ts'
 
-/** What the back end works with. */
 export interface IptablesBackendOptions extends InstalledReaderOptions {
   readonly iptables: Pick<Iptables, 'save' | 'restore' | 'restoreNext' | 'hasRule' | 'listChain'>
   readonly variant: 'nft' | 'legacy'
-  /** Small transactions go to a program that stays. */
+  /** Whether small transactions are sent to a long-lived iptables-restore process. */
   readonly keepsProgram: boolean
-  /** A full sync could now delete the stale chains that an earlier one could not list. */
+  /**
+   * Called when the nat table has become readable, so that a full sync can delete the stale chains that earlier syncs
+   * could not list.
+   */
   readonly onNatReadable: () => void
-  /** Gets the output of iptables-save before the first sync: the rules of an earlier run. */
+  /**
+   * Receives the iptables-save output of the nat table before the first sync, which contains the rules of the previous
+   * run.
+   */
   readonly onFirstListing?: (listing: string) => void
 }
 
-// Rules in a piece of a legacy transaction, about.
+// The approximate number of rules per chunk of text when a legacy transaction is printed.
 const pieceRules = 500
 
-// A program that stays does not keep the memory of a large transaction.
+// Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallText = 65_536
 
-// Chains of Services in one turn of the audit: every call of the legacy program copies the whole table.
+// The number of Service chains checked per audit. It is lower for iptables-legacy, which copies the whole table on
+// every call.
 const auditedChains = { nft: 32, legacy: 4 } as const
 
-/** Starts with nothing known about the kernel. */
+/** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   let installed: Ruleset | undefined
   let reading: Promise<Ruleset> | undefined
@@ -68,7 +75,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       auditPlace = next
       for (const one of due) {
         const listing = await options.iptables.listChain(one.table, one.chain.name)
-        // A sync came in between: what was read may be of before or after.
+        // A sync ran in the meantime, so the listing may be from before or after it.
         if (installed !== audited) return undefined
         const fault =
           listing === unprintable ? await auditJumps(one, options) : auditChain(one, listing, options.family)
@@ -79,7 +86,10 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
   }
 }
 
-/** Another program put a native nft rule into the chain. Single jumps can still be found there. */
+/**
+ * Audits a chain that iptables cannot list because another program added a native nft rule. Each expected rule is
+ * looked up individually.
+ */
 async function auditJumps(
   { table, chain }: Parameters<typeof auditChain>[0],
   { iptables, family }: IptablesBackendOptions,
@@ -91,6 +101,7 @@ async function auditJumps(
   return undefined
 }
 
+/** Runs one iptables-restore transaction per step, in order, and returns the number of rules written per table. */
 async function applySteps(
   steps: readonly RestoreStep[],
   { iptables, keepsProgram }: IptablesBackendOptions,
@@ -98,8 +109,8 @@ async function applySteps(
   const written: Record<string, number> = { filter: 0, nat: 0 }
   let before: Promise<void> = Promise.resolve()
   for (const step of steps) {
-    // The text is made while the kernel works on the step before, and complete before the program starts: it holds the lock
-    // that everybody else waits for.
+    // Print this step while the kernel applies the previous one. The text must be complete before iptables-restore
+    // starts, because that holds the xtables lock, which blocks other programs.
     const input = [...countedPieces(step, written)]
     await before
     const isSmall = input.reduce((sum, piece) => sum + piece.length, 0) <= maxSmallText

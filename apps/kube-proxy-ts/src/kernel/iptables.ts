@@ -1,16 +1,17 @@
-// The iptables programs of one family: save, restore, version, single chains and rules. One call at a time; every call
-// waits for the lock up to five seconds. Knows nothing about services.
+// Runs `iptables`, `iptables-save` and `iptables-restore` for one IP family. The iptables backend, the canary and the
+// cleanup code all use this wrapper, which knows nothing about Services. Commands other than `iptables-save` run one at
+// a time, and wait up to five seconds for the xtables lock.
 
 import { CommandError, type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createStandingProgram } from './standing-program.ts'
 
-/** iptables said no, or could not be run. */
+/** Thrown when an iptables command fails or cannot be started. */
 export class IptablesError extends Error {
   override readonly name = 'IptablesError'
   readonly code: 'IPT_RESTORE' | 'IPT_SAVE' | 'IPT_COMMAND' | 'IPT_LOCK' | 'IPT_MISSING' | 'IPT_UNSUPPORTED'
   readonly exitCode: number | undefined
-  /** Trying the same again may help. */
+  /** Whether a retry may succeed. False only if the program is not installed. */
   readonly isRetryable: boolean
   constructor(code: IptablesError['code'], message: string, exitCode: number | undefined, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause })
@@ -20,7 +21,10 @@ export class IptablesError extends Error {
   }
 }
 
-/** Whether another process held the xtables lock, which says nothing about the kernel or the rules. */
+/**
+ * Reports whether a command failed because another process held the xtables lock. Such an error gives no information
+ * about the kernel or the rules.
+ */
 export function isLockError(error: unknown): boolean {
   return error instanceof IptablesError && error.code === 'IPT_LOCK'
 }
@@ -28,40 +32,47 @@ export function isLockError(error: unknown): boolean {
 /** The kernel interface that a set of iptables programs uses. */
 export type IptablesVariant = 'nft' | 'legacy'
 
-/** Version and variant of the programs in the path. */
+/** The version and variant that `iptables --version` reports. */
 export interface IptablesVersion {
   readonly version: string
   readonly backend: IptablesVariant
 }
 
-/** In place of the listing of a chain that holds native nft rules. */
+/** Returned by `listChain` for a chain that contains native nft rules, which iptables cannot print. */
 export const unprintable: unique symbol = Symbol('unprintable')
 
-/** The programs of one family. */
+/** The iptables commands of one IP family. */
 export interface Iptables {
   readonly family: IpFamily
-  /** What `iptables --version` says; throws `IPT_MISSING`. */
+  /** Runs `iptables --version`. Throws `IPT_MISSING` if iptables is not installed. */
   version(): Promise<IptablesVersion>
-  /** Rejects with the reason when there is no nat table for this family. */
+  /** Rejects with the reason if the kernel has no nat table for this family. */
   assertUsable(): Promise<void>
-  /** `iptables-save -t TABLE`; throws `IPT_UNSUPPORTED` if the kernel lacks the variant, family or table. */
+  /**
+   * Returns the output of `iptables-save -t TABLE`. Throws `IPT_UNSUPPORTED` if the kernel lacks the variant, family or
+   * table.
+   */
   save(table: string): Promise<string>
-  /** `iptables-restore --noflush --counters` with the pieces of a text, each asked for when there is room for it. */
+  /** Runs `iptables-restore --noflush --counters`. The input is taken from `pieces` as the pipe has room for it. */
   restore(pieces: Iterable<string>): Promise<void>
   /**
-   * The same by a program that stays and takes the next text, too. Only for the nft variant from 1.8.9 on: it holds no
-   * lock, and forgets what it read with every COMMIT. `restore` where such a program does not answer at once.
+   * Like `restore`, but reuses a long-lived iptables-restore process. Only safe with iptables-nft 1.8.9 or later, which
+   * holds no lock and drops its cache after every COMMIT. Falls back to `restore` if the process does not acknowledge
+   * input promptly.
    */
   restoreNext(text: string): Promise<void>
-  /** `-N`; true when it was made, false when it existed. */
+  /** Creates a chain with `-N`. Resolves to true if it was created, and false if it already existed. */
   ensureChain(table: string, chain: string): Promise<boolean>
-  /** `-S CHAIN`; exit status 4 (lock, resources) throws: it says nothing about the chain. */
+  /**
+   * Reports whether a chain exists, using `-S CHAIN`. Throws on exit status 4 (lock or resource error), which is
+   * inconclusive.
+   */
   hasChain(table: string, chain: string): Promise<boolean>
-  /** What `-S CHAIN` prints; `undefined` when there is no such chain. Status 4 throws. */
+  /** Returns the output of `-S CHAIN`, or `undefined` if the chain does not exist. Throws on exit status 4. */
   listChain(table: string, chain: string): Promise<string | typeof unprintable | undefined>
-  /** `-C`; exit status 1 means no. */
+  /** Reports whether a rule exists, using `-C`. */
   hasRule(table: string, chain: string, words: readonly string[]): Promise<boolean>
-  /** `-D`; a missing rule or chain is fine. */
+  /** Deletes a rule with `-D`. A missing rule or chain is not an error. */
   deleteRule(table: string, chain: string, words: readonly string[]): Promise<void>
 }
 
@@ -69,18 +80,23 @@ const commandLimitMs = 5 * 60_000
 const maxOutputBytes = 512 * 1024 * 1024
 const lockWords = ['-w', '5']
 const restoreWords = [...lockWords, '--noflush', '--counters', '--verbose']
-// With -v iptables-restore repeats a comment when it comes to it, which is after the COMMIT before it has taken effect.
-// Its end takes longer: the nft variant waits there until the kernel has freed what was deleted.
+// With --verbose, iptables-restore echoes a comment line when it reaches it, which shows that the preceding COMMIT has
+// taken effect. Waiting for the process to exit would take longer, because iptables-nft then waits for the kernel to
+// free the deleted rules.
 const doneLine = '# installed'
-// Whether it does so before its end is up to how it was built; asked once.
+// How long to wait for the echo when probing, once, whether this build of iptables-restore echoes before it exits.
 const answerLimitMs = 2000
 
-/** Ports to `iptables…` or `ip6tables…`: those of one variant, or the default ones in the path. */
+/**
+ * Creates a wrapper for `iptables` or `ip6tables`. With `variant` it runs the programs of that variant, such as
+ * `iptables-nft`, and otherwise the default ones in the PATH.
+ */
 export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
   const name = `${family === 4 ? 'iptables' : 'ip6tables'}${variant === undefined ? '' : `-${variant}`}`
   let turn: Promise<unknown> | undefined
   const inTurn = <T>(start: () => Promise<T>): Promise<T> => {
-    // At once when nothing is running: whoever works on after the call keeps the program waiting otherwise.
+    // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
+    // command.
     const next = turn === undefined ? start() : turn.then(start)
     const end = next
       .catch(() => undefined)
@@ -106,7 +122,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     if (result.signal === 'SIGKILL') throw failure('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     return result
   }
-  // `-C` and `-D` give up at the first native nft rule that they meet, so nft has to find the jump.
+  // `-C` and `-D` fail at the first native nft rule in a chain, so in that case nft is used to find and delete the
+  // jump.
   const nft = async (verb: string, table: string, ...words: readonly string[]): Promise<string> => {
     const args = ['-a', ...verb.split(' '), family === 4 ? 'ip' : 'ip6', table, ...words]
     const result = await run('nft', args)
@@ -132,7 +149,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
         throw failure('IPT_COMMAND', `${name} -t nat -S POSTROUTING`, result)
     },
     async save(table) {
-      // A save must see the writes that were queued before it. It takes no lock, so several tables are read at once.
+      // A save must see the writes that were queued before it. It takes no lock, so several tables can be read
+      // concurrently.
       if (turn !== undefined) await turn
       const result = await runNow(`${name}-save`, ['-t', table])
       if (result.exitCode === 0) return result.stdout
@@ -143,7 +161,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       isStaying ??= inTurn(() => standing.answers(answerLimitMs))
       if (!(await isStaying)) return restore([text])
       const result = await inTurn(() => asIptables(standing.feed(text)))
-      // It waits for more: an end is a failure whatever its status says.
+      // The process should keep waiting for input, so an exit is a failure whatever its status.
       if (result.isDone !== true) throw restoreFailure(`${name}-restore`, result, [text], result.linesBefore)
     },
     async ensureChain(table, chain) {
@@ -166,7 +184,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       const result = await command(['-t', table, '-C', chain, ...words])
       if (result.exitCode === 0 || result.exitCode === 1) return result.exitCode === 0
       if (metNativeRule(result)) return (await handleOfJump(table, chain, words)) !== undefined
-      // The chain that the rule jumps to is missing.
+      // The rule cannot exist, because the chain that it jumps to is missing.
       if (result.exitCode === 2 && /does not exist|Couldn't load target/.test(result.stderr)) return false
       throw failure('IPT_COMMAND', `${name} -C ${chain}`, result)
     },
@@ -181,7 +199,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   }
 }
 
-// iptables-nft also exits with 4 when the kernel rejects a request.
+// Exit status 4 alone does not prove a held lock, because iptables-nft also uses it when the kernel rejects a request.
 function isLocked({ exitCode, stderr }: CommandResult): boolean {
   return exitCode === 4 && !/Permission denied|not permitted|not supported|Invalid argument|No such file/.test(stderr)
 }
@@ -198,7 +216,8 @@ function isIncompatible({ stderr }: CommandResult): boolean {
   return stderr.includes('is incompatible')
 }
 
-// iptables 1.8.9 also calls a chain that does not exist incompatible, so only a built-in one is known to be there.
+// iptables 1.8.9 also reports a missing chain as incompatible, so that message proves existence only for a built-in
+// chain.
 function isBuiltIn(chain: string): boolean {
   return /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/.test(chain)
 }
@@ -228,7 +247,8 @@ function failure(code: IptablesError['code'], what: string, result: CommandResul
   )
 }
 
-// iptables names the line that it refused; the lines around it say more than the number.
+// Builds the error for a failed restore. iptables reports only the number of the rejected line, so the surrounding
+// input lines are added.
 function restoreFailure(what: string, result: CommandResult, pieces: Iterable<string>, linesBefore = 0): IptablesError {
   const error = failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', what, result)
   const number = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore

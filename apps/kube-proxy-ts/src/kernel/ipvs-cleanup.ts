@@ -1,5 +1,5 @@
-// Removes the virtual servers, ipsets and dummy interface of kube-proxy's IPVS mode. Its iptables rules have to be gone
-// already, because they hold the ipsets.
+// Removes the virtual servers, ipsets and dummy interface of kube-proxy's IPVS mode, for `--cleanup` and after the
+// first sync. The iptables rules of IPVS mode must be removed first, because they reference the ipsets.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'
@@ -9,12 +9,15 @@ import type { Leftover } from './cleanup-table.ts'
 
 const device = 'kube-ipvs0'
 
-/** Whether IPVS mode has run on this node and was not cleaned up. */
+/** Reports whether `kube-ipvs0` exists, which shows that IPVS mode has run on this node and was not cleaned up. */
 export function hasIpvsInterface(): boolean {
   return readFileSync('/proc/net/dev', 'utf8').includes(`\n${device}:`)
 }
 
-/** Without the interface it does nothing: virtual servers then belong to another program. */
+/**
+ * Removes the IPVS state, and resolves to what could not be removed. Does nothing without `kube-ipvs0`, because any
+ * virtual servers then belong to another program.
+ */
 export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<readonly Leftover[]> {
   const excluded = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   try {

@@ -1,25 +1,25 @@
-// A NETLINK_NETFILTER socket, through the optional package koffi. The kernel does the work of a request inside `send`
-// and of a dump inside `recv`, so no call waits.
+// Opens NETLINK_NETFILTER sockets through the optional FFI package koffi, for conntrack-netlink.ts. The kernel
+// processes a request inside `send` and a dump inside `recv`, so there is never a need to wait for a reply.
 
 import { createRequire } from 'node:module'
 import { getSystemErrorName } from 'node:util'
 
-/** An open socket. */
+/** An open, non-blocking netlink socket. */
 export interface NetlinkSocket {
   send(messages: Buffer): void
-  /** The next datagram, which is valid until the next call; `undefined` when there is none. */
+  /** Returns the next datagram, or `undefined` if there is none. The next call overwrites the buffer. */
   receive(): Buffer | undefined
   close(): void
 }
 
-// Linux on x64 and arm64.
+// Linux constants on x64 and arm64.
 const AF_NETLINK = 16
 const SOCK_RAW = 3
 const SOCK_NONBLOCK = 0x800
 const SOCK_CLOEXEC = 0x80000
 const NETLINK_NETFILTER = 12
 const EAGAIN = 11
-// The kernel fills at most 32 KiB of a dump at a time.
+// The receive buffer size. The kernel returns at most 32 KiB of a dump per datagram.
 const datagramBytes = 64 * 1024
 
 interface Koffi {
@@ -27,7 +27,7 @@ interface Koffi {
   errno(): number
 }
 
-/** Returns a function that opens sockets. Throws where koffi cannot be used. */
+/** Returns a function that opens sockets. Throws if the platform is unsupported or koffi cannot be loaded. */
 export function loadNetlink(): () => NetlinkSocket {
   const { platform, arch } = process
   if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64'))

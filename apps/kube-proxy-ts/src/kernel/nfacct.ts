@@ -1,19 +1,22 @@
-// Named counters of the kernel by the `nfacct` tool. Without the tool, or without the kernel's part, rules do without.
+// Creates and reads the kernel's named packet counters with the `nfacct` program. In iptables mode they back two of
+// kube-proxy's metrics. If the program or the kernel support is missing, the rules are generated without counters.
 
 import { runCommand } from '@kubewire/daemon-kit'
 import { chainNames, invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
 import type { Iptables } from './iptables.ts'
 import { throwIfUnanswered } from './unanswered.ts'
 
-/** Named counters. */
+/** Access to the kernel's nfacct counters. */
 export interface Nfacct {
-  /** Makes the counters that rules refer to; false when that is not possible. */
+  /** Creates the counters that the rules refer to. Resolves to false if that is not possible. */
   ensure(): Promise<boolean>
-  /** Packets of a counter; `undefined` when it cannot be read. Those that ask at the same time share one answer. */
+  /**
+   * Returns a counter's packet count, or `undefined` if it cannot be read. Concurrent calls share one `nfacct list`.
+   */
   packets(name: string): Promise<number | undefined>
 }
 
-/** The real tool. */
+/** Creates a client that runs the `nfacct` program. */
 export function createNfacct(): Nfacct {
   let listing: Promise<string | undefined> | undefined
   const list = (): Promise<string | undefined> => {
@@ -34,8 +37,8 @@ export function createNfacct(): Nfacct {
 }
 
 /**
- * Whether iptables rejects a rule with `-m nfacct` but accepts the same transaction without it. Some kernels have the
- * counters and not the match. The rule goes into the canary chain, which no packet reaches.
+ * Reports whether iptables rejects a rule with `-m nfacct` but accepts the same transaction without it. Some kernels
+ * support the counters but not the match. The test rule goes into the canary chain, which no packet reaches.
  */
 export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Promise<boolean> {
   const isAccepted = async (rules: string): Promise<boolean> => {
@@ -44,7 +47,7 @@ export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Pro
   }
   try {
     const withMatch = await isAccepted(`-A ${chainNames.canary} -m nfacct --nfacct-name ${invalidCounter}\n`)
-    // This also empties the chain again.
+    // This also flushes the test rule from the chain.
     const withoutMatch = await isAccepted('')
     return withoutMatch && !withMatch
   } catch {
@@ -52,7 +55,9 @@ export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Pro
   }
 }
 
-/** `{ pkts = 00000000000000000012, bytes = 00000000000000000840 } = NAME;` */
+/**
+ * Extracts a packet count from a line such as `{ pkts = 00000000000000000012, bytes = 00000000000000000840 } = NAME;`.
+ */
 function packetsIn(listing: string | undefined, name: string): number | undefined {
   const line = listing?.split('\n').find((one) => one.endsWith(`} = ${name};`))
   const digits = /pkts = ([0-9]+)/.exec(line ?? '')?.[1]

@@ -1,5 +1,6 @@
-// Rules through nftables: transactions with what differs from the table that was loaded last. A full sync compares with
-// the kernel's own listing; when the kernel refused what came of that, the table is replaced as a whole.
+// The `RuleBackend` of nftables mode, created by `startFamily`. A partial sync loads only the difference from the table
+// that was loaded last. A full sync computes the difference from the kernel's listing instead. After a failed sync, the
+// next one replaces the whole table.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import {
@@ -24,27 +25,30 @@ import type { Cidr, IpFamily } from '@kubewire/kube-model'
 import type { Nft } from './nft.ts'
 import type { RuleBackend } from './rule-backend.ts'
 
-/** What the back end works with. */
 export interface NftBackendOptions {
   readonly family: IpFamily
   readonly nft: Pick<Nft, 'load' | 'listTable'>
   readonly layout?: NftLayout
   readonly takesRulesInChains: boolean
-  /** The kernel deletes a chain in the transaction that takes the last way to it away (6.2 and later). */
+  /**
+   * Whether the kernel can delete a chain in the same transaction that removes the last reference to it (Linux 6.2 and
+   * later).
+   */
   readonly deletesChainsAtOnce: boolean
-  /** Ranges of Service addresses in this family, as they are now. */
+  /** Returns the current Service CIDRs of this IP family. */
   readonly serviceCidrs: () => readonly Cidr[]
   readonly clock: Pick<Clock, 'nowMs'>
-  /** Gets the listing of the table before the first sync: the rules of an earlier run. */
+  /** Receives the listing of the table before the first sync, which contains the rules of the previous run. */
   readonly onFirstListing?: (listing: string) => void
 }
 
-// The listing costs as much as everything in the table: the audit takes about a hundredth of the time.
+// An audit lists the whole table, which is slow when it is large. Audits are spaced by this multiple of their duration,
+// so they take about 1% of the time.
 const auditShare = 100
-// kube-proxy waits as long before it deletes a chain that it has emptied.
+// The delay between flushing an unused chain and deleting it, the same as in kube-proxy.
 const removalDelayMs = 1000
 
-/** Starts with nothing known about the kernel. */
+/** Creates the backend. Its first `apply` lists the table in the kernel. */
 export function createNftBackend(options: NftBackendOptions): RuleBackend {
   const { family, nft, clock, deletesChainsAtOnce, layout = 'kube-proxy' } = options
   const builder = createNftTableBuilder()
@@ -93,7 +97,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       }
       state.hasFailed = false
       state.installed = wanted
-      // A counter that stays does no harm, and the next full sync tries again.
+      // Ignore a failure: a leftover counter is harmless, and the next full sync tries again.
       if (counterRemoval !== '') await nft.load(counterRemoval).catch(() => {})
       return undefined
     },
@@ -103,7 +107,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       if (audited === undefined || startMs < state.nextAuditMs) return undefined
       const text = await nft.listTable(family)
       state.nextAuditMs = startMs + (clock.nowMs() - startMs) * auditShare
-      // A sync came in between: what was read may be of before or after.
+      // A sync ran in the meantime, so the listing may be from before or after it.
       if (state.installed !== audited) return undefined
       const listed = text === undefined ? undefined : withoutEmptied(text, state)
       return judge(auditNftListing(listed, audited), state)
@@ -111,14 +115,21 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
   }
 }
 
-/** kube-proxy's rules for NodePorts on loopback count in named counters, which outlive those rules. */
+/**
+ * Returns the commands that delete kube-proxy's named counters for localhost NodePorts, which remain after their rules
+ * are removed.
+ */
 function printCounterRemoval(listing: string, family: IpFamily): string {
   const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
   const counters = [...listing.matchAll(/^\tcounter (localhost-nodeport-[\w-]+) \{$/gm)]
   return counters.map(([, name]) => `delete counter ${table} ${name}\n`).join('')
 }
 
-/** What has to be repaired; throws once about what a repair does not change. */
+/**
+ * Returns a description of the differences that need a resync, or `undefined` if there are none. A difference that
+ * survives a resync, and may be due to how this nft version prints rules, is ignored from then on. If only such
+ * differences were found, throws once so that they are logged.
+ */
 function judge(faults: readonly NftFault[], state: State): string | undefined {
   const found = faults.filter(({ what }) => !state.spellings.has(what))
   const asBefore = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastFaults.has(what))
@@ -139,12 +150,17 @@ function tellFaults(faults: readonly NftFault[]): string {
 
 interface State {
   installed?: BuiltNftTable | undefined
-  /** The kernel refused the last plan. */
+  /** Whether the last sync failed, in which case the next one replaces the table. */
   hasFailed: boolean
-  /** Chains to delete, and when they were emptied; none on kernels that delete at once. */
+  /**
+   * The chains that await deletion, with the time at which each was flushed. Empty if `deletesChainsAtOnce` is true.
+   */
   emptied: Map<string, number>
   nextAuditMs: number
-  /** What the last audit found; what is read otherwise again after the repair is a matter of how this nft lists. */
+  /**
+   * The differences that the last audit found. Those that recur after the resync and may be only formatting are added
+   * to `spellings`, and then ignored.
+   */
   lastFaults: ReadonlySet<string>
   readonly spellings: Set<string>
 }
@@ -153,7 +169,7 @@ function changesBetween(before: BuiltNftTable, wanted: BuiltNftTable): NftChange
   return wanted.changesSince(before) ?? diffNftTables(before, wanted)
 }
 
-/** `undefined`: the table has to be replaced. */
+/** Returns the changes from the kernel's table to `wanted`, or `undefined` if the whole table must be replaced. */
 async function changesOnKernel(
   wanted: BuiltNftTable,
   { hasFailed }: State,
@@ -164,7 +180,8 @@ async function changesOnKernel(
   return text === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(text), wanted)
 }
 
-// The text of a step, its program, and what the next sync needs, are made while the kernel works on the one before.
+// Loads the steps in order. While the kernel applies one step, this prints the next and starts its nft process. During
+// the last step it prepares the builder for the next sync.
 async function loadSteps(
   steps: readonly NftStep[],
   nft: Pick<Nft, 'load'>,
@@ -181,6 +198,10 @@ async function loadSteps(
   await before
 }
 
+/**
+ * Records the chains that this sync flushed, and deletes those flushed at least `removalDelayMs` ago that are still
+ * unused.
+ */
 async function removeEmptied(
   gone: readonly string[],
   wanted: BuiltNftTable,

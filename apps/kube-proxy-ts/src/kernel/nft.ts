@@ -1,4 +1,5 @@
-// The nft program: loading a transaction, listing and deleting the table. Knows nothing about services.
+// Runs the `nft` program to load transactions, and to list and delete the proxy's table. The nftables backend and the
+// cleanup code use this wrapper, which knows nothing about Services.
 
 import { CommandError, type CommandOptions, type CommandResult, type Log, runCommand } from '@kubewire/daemon-kit'
 import { nftTableName } from '@kubewire/iptables-gen'
@@ -6,7 +7,7 @@ import type { IpFamily } from '@kubewire/kube-model'
 import { fitsSession, startNftSession } from './nft-session.ts'
 import { throwIfUnanswered } from './unanswered.ts'
 
-/** nft said no, or could not be run. */
+/** Thrown when an nft command fails or cannot be started. */
 class NftError extends Error {
   override readonly name = 'NftError'
   readonly code: 'IPT_NFT' | 'IPT_NFT_MISSING'
@@ -18,26 +19,29 @@ class NftError extends Error {
   }
 }
 
-/** The program. */
+/** The nft commands that the proxy uses. */
 export interface Nft {
   /**
-   * Loads a text as one transaction, once `after` is done: the program starts meanwhile, without its input.
-   * Rejects without having loaded anything when `after` does.
+   * Loads `text` as one transaction once `after` has resolved. The process starts immediately, but gets its input only
+   * then. If `after` rejects, this rejects without loading anything.
    */
   load(text: string, after?: Promise<void>): Promise<void>
-  /** Whether the table is there; false too when nft cannot be used. */
+  /** Reports whether the proxy's table exists. Also false if nft is not installed or not supported. */
   hasTable(family: IpFamily): Promise<boolean>
-  /** Deletes the table; a missing one is fine. */
+  /** Deletes the proxy's table. A missing table is not an error. */
   deleteTable(family: IpFamily): Promise<void>
-  /** What `nft -s -y list table` prints; `undefined` when there is no such table. */
+  /** Returns the output of `nft -s -y list table`, or `undefined` if the table does not exist. */
   listTable(family: IpFamily): Promise<string | undefined>
-  /** Major, minor, patch; throws `IPT_NFT_MISSING`. */
+  /** Returns the major, minor and patch version. Throws `IPT_NFT_MISSING` if nft is not installed. */
   version(): Promise<readonly [number, number, number]>
-  /** Whether rules inside of `add chain` are taken: nft up to 1.0.6 drops them without a word. */
+  /** Reports whether nft accepts rules inside `add chain { … }`. Versions up to 1.0.6 silently drop them. */
   takesRulesInChains(family: IpFamily): Promise<boolean>
 }
 
-/** Calls of the real program, one at a time. */
+/**
+ * Creates a wrapper that runs one command at a time. With `hasSession`, small transactions go to a long-lived nft
+ * process.
+ */
 export function createNft(log?: Log, { hasSession = false }: { readonly hasSession?: boolean } = {}): Nft {
   let session = hasSession ? startNftSession('nft') : undefined
   const runNft = nftWithFallback((crash) => {
@@ -63,7 +67,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
   return {
     load(text, after) {
       const next = load(text, Promise.all([turn, after]))
-      // `after` may reject while an earlier call still runs.
+      // Wait for both, because `after` may reject while an earlier command is still running.
       turn = Promise.allSettled([turn, next]).then(() => undefined)
       return next
     },
@@ -95,7 +99,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return [Number(major), Number(minor), Number(patch)]
     },
     async takesRulesInChains(family) {
-      // Only checked, not loaded: a rule that is taken cannot be right here.
+      // Dry-run a chain with a jump to a missing chain. The check fails only if nft actually processes the rule.
       const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}-probe`
       const probe = `add table ${table}\nadd chain ${table} probe { jump missing; }\n`
       const check = async (text: string) => (await run(['-c', '-f', '-'], text)).exitCode === 0
@@ -111,9 +115,11 @@ function isMissing(stderr: string): boolean {
 const fallbackProgram = 'nft-fallback'
 
 /**
- * Sets written by nft 1.1.2 or later crash every older nft that reads them, in any table. So the image's `nft` is an old
- * one, whose sets every host can read, and `nft-fallback` is a new one. It takes over only once `nft` has crashed, which
- * shows that the node has such sets already. The crash comes before anything is written, so the call can be repeated.
+ * Returns a function that runs `nft`, and switches to `nft-fallback` for good once `nft` has crashed.
+ *
+ * Sets written by nft 1.1.2 or later crash every older nft that reads them, in any table. The image's `nft` is
+ * therefore an old version, whose sets every host can read, and `nft-fallback` is a new one. A crash shows that the
+ * node already has such sets. It happens before anything is written, so the command can safely be repeated.
  */
 function nftWithFallback(
   onFallback: (crash: string) => void,

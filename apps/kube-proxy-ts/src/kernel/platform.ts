@@ -1,4 +1,5 @@
-// What this machine offers and what is set on it at start: kernel settings, families whose programs work.
+// Probes and configures the host at startup: finds the IP families for which iptables or nft works, and writes the
+// conntrack sysctls and the OOM score. Called mainly by `prepareNode`.
 
 import { readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism, release } from 'node:os'
@@ -14,14 +15,14 @@ import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
 import { readSysctl, writeSysctl } from './sysctls.ts'
 import { throwIfUnanswered } from './unanswered.ts'
 
-/** A family whose rules can be written, and by what. */
+/** An IP family for which rules can be installed, with the program wrapper to use and its capabilities. */
 export type UsableFamily =
   | {
       readonly kind: 'iptables'
       readonly family: IpFamily
       readonly iptables: Iptables
       readonly variant: 'nft' | 'legacy'
-      /** iptables-restore may stay and take one text after the other. */
+      /** Whether one iptables-restore process can be reused for several transactions. */
       readonly keepsProgram: boolean
     }
   | {
@@ -32,12 +33,12 @@ export type UsableFamily =
       readonly deletesChainsAtOnce: boolean
     }
 
-/** `IPv4` or `IPv6`, as metrics and logs call a family. */
+/** Returns `IPv4` or `IPv6`, the name of a family in metrics and logs. */
 export function familyName(family: IpFamily): 'IPv4' | 'IPv6' {
   return family === 4 ? 'IPv4' : 'IPv6'
 }
 
-/** Writes the settings of connection tracking; rejects when the kernel refuses one. */
+/** Writes the conntrack sysctls of the configuration. Rejects if the kernel does not accept one. */
 export async function writeSysctls(configuration: ProxyConfiguration, log: Log): Promise<void> {
   const settings = conntrackSettings(configuration.conntrack, await cpuCount())
   for (const [entry, value] of planSysctls(settings, await readSysctl('net/netfilter/nf_conntrack_max'))) {
@@ -47,13 +48,14 @@ export async function writeSysctls(configuration: ProxyConfiguration, log: Log):
   if (settings['nf_conntrack_max'] !== undefined) await raiseHashSize(settings['nf_conntrack_max'])
 }
 
-// Of the machine, whose table it is: a process may be confined to fewer.
+// Counts the host's CPUs rather than those available to this process, because the conntrack table serves the whole
+// host.
 async function cpuCount(): Promise<number> {
   const online = await readFile('/sys/devices/system/cpu/online', 'utf8').catch(() => '')
   return countCpus(online) ?? availableParallelism()
 }
 
-/** Makes the kernel spare this process when memory runs out; a refusal is only told. */
+/** Sets `oom_score_adj`, so that the OOM killer spares this process. A failure is only logged. */
 export async function setOomScore(value: number, log: Log): Promise<void> {
   await writeFile('/proc/self/oom_score_adj', String(value)).catch((error: unknown) => {
     log.debug('Failed to set oom_score_adj; continuing', { value, err: messageOf(error) })
@@ -67,7 +69,10 @@ async function raiseHashSize(maximum: number): Promise<void> {
   if (wanted !== undefined) await writeFile(hashSizeFile, String(wanted))
 }
 
-/** Families that can be served in this mode; rejects when the node's primary one cannot. */
+/**
+ * Returns the IP families that can be served in this proxy mode. Rejects if the node's primary family is not among
+ * them.
+ */
 export async function usableFamilies(
   mode: string,
   nodeIps: NodeIps,
@@ -92,7 +97,8 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
     try {
       const { version, backend } = await iptables.version()
       const { keepsProgram } = iptablesSupport({ version, backend })
-      // A held lock says nothing about the kernel. The family's syncs are retried until it is released.
+      // A held xtables lock does not mean that the family is unsupported. Its syncs are retried until the lock is
+      // released.
       await iptables.assertUsable().catch((error: unknown) => {
         if (!isLockError(error)) throw error
         log.warn('Failed to check for the nat table; assuming that it exists', {

@@ -1,4 +1,5 @@
-// Reads one iptables table at a time, so that a table with another program's native nft rules does not hide the others.
+// Reads a single iptables table for syncs, cleanup and variant detection. Tables are read separately, so that another
+// program's native nft rules in one table do not make the others unreadable.
 
 import { readFile } from 'node:fs/promises'
 import { isShortage } from '@kubewire/daemon-kit/internal'
@@ -6,13 +7,16 @@ import { unprintedTables } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type Iptables, IptablesError, type IptablesVariant } from './iptables.ts'
 
-/** An unreadable table may contain any rule, so it must never be treated as empty. */
+/** The result of reading a table. An unreadable table may contain any rule, so it must never be treated as empty. */
 export type TableReading =
   | { readonly kind: 'read'; readonly saved: string }
   | { readonly kind: 'absent' }
   | { readonly kind: 'unreadable'; readonly reason: string }
 
-/** Never rejects. With iptables-legacy it creates a missing table, so check `isMissingLegacyTable` first. */
+/**
+ * Reads a table with iptables-save, and never rejects. iptables-legacy creates a missing table as a side effect, which
+ * `isMissingLegacyTable` can be used to avoid.
+ */
 export async function readTable(iptables: Pick<Iptables, 'save'>, table: string): Promise<TableReading> {
   try {
     const saved = await iptables.save(table)
@@ -25,7 +29,10 @@ export async function readTable(iptables: Pick<Iptables, 'save'>, table: string)
   }
 }
 
-/** Checks without creating the table, as any iptables-legacy call would. iptables-nft prints a warning once one exists. */
+/**
+ * Reports whether an iptables-legacy table is missing, by reading /proc. Any iptables-legacy command would create the
+ * table, and iptables-nft prints a warning once a legacy table exists.
+ */
 export async function isMissingLegacyTable(
   family: IpFamily,
   variant: IptablesVariant,

@@ -1,23 +1,28 @@
-// What brings the kernel in line with a generated ruleset. One implementation a mode; the proxier does not know which.
+// The interface through which the proxier installs generated rules, independently of the proxy mode.
+// iptables-backend.ts and nft-backend.ts implement it.
 
 import type { BuiltRuleset, ProxyOptions } from '@kubewire/iptables-gen'
 
-/** Number of rules written by table. */
+/** The number of rules written, by table name. */
 export type WrittenRules = Readonly<Record<string, number>>
 
-/** A way into the kernel, of one family. It remembers what it installed. */
+/** Installs the rules of one IP family in the kernel, and remembers what it installed. */
 export interface RuleBackend {
-  /** Starts to read what the next `apply` has to know of the kernel, so that rules can be made meanwhile. */
+  /**
+   * Starts reading the kernel state that the next `apply` needs, so that the caller can generate the rules in the
+   * meantime.
+   */
   prepare(isFull: boolean): void
   /**
-   * Applies the wanted rules. With `isFull` nothing is taken for granted: the kernel's own state is read, or everything
-   * is written. Rejects when the kernel said no; then what is installed counts as unknown. Nothing is counted where rules
-   * are not those of iptables.
+   * Installs the wanted rules. With `isFull`, the remembered state is not trusted: the kernel's rules are read back, or
+   * everything is rewritten. Resolves to the rule counts for iptables, and to `undefined` for nftables. If it rejects,
+   * the installed state counts as unknown.
    */
   apply(built: BuiltRuleset, options: ProxyOptions, isFull: boolean): Promise<WrittenRules | undefined>
   /**
-   * Looks at the kernel, or the next few chains there; says what differs from what was installed, in words. Between two calls
-   * much may be applied. Rejects when the kernel could not be asked.
+   * Compares the kernel's rules, or the next few chains, with those that were installed. Resolves to a description of
+   * the difference, or `undefined` if there is none. Any number of syncs may run between two calls. Rejects if the
+   * kernel cannot be queried.
    */
   audit?(): Promise<string | undefined>
 }

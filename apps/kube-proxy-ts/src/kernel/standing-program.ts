@@ -1,42 +1,48 @@
-// A program that stays and takes one text after the other from a pipe, so that a change of one endpoint does not have to
-// start one: to fork a process of some hundred megabytes takes as long as everything else that is done for a change.
-// Knows nothing about iptables; one text at a time.
+// Keeps a child process running and feeds it one input at a time through a pipe. Used for `iptables-restore` and `nft
+// --interactive`, so that an endpoint change does not have to start a process. Forking a daemon of a few hundred
+// megabytes takes as long as all other work for such a change.
 
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { CommandError, type CommandResult } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
 
-/** What the program did with one text. */
+/** The program's output and status for one input. */
 export interface FedResult extends CommandResult {
-  /** Lines that it had read before: it counts from its start. */
+  /**
+   * The number of lines that the process had read before this input. Subtract it from line numbers in its error
+   * messages.
+   */
   readonly linesBefore: number
 }
 
-/** A program that is started when it is needed. */
+/** A long-lived child process that is started on demand. */
 export interface StandingProgram {
   /**
-   * Hands over a text. Without `isDone` the program has ended, by itself or because somebody killed it; the next text
-   * starts another.
+   * Writes one input and waits until the program has processed it. Calls must not overlap. If the result lacks
+   * `isDone`, the process has exited or was killed, and the next call starts a new one.
    *
    * @throws CommandError `KIT_COMMAND_MISSING`, `KIT_COMMAND_TIMEOUT`
    */
   feed(text: string): Promise<FedResult>
-  /** Whether it repeats the line while more may come: one that keeps its output until its end is of no use here. */
+  /**
+   * Reports whether the program prints `doneLine` within `limitMs` while its input is still open. A program that
+   * buffers its output until it exits cannot be used.
+   */
   answers(limitMs: number): Promise<boolean>
 }
 
-/** What is agreed with the program. */
+/** How the end of an input is detected, and the limits of one process. */
 export interface StandingOptions {
-  /** A line that it repeats on standard output when everything before it is done. */
+  /** The line that the program prints on standard output once it has processed all preceding input. */
   readonly doneLine: string
-  /** The input that makes it print `doneLine`; by default that line itself. */
+  /** The input line that makes the program print `doneLine`. The default is `doneLine` itself. */
   readonly askLine?: string
   readonly timeoutMs: number
-  /** Texts that one process takes: what it leaks has an end. */
+  /** The number of inputs after which the process is replaced, to bound its memory leaks. The default is 1,000. */
   readonly maxTexts?: number
 }
 
-/** Nothing runs before the first text. */
+/** Creates the wrapper. No process is started before the first input. */
 export function createStandingProgram(
   program: string,
   args: readonly string[],
@@ -84,7 +90,7 @@ export function createStandingProgram(
     const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
     if (child === undefined) return undefined
     const one = follow(child, doneLine)
-    // Ended while nobody waited: the next text finds it gone.
+    // If the process exits while idle, forget it, so that the next input starts a new one.
     one.child.on('exit', () => {
       if (running === one && one.tell === undefined) running = undefined
     })
@@ -98,9 +104,9 @@ interface Running {
   readonly child: ChildProcessWithoutNullStreams
   texts: number
   lines: number
-  /** Of the text that it works on. */
+  /** The output for the current input. */
   output: { stdout: string; stderr: string }
-  /** Present while somebody waits. */
+  /** Settles the pending `feed` call. Undefined while the process is idle. */
   tell: ((end: End) => void) | undefined
 }
 
@@ -122,7 +128,8 @@ function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Runnin
   return one
 }
 
-// Only a program that somebody waits for keeps this process alive.
+// References or unreferences the child and its pipes, so that it keeps the event loop alive only while a call is
+// pending.
 function hold(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
   const how = isHeld ? 'ref' : 'unref'
   child[how]()

@@ -1,21 +1,26 @@
-// Which versions of iptables, nft and the kernel are used, and what each may be asked to do.
+// The minimum versions of iptables, nft and the kernel, and the optional features that depend on their versions.
+// `usableFamilies` checks them at startup.
 
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { IptablesVersion } from './iptables.ts'
 
-// The first that waits for the lock in iptables-restore.
+// The first version in which iptables-restore can wait for the xtables lock.
 const oldestVersion = '1.6.2'
 
-// Those before were not tried: what they keep of the tables between two COMMITs is not known.
+// The oldest version whose iptables-restore process is reused. Older ones are untested, and might cache tables between
+// COMMITs.
 const oldestKept = '1.8.9'
 
-/** Throws if it is too old. */
+/** Returns whether an iptables-restore process can be reused. Throws if iptables is too old. */
 export function iptablesSupport({ version, backend }: IptablesVersion): { readonly keepsProgram: boolean } {
   if (isOlder(version, oldestVersion)) throw new Error(`${version} is too old, ${oldestVersion} or newer is needed`)
   return { keepsProgram: backend === 'nft' && !isOlder(version, oldestKept) }
 }
 
-/** Throws if nft or the kernel is too old. */
+/**
+ * Returns whether the kernel can delete a chain in the transaction that removes its last reference. Throws if nft or
+ * the kernel is too old.
+ */
 export function nftablesSupport(facts: {
   readonly version: string
   readonly kernel: string

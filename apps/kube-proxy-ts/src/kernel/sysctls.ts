@@ -1,10 +1,10 @@
-// Reads and writes kernel settings.
+// Reads and writes sysctls through /proc/sys, for the startup code.
 
 import { readFile, writeFile } from 'node:fs/promises'
 
 export const routeLocalnet = 'net/ipv4/conf/all/route_localnet'
 
-/** Value of a setting as `net/netfilter/name`; `undefined` when the kernel has none. */
+/** Returns the value of a sysctl such as `net/netfilter/nf_conntrack_max`, or `undefined` if it cannot be read. */
 export async function readSysctl(path: string): Promise<number | undefined> {
   try {
     return Number((await readFile(`/proc/sys/${path}`, 'utf8')).trim())
@@ -13,7 +13,7 @@ export async function readSysctl(path: string): Promise<number | undefined> {
   }
 }
 
-/** Writes a setting unless it has the value already. Rejects with Node's error. */
+/** Writes a sysctl unless it already has the value. Rejects with Node's error. */
 export async function writeSysctl(path: string, value: number): Promise<void> {
   if ((await readSysctl(path)) !== value) await writeFile(`/proc/sys/${path}`, String(value))
 }

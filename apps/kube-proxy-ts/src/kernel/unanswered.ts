@@ -1,9 +1,14 @@
-// A program that is not installed, or that says no, tells what the node has. One that could not run to its end does not.
+// Helps the code that probes iptables and nft to separate conclusive failures from inconclusive ones. A program that is
+// missing or rejects a command shows that the node lacks a feature. A program that could not run to completion shows
+// nothing.
 
 import { CommandError } from '@kubewire/daemon-kit'
 import { isLockError } from './iptables.ts'
 
-/** Throws an error of iptables or nft again if the machine kept the program from answering. */
+/**
+ * Rethrows an inconclusive error: the xtables lock was held, the program was killed, or it failed to run for a
+ * temporary reason. Returns `undefined` for any other error.
+ */
 export function throwIfUnanswered(error: unknown): undefined {
   const cause = error instanceof Error ? error.cause : undefined
   if (isLockError(error) || cause === 'SIGKILL' || (cause instanceof CommandError && cause.isRetryable)) throw error

@@ -1,4 +1,6 @@
-// Names, labels and buckets of kube-proxy's metrics. Source: kube-proxy 1.37 pkg/proxy/metrics/metrics.go.
+// Defines the proxy's Prometheus metrics, with the same names, labels and buckets as kube-proxy's. `serve` creates them
+// once.
+// Source: kube-proxy 1.37 pkg/proxy/metrics/metrics.go.
 
 import { createMetrics, type Metrics } from '@kubewire/daemon-kit'
 import { invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
@@ -17,7 +19,7 @@ type Counter = ReturnType<Metrics['counter']>
 type Gauge = ReturnType<Metrics['gauge']>
 type Histogram = ReturnType<Metrics['histogram']>
 
-/** All metrics of the proxy. */
+/** The proxy's metrics and their registry. */
 export interface ProxyMetrics {
   readonly registry: Metrics
   readonly syncSeconds: Histogram
@@ -43,13 +45,16 @@ export interface ProxyMetrics {
   readonly livez: Counter
   readonly invalidDropped: Counter
   readonly localhostAccepted: Counter
-  /** This and the following are not kube-proxy's. */
+  /** This metric and the following ones do not exist in kube-proxy. */
   readonly foreignChanges: Counter
   readonly restartPending: Gauge
   readonly leftoverFailures: Counter
 }
 
-/** Makes the metrics of a mode; values that exist from the start are set to zero for the families that run. */
+/**
+ * Registers the metrics of a proxy mode, and omits those of the other mode. Per-family counters are initialized to 0
+ * for each of `families`.
+ */
 export function createProxyMetrics(
   families: readonly string[],
   mode = 'iptables',
@@ -72,7 +77,7 @@ export function createProxyMetrics(
   return metrics
 }
 
-// Alerts compare the versions of a cluster's parts by it.
+// Registers `kubernetes_build_info`, which alerts use to compare the versions of cluster components.
 function tellVersion(registry: Metrics): void {
   const labels = {
     build_date: '',
@@ -90,13 +95,13 @@ function tellVersion(registry: Metrics): void {
   registry.gauge({ name: 'kubernetes_build_info', help, labelNames: Object.keys(labels) }).set(labels, 1)
 }
 
-// Shown only where the kernel counts by name: `collectCounters` brings them back.
+// These metrics need nfacct, so they are unregistered by default. `collectCounters` registers them again.
 const packetCounters = [
   'kubeproxy_iptables_ct_state_invalid_dropped_packets_total',
   'kubeproxy_iptables_localhost_nodeports_accepted_packets_total',
 ]
 
-/** Shows the two packet counters, and lets them read the kernel's named counters whenever metrics are asked for. */
+/** Registers the two packet counters, and makes them read the kernel's nfacct counters on every scrape. */
 export function collectCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
   const follow = (counter: Counter, name: string): void => {
     metrics.registry.registry.registerMetric(counter)

@@ -1,13 +1,16 @@
-// The two metrics of client-go that kube-proxy's dashboards use. Names, labels and buckets: k8s.io/component-base
-// metrics/prometheus/restclient.
+// Records the two client-go metrics that kube-proxy dashboards use. `serve` wraps the API client with them. The names,
+// labels and buckets are from k8s.io/component-base metrics/prometheus/restclient.
 
 import type { Metrics } from '@kubewire/daemon-kit'
 import { type Cluster, WatchError } from '@kubewire/informer'
 
-/** Returns the same cluster, whose lists, watches and requests now feed the metrics. `host` is the API server's `host:port`. */
+/**
+ * Wraps an API client so that its lists, watches and requests are counted and timed. `host` is the API server's
+ * `host:port`.
+ */
 export type CountRequests = (cluster: Cluster, host: string) => Cluster
 
-/** Registers the metrics. A watch is timed until its response headers. */
+/** Registers the metrics and returns the wrapper. A watch is timed until its response headers arrive. */
 export function createRestClientMetrics(metrics: Metrics): CountRequests {
   const requests = metrics.counter({
     name: 'rest_client_requests_total',
@@ -22,7 +25,8 @@ export function createRestClientMetrics(metrics: Metrics): CountRequests {
   })
   const count = async <T>(host: string, method: string, send: () => Promise<T>): Promise<T> => {
     const endTimer = seconds.startTimer({ host, verb: method })
-    // The client does not tell which 2xx it got. The proxy's only POST creates an Event.
+    // The client does not expose the status of a successful response, so infer it. The proxy's only POST creates an
+    // Event.
     let code = method === 'POST' ? '201' : '200'
     try {
       return await send()

@@ -1,9 +1,10 @@
-// Events on API objects: best effort, never in the way.
+// Records Kubernetes Events about the Node and about Services. Recording is best effort, and a failure never affects
+// the proxy.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Cluster, WatchError } from '@kubewire/informer'
 
-/** One event. */
+/** The fields of an `events.k8s.io/v1` Event that the caller provides. */
 export interface ProxyEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
@@ -12,7 +13,10 @@ export interface ProxyEvent {
   readonly regarding: { readonly kind: string; readonly namespace?: string; readonly name: string }
 }
 
-/** Writes an event; a failure is logged and forgotten. The end of the attempt is of interest to who is about to end. */
+/**
+ * Creates an Event. A failure is logged and not retried. The promise never rejects, and only a caller that is about to
+ * exit needs to await it.
+ */
 export function recordEvent(
   cluster: Cluster,
   nodeName: string,
@@ -38,7 +42,8 @@ export function recordEvent(
   const path = `/apis/events.k8s.io/v1/namespaces/${namespace}/events`
   const written = cluster.request({ method: 'POST', path, body, timeoutMs: 5000 })
   return written.then(doNothing, (error: unknown) => {
-    // The permission to record Events is optional, and the watches report an unreachable API server.
+    // Log most failures at debug level: the permission to create Events is optional, and the watches already report an
+    // unreachable API server.
     const isInvalid = error instanceof WatchError && error.status?.code === 422
     log[isInvalid ? 'warn' : 'debug']('Failed to record an Event; skipping it', {
       reason: event.reason,

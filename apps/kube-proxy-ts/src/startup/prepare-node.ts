@@ -1,4 +1,5 @@
-// Before the first rule: checks the configuration against the Node and the kernel, and writes the kernel's settings.
+// Checks the configuration against the Node and the kernel, and writes the sysctls. `serve` calls this before any rule
+// is installed.
 
 import { detectNodeIps, type NodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { checkStart, ipvsChanges, needsRouteLocalnet } from '@kubewire/iptables-gen/internal'
@@ -8,14 +9,14 @@ import { type UsableFamily, usableFamilies, writeSysctls } from '../kernel/platf
 import { readSysctl, routeLocalnet, writeSysctl } from '../kernel/sysctls.ts'
 import type { ServeOptions } from '../shared.ts'
 
-/** What the rules depend on, beside the cluster's objects. */
+/** The properties of the node that the rules depend on. `isTcpLiberal` is the sysctl `nf_conntrack_tcp_be_liberal`. */
 export interface PreparedNode {
   readonly nodeIps: NodeIps
   readonly families: readonly UsableFamily[]
   readonly isTcpLiberal: boolean
 }
 
-/** Logs the warnings. Rejects when the node cannot be served. */
+/** Prepares the node and logs configuration warnings. Rejects if the proxy cannot run on it. */
 export async function prepareNode(node: Node | undefined, options: ServeOptions): Promise<PreparedNode> {
   const { configuration, log } = options
   const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)

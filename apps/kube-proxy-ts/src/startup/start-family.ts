@@ -1,4 +1,5 @@
-// One address family of the running daemon: its health check ports, proxier and runner.
+// Wires up the components of one IP family: the rule backend, the proxier that performs a sync, the runner that
+// schedules syncs, and the health check node ports. `startProxying` calls this once per family.
 
 import { hash } from 'node:crypto'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -34,38 +35,42 @@ import { createRunner, type Runner } from '../sync/runner.ts'
 const fullIntervalMs = 3_600_000
 const digest = (text: string): string => hash('sha256', text, 'binary')
 
-/** The objects that rules are made of. */
+/** The informers from which the rules are generated. */
 export interface WatchedObjects {
   readonly services: Informer<Service>
   readonly slices: Informer<EndpointSlice>
-  /** nftables mode only. */
+  /** Only set in nftables mode. */
   readonly serviceCidrs: Informer<ServiceCidr> | undefined
 }
 
-/** The same, and facts about the kernel. */
+/** The informers, plus the kernel features that affect the rules. */
 export interface Watched extends WatchedObjects {
   readonly isTcpLiberal: boolean
   readonly hasNfacct: boolean
 }
 
-/** A family at work. */
+/** A handle on the running components of one IP family. */
 export interface RunningFamily {
   readonly family: IpFamily
   readonly proxier: FamilyProxier
   readonly runner: Runner
-  /** Syncs without waiting for the runner, which retries a failure. */
+  /** Syncs immediately, bypassing the runner's rate limit. If the sync fails, the runner retries it. */
   readonly syncNow: () => Promise<void>
+  /** Resolves after the first successful sync, or after a failed one if the family has no Services. */
   readonly ready: Promise<void>
-  /** Resolves when the rules of other modes and iptables variants are gone. */
+  /**
+   * Resolves when the rules of other proxy modes and iptables variants are inactive, or after a failed sync if the
+   * family has no Services.
+   */
   readonly leftoversRemoved: Promise<void>
   readonly request: () => void
-  /** Whether the addresses that serve NodePorts differ from those of the last sync. */
+  /** Reports whether the NodePort addresses have changed since the last sync. */
   readonly haveAddressesChanged: () => boolean
-  /** Looks at the next few chains in the kernel, where the back end can. */
+  /** Compares the kernel's rules with the installed ones, if the backend supports that. */
   readonly audit: RuleBackend['audit']
 }
 
-/** Sets up one family: health check ports, proxier, runner. Nothing runs before `syncNow` or `request`. */
+/** Creates the components of one IP family. No sync is started until `syncNow` or `request` is called. */
 export function startFamily(shared: Shared, usable: UsableFamily, watched: Watched): RunningFamily {
   const { options, cluster, clock, metrics, nodeInformer, nodeIps, nodeName, state } = shared
   const { configuration, log, shutdown } = options
@@ -120,7 +125,8 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: name })
-      // Until now, the old rules could send new flows to endpoints that are gone.
+      // Until now, the old rules could send new UDP flows to endpoints that no longer exist, so clean up conntrack
+      // again.
       if (areOldRulesActive) {
         for (const listing of listings) flows.inherit(listing)
         proxier.cleaner.markDirty()
@@ -144,7 +150,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     onSuccess = resolve
   })
   let onUnusedFailure = (): void => {}
-  // Nothing waits for a family that fails and has nothing to serve.
+  // Readiness does not wait for a family that fails to sync but has no Services.
   const unusedFailure = new Promise<void>((resolve) => {
     onUnusedFailure = resolve
   })
@@ -172,7 +178,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   shutdown.defer(`conntrack clean-up ${name}`, () => proxier.cleaner.close())
   const syncRules = async (): Promise<boolean> => {
     if (await proxier.sync()) return true
-    // The match is probed only after a failure, so that ordinary kernels pay nothing for it.
+    // Probe for the nfacct match only after a failure, so that nodes that have it do not pay for the probe.
     if (!hasNfacct || usable.kind !== 'iptables' || !(await lacksNfacctMatch(usable.iptables))) return false
     log.warn('The kernel lacks the nfacct match (xt_nfacct); installing the rules without counters', { family: name })
     hasNfacct = false
@@ -182,7 +188,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   const sync = (): Promise<boolean> => {
     turn = turn.then(async () => {
       if (await syncRules()) return healthPorts.isComplete
-      // Whatever asked for the sync, the rules are overdue from now on.
+      // After a failure, a sync counts as pending for `/healthz`, whatever triggered this one.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
       if (!proxier.hasServices()) onUnusedFailure()
       return false
@@ -193,7 +199,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   const runner = createRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: fullIntervalMs }, clock)
   shutdown.defer(`sync loop ${name}`, () => runner.close())
   state.health = healthUpdated(state.health, name, clock.nowMs())
-  // The listing at start counts as the first request.
+  // The initial list counts as the first sync request.
   metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
   const request = (): void => {
     state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())

@@ -1,4 +1,5 @@
-// From the first lists on: the first sync, readiness, and what asks for further syncs.
+// The last step of `serve`. It waits for the initial lists, runs the first sync of each IP family, marks the proxy
+// ready, and subscribes to the events that trigger later syncs.
 
 import { zoneOf } from '../cluster/node.ts'
 import { cleanUpNftables } from '../kernel/cleanup.ts'
@@ -12,7 +13,10 @@ import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
 import { watchKernel } from '../sync/watch-kernel.ts'
 import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
 
-/** Writes no rule before Services and EndpointSlices are both complete. Resolves after the first attempt to sync. */
+/**
+ * Starts syncing. No rule is written until both Services and EndpointSlices are fully listed. Resolves after the first
+ * sync attempt.
+ */
 export async function startProxying(
   shared: Shared,
   families: readonly UsableFamily[],
@@ -28,7 +32,7 @@ export async function startProxying(
     startFamily(shared, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
   )
   let hasStarted = false
-  // With what was listed meanwhile.
+  // `events$` also replays the objects that were listed before this subscription.
   services.events$.subscribe((event) => {
     for (const { proxier, request } of running)
       if (proxier.serviceChanged(event.object, event.type === 'deleted') && hasStarted) request()
@@ -50,7 +54,8 @@ export async function startProxying(
       endpointSlices: slices.store.size,
     })
   })
-  // IPVS serves both families, and their iptables rules hold its ipsets.
+  // Remove the IPVS state only after the old rules of both families are gone, because their iptables rules reference
+  // its ipsets.
   const removeRest = async () => [
     ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
     ...(await cleanUpIpvs(configuration)),
@@ -66,7 +71,7 @@ export async function startProxying(
   void recordEvent(cluster, shared.nodeName, startingEvent(shared.nodeName), Date.now(), options.log)
 }
 
-// Since 1.37: the default becomes nftables in 1.40.
+// The warning that kube-proxy records since 1.37 when no mode is set, because the default changes to nftables in 1.40.
 function defaultModeEvent(nodeName: string) {
   return {
     type: 'Warning',
@@ -87,6 +92,7 @@ function startingEvent(nodeName: string) {
   } as const
 }
 
+/** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
 function listenToZone(shared: Shared, running: readonly RunningFamily[]): void {
   shared.nodeInformer.changes$.subscribe((event) => {
     const before = event.type === 'updated' ? event.previous : undefined

@@ -1,4 +1,4 @@
-// Opens the health and metrics ports that the configuration names.
+// Opens the health and metrics servers at `healthzBindAddress` and `metricsBindAddress`. Called by `serve`.
 
 import { type Node, objectKey } from '@kubewire/kube-model'
 import { isNodeEligible } from '../health/proxy-health.ts'
@@ -6,7 +6,10 @@ import { listenUntilBound, serveHealth, serveMetrics } from '../health/servers.t
 import { recordEvent } from '../report/events.ts'
 import type { Shared } from '../shared.ts'
 
-/** With `bindAddressHardFail`, it rejects if an address is taken. Otherwise that server keeps trying in the background. */
+/**
+ * Starts both servers. If an address cannot be bound, rejects with `bindAddressHardFail`, and otherwise keeps retrying
+ * in the background.
+ */
 export async function startServers(shared: Shared): Promise<void> {
   const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = shared
   const { configuration, log, shutdown } = options
@@ -37,7 +40,7 @@ export async function startServers(shared: Shared): Promise<void> {
     ...(configuration.healthzBindAddress === '' ? [] : [start('healthz', () => serveHealth(common))]),
     ...(configuration.metricsBindAddress === '' ? [] : [start('metrics', () => serveMetrics(common))]),
   ]
-  // An address that is taken must not hold up the rules unless the configuration says that it is fatal.
+  // An address that is in use must not delay the rules, unless the configuration makes it fatal.
   if (configuration.bindAddressHardFail) await Promise.all(servers)
 }
 

@@ -1,5 +1,6 @@
-// One address family: its change trackers, its wanted and installed rules, its syncs. Two of these are dual stack; they
-// share nothing but the health server.
+// Performs the syncs of one IP family. It tracks which Services have changed, generates their rules, applies them
+// through the backend, and then updates the metrics, the health check node ports and the conntrack cleanup.
+// `startFamily` creates one proxier per family, so a dual-stack node has two independent ones.
 
 import type { Clock, Log, SyncLoop } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -28,45 +29,45 @@ import { suggestFix } from '../report/suggest-fix.ts'
 import { createFlowCleaner } from './flow-cleaner.ts'
 import { createTriggerTimes } from './trigger-times.ts'
 
-/** What a proxier works with. */
+/** The dependencies of a proxier. */
 export interface FamilyProxierOptions {
   readonly family: IpFamily
-  /** Brings the kernel in line: iptables or nftables. */
+  /** Installs the rules with iptables or nftables. */
   readonly backend: RuleBackend
   readonly isNftables?: boolean
   readonly conntrack: Conntrack
-  /** For a caller that tells it about the rules of an earlier run. */
+  /** Tracks which UDP flows are stale. Pass one in to also tell it about the rules of a previous run. */
   readonly flows?: UdpFlowTracker
   readonly healthPorts: Pick<HealthPorts, 'setServices' | 'setCounts'>
   readonly metrics: ProxyMetrics
   readonly clock: Clock
   readonly log: Log
-  /** The objects as they are now. */
+  /** Returns the current Services and EndpointSlices. */
   readonly snapshot: () => ProxySnapshot
-  /** Options of the generator as the node is now. */
+  /** Returns the rule generator's options for the node's current state. */
   readonly options: () => ProxyOptions
   readonly onSuccess: () => void
 }
 
-/** A proxier; `sync` is called by one caller at a time. */
+/** The proxier of one IP family. Calls to `sync` must not overlap. */
 export interface FamilyProxier {
-  /** Whether the change asks for a sync. */
+  /** Records a Service event, and returns whether a sync is needed. */
   serviceChanged(service: Service, isDeleted: boolean): boolean
-  /** Whether the change asks for a sync. */
+  /** Records an EndpointSlice event, and returns whether a sync is needed. */
   sliceChanged(slice: EndpointSlice, isDeleted: boolean): boolean
-  /** Whether any Service has a cluster IP of this family. */
+  /** Reports whether any Service has a cluster IP of this family. */
   hasServices(): boolean
-  /** The next sync trusts nothing: it reads the kernel's own state and makes every chain anew. */
+  /** Makes the next sync a full one, which reads the rules back from the kernel and regenerates every chain. */
   forceFull(): void
-  /** Brings the kernel in line. Never throws; false when it could not. */
+  /** Updates the kernel's rules to match the cluster. Never rejects, and resolves to false on failure. */
   sync(): Promise<boolean>
-  /** The conntrack clean-up that syncs start and do not wait for. */
+  /** The background loop that deletes stale conntrack entries. A sync triggers it, but does not wait for it. */
   readonly cleaner: Pick<SyncLoop, 'markDirty' | 'idle' | 'close'>
 }
 
 const fullEveryMs = 3_600_000
 
-/** Creates a proxier that has not synced yet. */
+/** Creates a proxier whose first sync is a full one. */
 export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxier {
   const { family, flows = createUdpFlowTracker(), metrics, clock, log } = options
   const ip_family = family === 4 ? 'IPv4' : 'IPv6'
@@ -94,7 +95,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       return isPending
     },
     sliceChanged(slice, isDeleted) {
-      // Slices of the other family are not this proxier's business.
+      // Ignore EndpointSlices of the other IP family.
       if (!slices.concerns(slice)) return false
       metrics.endpointChanges.inc()
       const isChanged = slices.update(slice, isDeleted)
@@ -120,7 +121,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         options.backend.prepare(isFull)
         const how = isFull ? { rewritesAll: true } : { changed }
         const built = builder.build(options.snapshot(), generatorOptions, how)
-        // Set before the wait, so that a `forceFull` during it is kept.
+        // Set this before awaiting, so that a `forceFull` during the apply is not overwritten.
         state.hasSynced = true
         const applying = options.backend.apply(built, generatorOptions, isFull)
         settled = applying.then(
@@ -159,7 +160,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
 }
 
 interface State {
-  /** The last sync succeeded; otherwise the next one trusts nothing. */
+  /** Whether the last sync succeeded and no full sync was forced since. If false, the next sync is a full one. */
   hasSynced: boolean
   lastFullMs: number
   isLargeCluster: boolean

@@ -1,4 +1,5 @@
-// Deletes stale UDP conntrack entries in a loop of its own, so that a large table never delays a sync.
+// Deletes stale UDP conntrack entries, which would keep sending a client's packets to an endpoint that is gone. The
+// proxier triggers it after a sync. It runs in a separate loop, so that a large conntrack table never delays a sync.
 
 import { type Clock, createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
@@ -14,7 +15,10 @@ interface FlowCleanerOptions {
   readonly log: Log
 }
 
-/** Creates the loop. `settled` resolves when `tracker` knows every rule that the kernel may have. */
+/**
+ * Creates the cleanup loop. `settled` must resolve once any sync in progress has finished, so that `tracker` knows
+ * every rule that the kernel may have.
+ */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
   tracker: Pick<UdpFlowTracker, 'beginCleanUp'> & { staleFinder(): ReturnType<UdpFlowTracker['staleFinder']> },
@@ -29,7 +33,7 @@ export function createFlowCleaner(
       await settled()
       const wasStale = tracker.staleFinder()
       const listed = await conntrack.list(family, (flow) => wasStale(flow) !== undefined)
-      // A flow to an endpoint that was added during the listing is not stale.
+      // Check the flows again, because a flow to an endpoint that was added during the listing is not stale.
       await settled()
       const servicePortOf = tracker.staleFinder()
       return { stale: listed.filter((flow) => servicePortOf(flow) !== undefined), servicePortOf, finish }

@@ -1,13 +1,14 @@
-// Removes what an earlier proxy left, but only once its replacement is in the kernel. Old rules that stay may take
-// packets before the new ones do, so a removal that fails is retried and shows in a metric.
+// Schedules the removal of rules that a previous proxy left in another mode or iptables variant. `startFamily` runs it
+// only after the new rules are installed. Remaining old rules may match packets before the new ones do, so a failed
+// removal is retried and counted in a metric.
 
 import { failedRemoval, type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { Shared } from '../shared.ts'
 
-/** One removal, retried every `syncPeriod` until it succeeds. */
+/** A removal that is retried every `syncPeriod` until it succeeds. */
 export interface LeftoverRemoval {
-  /** Resolves when the first attempt has ended. Further calls start nothing. */
+  /** Starts the removal, and resolves when the first attempt has ended. Later calls return the same promise. */
   start(): Promise<void>
   /** Resolves when no old rule can match a packet any more. */
   readonly done: Promise<void>
@@ -17,7 +18,10 @@ const activeMessage = 'Failed to remove the leftovers of another proxy mode; ret
 const unreferencedMessage =
   'Removed the jumps of another proxy mode, but not its unused KUBE- chains; they stay until the table can be read or the node reboots'
 
-/** Logs each cause once. Rules that may still be active count as a failure at every attempt. */
+/**
+ * Wraps `remove` with retries, and logs each distinct error once. While the old rules may still be active, every failed
+ * attempt is counted in the metric.
+ */
 export function createLeftoverRemoval(
   remove: () => Promise<readonly Leftover[]>,
   { options: { configuration, log, shutdown }, clock, metrics }: Shared,
@@ -43,7 +47,10 @@ export function createLeftoverRemoval(
   return { done, start: () => (first ??= attempt()) }
 }
 
-/** A back end whose first successful sync ends with the removal, so that a synced proxy's own rules serve the node. */
+/**
+ * Wraps a backend so that its first successful `apply` also waits for the first removal attempt. The proxy therefore
+ * does not report a sync before it has tried to remove the old rules.
+ */
 export function removingAfterApply(backend: RuleBackend, removal: LeftoverRemoval): RuleBackend {
   return {
     ...backend,

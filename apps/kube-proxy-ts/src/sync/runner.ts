@@ -1,25 +1,26 @@
-// When syncs run. Behaviour of kube-proxy 1.36 pkg/proxy/runner: at once when idle, then a pause from the *end* of each
-// run; without a request every `maxIntervalMs`; after a failure again after `retryMs` unless a request comes first.
+// Schedules the syncs of one IP family for `startFamily`, like pkg/proxy/runner of kube-proxy 1.36. A request runs
+// immediately when idle, but no sooner than `minIntervalMs` after the end of the previous run. Without requests, a run
+// starts every `maxIntervalMs`. A failed run is retried after `retryMs`, or earlier if a request arrives.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import { createSyncLoop } from '@kubewire/daemon-kit'
 
-/** Limits in milliseconds. */
+/** The intervals between runs, in milliseconds. */
 export interface RunnerLimits {
   readonly minIntervalMs: number
   readonly retryMs: number
   readonly maxIntervalMs: number
 }
 
-/** A running runner. */
+/** A handle on the scheduling loop. */
 export interface Runner {
-  /** Asks for a run; cheap. */
+  /** Requests a run and returns immediately. Requests that arrive before the run starts are coalesced. */
   request(): void
-  /** Lets the run under way end, starts no other. */
+  /** Waits for the current run to finish, and starts no more. */
   close(): Promise<void>
 }
 
-/** Starts a runner; `run` says whether it succeeded and never throws. */
+/** Starts the loop. `run` must resolve to whether it succeeded, and must not reject. */
 export function createRunner(run: () => Promise<boolean>, limits: RunnerLimits, clock: Clock): Runner {
   const retryMs = Math.min(limits.retryMs, limits.maxIntervalMs)
   const loop = createSyncLoop({

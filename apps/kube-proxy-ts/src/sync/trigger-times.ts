@@ -1,4 +1,5 @@
-// When the changes that a sync carries out were triggered, for the network programming latency.
+// Collects the `last-change-trigger-time` annotations of changed EndpointSlices, from which the proxier computes
+// `kubeproxy_network_programming_duration_seconds`.
 // Source: kube-proxy 1.36 pkg/proxy/endpointschangetracker.go.
 
 import { type EndpointSlice, serviceNameLabel } from '@kubewire/kube-model'
@@ -7,13 +8,16 @@ const annotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 /** Trigger times collected since the last sync. */
 export interface TriggerTimes {
-  /** Takes the time of a changed slice; the deletion of a slice drops what its Service had. */
+  /** Records the trigger time of a changed slice. A deleted slice discards all recorded times of its Service. */
   note(slice: EndpointSlice, isDeleted: boolean): void
-  /** All times, milliseconds since the epoch; empties the collection. */
+  /** Returns the recorded times in milliseconds since the epoch, and clears them. */
   take(): readonly number[]
 }
 
-/** Times up to `startMs` are somebody else's business and ignored. `stepMs` is how far the system time was set since. */
+/**
+ * Creates a collector that ignores changes triggered before the proxy started at `startMs`. `stepMs` returns how far
+ * the system clock has been adjusted since then.
+ */
 export function createTriggerTimes(startMs: number, stepMs: () => number = () => 0): TriggerTimes {
   const times = new Map<string, number[]>()
   return {

@@ -1,4 +1,5 @@
-// What is watched in the kernel after the first sync: flushed tables, changed rules and the node's addresses.
+// Polls the kernel for changes that require a resync: flushed iptables tables, rules modified by another process, and
+// changed NodePort addresses. `startProxying` starts it after the first sync attempt.
 
 import { chainNames } from '@kubewire/iptables-gen'
 import { watchCanary } from '../kernel/canary.ts'
@@ -7,7 +8,7 @@ import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { Shared } from '../shared.ts'
 import type { RunningFamily } from '../startup/start-family.ts'
 
-/** Starts the watching of every family; it ends with the process. */
+/** Starts the polling loops of every IP family. They run until shutdown. */
 export function watchKernel(
   shared: Shared,
   families: readonly UsableFamily[],
@@ -22,7 +23,8 @@ export function watchKernel(
   }
 }
 
-// A virtual IP that fails over to this node should not wait a whole syncPeriod for its NodePorts.
+// Addresses are polled at least this often, so that a virtual IP that fails over to this node does not wait a whole
+// `syncPeriod` for its NodePorts.
 const maxAddressPeriodMs = 5000
 
 async function watchAddresses(shared: Shared, { family, haveAddressesChanged, request }: RunningFamily): Promise<void> {
@@ -64,7 +66,8 @@ function watching({ options: { configuration, log, shutdown }, clock }: Shared) 
   return { periodMs: configuration.syncPeriodMs, clock, signal: shutdown.signal, onProblem }
 }
 
-// nftables has no canary: there the whole table is looked at.
+// Starts the periodic audit of the installed rules. In nftables mode it covers the whole table, so it also detects a
+// flush without a canary.
 function watchRules(shared: Shared, { family, proxier, audit, request }: RunningFamily): void {
   if (audit === undefined) return
   const ip_family = familyName(family)
