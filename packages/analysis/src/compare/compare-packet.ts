@@ -1,0 +1,72 @@
+// Decides whether the saved rules and Kubewire's rules treat one sample packet alike, and if not, names the cause.
+// compare-proxy.ts calls it for every packet.
+
+import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
+import type { VersionChange } from '../versions/version-changes.ts'
+import { assumedCause, type Compared, knownAs, same } from './comparison.ts'
+import { isSameFate, printFate } from './packet-fate.ts'
+import type { PacketAnswer } from './proxy-sides.ts'
+import type { PacketDestination, PacketSource } from './sample-packets.ts'
+
+/** What both sets of rules do with the packet of one client. */
+export interface PacketResults {
+  readonly client: PacketSource
+  /** Undefined if the saved rules have none for this IP family. */
+  readonly running: PacketAnswer | undefined
+  readonly generated: PacketAnswer
+}
+
+/** What is known about the destination, whichever client sends the packet. */
+export interface DestinationContext {
+  readonly family: IpFamily
+  readonly destination: PacketDestination
+  /** Whether the Service's endpoints are assumed, because the input does not have them. */
+  readonly hasAssumedEndpoints: boolean
+  /** Whether the Service has `externalTrafficPolicy: Local`, and Kubewire drops its external traffic on this node. */
+  readonly dropsExternalTraffic: boolean
+  /** The changes in kube-proxy since the version that runs on the node. */
+  readonly changes: readonly VersionChange[]
+}
+
+/** Returns the report's entry for one packet: the same, different, or not compared. */
+export function comparePacket({ client, running, generated }: PacketResults, context: DestinationContext): Compared {
+  const { protocol, ip, port, service } = context.destination
+  const address = joinHostPort(ip.text, port)
+  const example = () => ({
+    subject: service ?? address,
+    question: `${protocol} to ${address}${service ? ` (${service})` : ''} from ${client.name}`,
+    running: running ? printAnswer(running) : 'not known',
+    kubewire: printAnswer(generated),
+  })
+  const notCompared = (cause: string): Compared => ({ verdict: 'not compared', cause, witness: example() })
+  if (running === undefined) return notCompared(`the file has no IPv${context.family} rules`)
+  if (running.unknown !== undefined) return notCompared('the packet meets a rule that is not understood')
+  const cause = causeOf(running, generated)
+  if (cause === undefined) return same
+  if (context.hasAssumedEndpoints) return notCompared(assumedCause)
+  const isLocalDrop = running.fate.has('drop') && context.dropsExternalTraffic
+  const known = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
+  return { verdict: 'different', cause, ...knownAs(known), witness: example() }
+}
+
+/** Describes how two results differ, or returns undefined if they agree. */
+function causeOf(running: PacketAnswer, generated: PacketAnswer): string | undefined {
+  if (isSameFate(running.fate, generated.fate))
+    return running.affinitySeconds === generated.affinitySeconds ? undefined : 'other session affinity'
+  const outcomes = ({ fate }: PacketAnswer): string => [...fate.keys()].sort().join()
+  const targets = (answer: PacketAnswer): string => outcomes(answer).replaceAll(' masqueraded', '')
+  if (targets(running) === targets(generated))
+    return outcomes(running) === outcomes(generated)
+      ? 'other shares of the endpoints'
+      : 'other masquerading; --config must be that of the node'
+  if (targets(running) === 'untouched') return 'only Kubewire has a rule'
+  if (targets(generated) === 'untouched') return 'only the node has a rule'
+  return [running, generated].some(({ fate }) => fate.has('drop') || fate.has('reject'))
+    ? 'refused otherwise'
+    : 'other endpoints'
+}
+
+function printAnswer({ fate, affinitySeconds, unknown }: PacketAnswer): string {
+  if (unknown !== undefined) return `depends on ${unknown}`
+  return `${printFate(fate)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
+}

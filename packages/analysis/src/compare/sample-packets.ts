@@ -1,0 +1,83 @@
+// Chooses the destinations and sources of the packets that compare-proxy.ts simulates.
+
+import type { Packet, PortView, ProxyOptions } from '@kubewire/iptables-gen'
+import { type Ip, type IpFamily, ipOf, type Node, parseCidr, parseIp, printRef } from '@kubewire/kube-model'
+import { frontEnds, outsideAddress } from '../diff/questions/front-ends.ts'
+import type { AddressRange, ProxySide } from './proxy-sides.ts'
+
+/** The destination of a sample packet. */
+export interface PacketDestination {
+  readonly protocol: string
+  readonly ip: Ip
+  readonly port: number
+  /** The Service, formatted by `printRef`. Absent if the destination appears only in the saved rules. */
+  readonly service?: string
+}
+
+/** The source of a sample packet, with its name in the report. */
+export interface PacketSource extends Pick<Packet, 'entry' | 'source' | 'inInterface'> {
+  readonly name: string
+}
+
+export const loopback: Ip = parseIp('127.0.0.1') as Ip
+
+/** Returns the addresses of every Service port, and any other destination that the saved rules translate. */
+export function destinationsOf(
+  ports: readonly PortView[],
+  running: ProxySide | undefined,
+  nodeIps: readonly Ip[],
+  family: IpFamily,
+): readonly PacketDestination[] {
+  const ofRules = (running?.targets() ?? []).flatMap(({ protocol, address, port }): PacketDestination | readonly [] => {
+    const ip = address === undefined ? nodeIps[0] : parseIp(address)
+    return ip === undefined ? [] : { protocol, ip, port }
+  })
+  const ofServices = ports.flatMap((view) =>
+    [undefined, ...nodeIps, ...(family === 4 ? [loopback] : [])]
+      .flatMap((ip) => frontEnds(view, { ip, name: '' }))
+      .map(({ ip, port }) => ({
+        protocol: view.facts.protocol.toLowerCase(),
+        ip,
+        port,
+        service: printRef(view.facts.service),
+      })),
+  )
+  return [
+    ...new Map(
+      [...ofRules, ...ofServices].map((destination) => [
+        `${destination.protocol} ${destination.ip.text} ${destination.port}`,
+        destination,
+      ]),
+    ).values(),
+  ]
+}
+
+/** Returns the standard packet sources: a Pod on the node, the node itself, and a client outside the cluster. */
+export function clientsOf(
+  node: Node,
+  { family, detector }: ProxyOptions,
+  nodeIp: Ip | undefined,
+): readonly PacketSource[] {
+  const ownNetwork = node.spec?.podCIDRs?.map((text) => parseCidr(text)).find((cidr) => cidr?.family === family)
+  const podNetwork = ownNetwork ?? (detector?.kind === 'cidr' ? detector.cidr : undefined)
+  const pod = podNetwork?.address ?? ipOf(family, outsideAddress(family).value - 1n)
+  const inInterface = detector?.kind === 'interface' ? detector.name.replace(/\+$/, '0') : 'pod0'
+  return [
+    { name: 'a Pod', entry: 'arriving', source: pod, inInterface },
+    ...(nodeIp === undefined ? [] : [{ name: 'the node', entry: 'local', source: nodeIp } as const]),
+    outsider(outsideAddress(family), 'outside'),
+  ]
+}
+
+function outsider(source: Ip, name = source.text): PacketSource {
+  return { name, entry: 'arriving', source, inInterface: 'uplink0' }
+}
+
+/**
+ * Returns a client at the first and last address of each source range. If one side allows a wider range, one of these
+ * clients gets different results.
+ */
+export function clientsAround(ranges: readonly AddressRange[], family: IpFamily): readonly PacketSource[] {
+  const ends = ranges.flatMap(({ first, last }) => [ipOf(family, first), ipOf(family, last)])
+  return [...new Map(ends.map((ip) => [ip.text, outsider(ip)])).values()]
+}
