@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { isExpired, isTooLargeVersion, type Status, statusOf } from './status.ts'
 
 describe('a Status object', () => {
-  it('is reduced to what decides', () => {
+  it('is reduced to its code, reason, message, retry delay and causes', () => {
     const raw = {
       kind: 'Status',
       code: 504,
@@ -34,7 +34,7 @@ describe('a Status object', () => {
     [{ code: 504, message: 'Timeout: Too large resource version: 9, current: 7' }, false, true, 'too large by words'],
     [{ code: 504, reason: 'Timeout' }, false, false, 'an ordinary timeout'],
     [{ code: 500, message: 'too large resource version' }, false, false, 'the words alone do not count'],
-  ])('%j: expired %s, too large %s', (status, expired, tooLarge) => {
+  ])('%j is classified as expired: %s, too large: %s', (status, expired, tooLarge) => {
     expect([isExpired(status), isTooLargeVersion(status)]).toEqual([expired, tooLarge])
   })
 })

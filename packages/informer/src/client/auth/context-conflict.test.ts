@@ -23,7 +23,7 @@ it.each([
   ['token', 'password'],
   ['tokenFile', 'username'],
   ['exec', 'auth-provider'],
-])('%s excludes %s', (one, other) => {
+])('rejects a user with both %s and %s', (one, other) => {
   expect(conflictOf({}, { [one]: 'a', [other]: 'b' })).toBe(`set only one of ${one} and ${other}`)
 })
 

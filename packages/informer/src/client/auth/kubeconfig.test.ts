@@ -53,7 +53,7 @@ describe('a kubeconfig', () => {
       },
     ],
     [
-      'no verification',
+      'insecure-skip-tls-verify',
       'token: abc',
       ', insecure-skip-tls-verify: true',
       { headers: { authorization: 'Bearer abc' }, tls: { rejectUnauthorized: false } },
@@ -125,7 +125,7 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
       'did not print valid JSON',
     ],
     [
-      'gives nothing',
+      'returns no credentials',
       `command: "${process.execPath}", args: [-e, "console.log('{}')"]`,
       'neither a token nor a certificate',
     ],
@@ -184,7 +184,7 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
   it.each([
     ['an unknown context', { text: config('token: a'), context: 'other' }, 'context "other" does not exist'],
     [
-      'no server',
+      'a cluster without a server',
       { text: config('token: a').replace('cluster: c', 'cluster: missing') },
       'cluster "missing" has no server',
     ],

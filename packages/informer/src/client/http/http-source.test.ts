@@ -49,7 +49,7 @@ describe('the request of an HTTP source', () => {
     ],
     ['everything', undefined, {}, '/api/v1/configmaps'],
     [
-      'within selectors',
+      'the objects that match the selectors of the scope',
       { labelSelector: '!x', fieldSelector: 'a!=b' },
       { resourceVersion: '7', resourceVersionMatch: 'Exact' },
       '/api/v1/configmaps?labelSelector=!x&fieldSelector=a!%3Db&resourceVersion=7&resourceVersionMatch=Exact',

@@ -49,7 +49,7 @@ function print(frame: WatchFrame<KubeObject>): string {
 describe('readFrames', () => {
   it.each<[string, string, readonly string[]]>([
     [
-      'changes',
+      'yields ADDED, MODIFIED and DELETED events in order',
       line('ADDED', object('a')) + line('MODIFIED', object('a')) + line('DELETED', object('a')),
       ['ADDED a', 'MODIFIED a', 'DELETED a'],
     ],

@@ -21,14 +21,14 @@ it.each([
   expect(await read({ metadata, items: [] })).toStrictEqual({ items: [], problems: [], ...fields })
 })
 
-it('keeps managed fields only when asked to', async () => {
+it('keeps managedFields only if the scope requests them', async () => {
   const metadata = { name: 'a', managedFields: [{ manager: 'kubectl' }] }
   const list = { items: [{ metadata }] }
   expect((await read(list)).items).toEqual([{ name: 'a' }])
   expect((await read(list, ConfigMaps, { managedFields: true })).items).toEqual([metadata])
 })
 
-it.each([null, {}, { metadata: {} }])('reports the item %j, and keeps its neighbour', async (item) => {
+it.each([null, {}, { metadata: {} }])('reports the nameless item %j and keeps the valid items', async (item) => {
   const problem = { code: 'INF_BAD_LIST', step: 'list', message: 'expected items with a name, got one without' }
   expect(await read({ items: [item, { metadata: { name: 'a' } }, item] })).toMatchObject({
     items: [{ name: 'a' }],

@@ -19,10 +19,10 @@ const everyByte = (text: string): number[] => Array.from({ length: Buffer.byteLe
 const meta = { resourceVersion: '7', continue: 'abc' }
 const nested = { metadata: { name: 'a' }, spec: [{ metadata: { name: 'x' } }, { metadata: { name: 'y' } }] }
 
-describe('a list cut into items', () => {
+describe('the list splitter', () => {
   it.each<[string, string, unknown[], unknown]>([
     [
-      'metadata in front, as built-in kinds have it',
+      'splits a list with metadata before items, as built-in kinds have',
       JSON.stringify({
         kind: 'ServiceList',
         metadata: meta,
@@ -32,7 +32,7 @@ describe('a list cut into items', () => {
       { kind: 'ServiceList', metadata: meta, items: [] },
     ],
     [
-      'metadata behind, as custom resources have it',
+      'splits a list with metadata after items, as custom resources have',
       JSON.stringify({
         apiVersion: 'v1',
         items: [
@@ -48,48 +48,58 @@ describe('a list cut into items', () => {
       ],
       { apiVersion: 'v1', items: [], kind: 'XList', metadata: meta },
     ],
-    ['no items', JSON.stringify({ metadata: meta, items: [] }), [], { metadata: meta, items: [] }],
     [
-      'items that are null, as Go writes an empty slice',
+      'returns no items for an empty array',
+      JSON.stringify({ metadata: meta, items: [] }),
+      [],
+      { metadata: meta, items: [] },
+    ],
+    [
+      'returns no items for null, which Go writes for an empty slice',
       JSON.stringify({ metadata: meta, items: null }),
       [],
       { metadata: meta, items: null },
     ],
-    ['a document without items', JSON.stringify({ metadata: meta }), [], { metadata: meta }],
     [
-      'indented',
+      'returns no items for a document without an items field',
+      JSON.stringify({ metadata: meta }),
+      [],
+      { metadata: meta },
+    ],
+    [
+      'splits indented JSON',
       JSON.stringify({ metadata: meta, items: [{ a: [1, 2] }, { a: '}]' }] }, undefined, 2),
       [{ a: [1, 2] }, { a: '}]' }],
       { metadata: meta, items: [] },
     ],
     [
-      'an item that contains what lies between items',
+      'does not split an item at a nested copy of the separator',
       JSON.stringify({ items: [nested, nested, { metadata: { name: 'b' } }] }),
       [nested, nested, { metadata: { name: 'b' } }],
       { items: [] },
     ],
     [
-      'items that begin differently',
+      'splits items that start with different keys',
       JSON.stringify({ items: [{ metadata: {} }, { kind: 'X', metadata: {} }, { metadata: { z: 1 } }] }),
       [{ metadata: {} }, { kind: 'X', metadata: {} }, { metadata: { z: 1 } }],
       { items: [] },
     ],
-    ['empty objects', '{"items":[{},{}]}', [{}, {}], { items: [] }],
+    ['splits empty objects', '{"items":[{},{}]}', [{}, {}], { items: [] }],
     [
-      'brackets, quotes and backslashes in strings',
+      'ignores brackets, quotes and backslashes in strings',
       JSON.stringify({ items: [{ a: '"}],{"a":' }, { a: '\\' }, { a: '\\"' }] }),
       [{ a: '"}],{"a":' }, { a: '\\' }, { a: '\\"' }],
       { items: [] },
     ],
     [
-      'a key called items elsewhere',
+      'ignores nested keys named items',
       JSON.stringify({ metadata: { items: [1] }, items: [{ items: [2] }] }),
       [{ items: [2] }],
       { metadata: { items: [1] }, items: [] },
     ],
-    ['a value called items', '{"kind":"items","items":[{"a":1}]}', [{ a: 1 }], { kind: 'items', items: [] }],
+    ['ignores a string value "items"', '{"kind":"items","items":[{"a":1}]}', [{ a: 1 }], { kind: 'items', items: [] }],
     [
-      'characters of several bytes',
+      'splits items with multi-byte characters',
       JSON.stringify({ items: [{ 'ä€': '😀' }, { 'ä€': 'é' }] }),
       [{ 'ä€': '😀' }, { 'ä€': 'é' }],
       { items: [] },
@@ -99,7 +109,7 @@ describe('a list cut into items', () => {
     expect(read(Buffer.from(text), everyByte(text)), 'byte by byte').toEqual({ items, envelope })
   })
 
-  it('is what JSON.parse reads, however the bytes are cut', () => {
+  it('agrees with JSON.parse for any chunk boundaries', () => {
     const value = fc.jsonValue({ maxDepth: 3 })
     const item = fc.dictionary(fc.oneof(fc.constantFrom('metadata', 'items', 'a"b', '\\'), fc.string()), value, {
       maxKeys: 4,
@@ -123,14 +133,14 @@ describe('a list cut into items', () => {
   })
 
   it.each([
-    ['half a document', '{"metadata":{},"items":[{"a":1},{"a"'],
+    ['a truncated document', '{"metadata":{},"items":[{"a":1},{"a"'],
     ['a document without its last bracket', '{"metadata":{},"items":[{"a":1}]'],
     ['HTML', '<html>502</html>'],
-    ['nothing', ''],
-    ['an item that is no JSON', '{"items":[{"a":1},{"a":x},{"a":2}]}'],
-  ])('%s is a syntax error', (_name, text) => expect(() => read(Buffer.from(text))).toThrow(SyntaxError))
+    ['empty input', ''],
+    ['an item that is invalid JSON', '{"items":[{"a":1},{"a":x},{"a":2}]}'],
+  ])('throws a SyntaxError for %s', (_name, text) => expect(() => read(Buffer.from(text))).toThrow(SyntaxError))
 
-  it('hands an item on as soon as the next one begins', () => {
+  it('returns an item as soon as the next one begins', () => {
     const splitter = createListSplitter()
     expect(splitter.push(Buffer.from('{"items":[{"a":1},{"a":2},{"a":'))).toEqual([{ a: 1 }, { a: 2 }])
     expect(splitter.push(Buffer.from('3},{"a":4}]}'))).toEqual([{ a: 3 }])
@@ -147,7 +157,7 @@ it.each([{ items: { a: [1] } }, { columns: [[1]], metadata: { items: [1] } }])('
   expect(read(Buffer.from(JSON.stringify(envelope)))).toEqual({ items: [], envelope })
 })
 
-describe('the work for a long list', () => {
+describe('splitting a long list', () => {
   const chunkBytes = 8192
   function workFor(items) {
     const bytes = Buffer.from(JSON.stringify({ items }))
@@ -163,18 +173,18 @@ describe('the work for a long list', () => {
     return { copies: copiedBytes / bytes.length, searches: searches.length, parses: parses.length }
   }
 
-  it('is one search and one parse for each item, and a copy only of those that span chunks', () => {
+  it('takes about one search and one parse per item, and copies only items that span chunks', () => {
     const work = workFor(Array(200).fill({ metadata: { name: 'a' }, words: Array(40).fill('word') }))
     expect(work.parses).toBe(201)
     expect(work.searches).toBeLessThan(300)
     expect(work.copies).toBeLessThan(0.1)
   })
 
-  it('is linear in the size of a large item', () => {
+  it('copies a linear amount of data for a large item', () => {
     expect(workFor([{ data: 'x'.repeat(50 * chunkBytes) }]).copies).toBeLessThan(3)
   })
 
-  it('holds back at most 1 MiB of items that begin differently', () => {
+  it('buffers at most 1 MiB if items start with different keys', () => {
     const splitter = createListSplitter()
     const text = `{"items":[{"a":1},{"b":"${'x'.repeat(1 << 20)}"},`
     expect(splitter.push(Buffer.from(text))).toHaveLength(2)
