@@ -1,4 +1,5 @@
-// A listening TCP socket as a plain descriptor. Unlike one of Node 20, it can share its port with other processes.
+// A listening TCP socket on a raw file descriptor, used by the batched backend. Unlike a `net.Server` in Node 20, it
+// can share its port with other processes through SO_REUSEPORT.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { bindStreams } from './bind-descriptor.ts'
@@ -8,12 +9,17 @@ import type { PollSet } from './poll-set.ts'
 import { decodeSocketAddress, socketAddressBytes } from './socket-address.ts'
 import { backlog, type StreamListener, type StreamListenerEvents } from './stream-socket.ts'
 
-/** After a failure such as EMFILE the socket stays readable, so it is left alone for this long. */
+/**
+ * How long to stop accepting after an error such as EMFILE. The socket stays readable, so retrying at once would spin.
+ */
 const pauseMs = 100
-/** Connections that queued up during a pause are taken together, but UDP gets its turn in between. */
+/**
+ * The maximum number of connections accepted per turn of the event loop, so that a long accept queue does not starve
+ * UDP.
+ */
 const acceptsPerTurn = 32
 
-/** See `ListenStreams`. */
+/** Binds and listens, and reports each connection as a `DescriptorSocket`. Rejects if the address cannot be bound. */
 export async function listenDescriptor(
   libc: Libc,
   polls: PollSet,
