@@ -1,6 +1,7 @@
-// The queries of ingress-nginx's two dashboards against our exposition, scraped as Prometheus does it: its own labels
-// `namespace`, `pod` and `instance` win, and ours of that name become `exported_namespace`. What a panel selects by and sums
-// by are facts of the dashboards of ingress-nginx 1.15 (nginx.json, request-handling-performance.json).
+// Checks that the queries of ingress-nginx 1.15's two Grafana dashboards (nginx.json,
+// request-handling-performance.json) find series in the metrics of ingress-ts. Each row has the label matchers and
+// grouping labels of one panel. Labels are rewritten as Prometheus does on a scrape: the target's `namespace`, `pod`
+// and `instance` take precedence, so the metric's own `namespace` becomes `exported_namespace`.
 
 import { createMetrics } from '@kubewire/daemon-kit'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -61,7 +62,7 @@ const { namespace: _, ...inPod } = { ...controller, controller_namespace: /^edge
 const ofIngress = { exported_namespace: /^shop$/, ingress: /^front$/ }
 const requestLabels = ['method', 'host', 'path']
 
-describe('the dashboards of ingress-nginx find', () => {
+describe('the Grafana dashboards of ingress-nginx', () => {
   const prefix = 'nginx_ingress_controller_'
   const rows: readonly (readonly [
     panel: string,
@@ -100,7 +101,7 @@ describe('the dashboards of ingress-nginx find', () => {
     ['average response size, count', 'response_size_count', { ingress: /^front$/ }, requestLabels],
     ['response sizes', 'response_size_bucket', { ingress: /^front$/ }, ['le']],
   ]
-  it.each(rows)('%s', (_panel, metric, matchers, by) => {
+  it.each(rows)('find series for the query: %s', (_panel, metric, matchers, by) => {
     const found = series.filter(
       ({ name, labels: own }) =>
         name === prefix + metric &&

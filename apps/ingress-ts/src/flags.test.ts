@@ -7,30 +7,34 @@ const errors = (...argv: readonly string[]): readonly string[] => {
   return [...problems.map((problem) => problem.message), ...checkIngressFlags(values)]
 }
 
-describe('contradictory flags stop the start', () => {
+describe('flag validation', () => {
   const rows: readonly (readonly [fact: string, argv: readonly string[], message: RegExp | undefined])[] = [
-    ['the defaults are fine', [], undefined],
+    ['accepts the defaults', [], undefined],
     [
-      'a Service and addresses to publish',
+      'rejects --publish-service with --publish-status-address',
       ['--publish-service=a/b', '--publish-status-address=192.0.2.1'],
       /mutually exclusive/,
     ],
     [
-      'a namespace and a selector of namespaces',
+      'rejects --watch-namespace with --watch-namespace-selector',
       ['--watch-namespace=a', '--watch-namespace-selector=x=y'],
       /mutually exclusive/,
     ],
-    ['undefined hosts without hosts', ['--metrics-per-undefined-host', '--metrics-per-host=false'], /metrics-per-host/],
-    ['a selector that does not parse', ['--watch-namespace-selector=x in ('], /parse/],
-    ['a port that is none', ['--http-port=70000'], /--http-port/],
     [
-      'a database nobody knows',
+      'rejects --metrics-per-undefined-host without --metrics-per-host',
+      ['--metrics-per-undefined-host', '--metrics-per-host=false'],
+      /metrics-per-host/,
+    ],
+    ['rejects a malformed namespace selector', ['--watch-namespace-selector=x in ('], /parse/],
+    ['rejects port 70000', ['--http-port=70000'], /--http-port/],
+    [
+      'rejects an unknown MaxMind edition',
       ['--maxmind-edition-ids=GeoLite2-City,Geo'],
       /unknown Maxmind GeoIP2 edition name: 'Geo'/,
     ],
-    ['no database', ['--maxmind-edition-ids='], undefined],
-    ['a flag nobody knows', ['--no-such-flag'], /unknown flag/],
-    ['flags of the logging library', ['--v=2', '--logtostderr', '--skip_headers=true'], undefined],
+    ['accepts an empty list of MaxMind editions', ['--maxmind-edition-ids='], undefined],
+    ['rejects an unknown flag', ['--no-such-flag'], /unknown flag/],
+    ['accepts the klog flags', ['--v=2', '--logtostderr', '--skip_headers=true'], undefined],
   ]
   it.each(rows)('%s', (_, argv, message) => {
     const found = errors(...argv)
@@ -39,7 +43,7 @@ describe('contradictory flags stop the start', () => {
   })
 })
 
-it('knows the 72 flags of the original', () => {
+it('defines the 72 flags of ingress-nginx', () => {
   const own = [
     'run-directory',
     'nginx-binary',

@@ -1,7 +1,7 @@
 import { syncBuiltinESMExports } from 'node:module'
 import v8 from 'node:v8'
 import { expect, it, onTestFinished, vi } from 'vitest'
-// Compiled here, so that no test waits for it.
+// Import the modules up front, so that compiling them does not count towards a test's timeout.
 import './serve.ts'
 
 let runs = 0
@@ -17,7 +17,7 @@ it.each([
   vi.spyOn(v8, 'setFlagsFromString').mockReturnValue()
   vi.spyOn(process, 'on').mockReturnThis()
   const output = [process.stdout, process.stderr].map((stream) => vi.spyOn(stream, 'write').mockReturnValue(true))
-  // Without it no controller can start.
+  // Without POD_NAME, the test cannot start a real controller by accident.
   vi.stubEnv('POD_NAME', undefined)
   syncBuiltinESMExports()
   onTestFinished(() => {

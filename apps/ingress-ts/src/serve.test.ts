@@ -1,4 +1,5 @@
-// The whole controller, with a scripted API server. nginx's master is a shell script, and this process is its worker.
+// Tests the whole controller against a fake API server. A shell script acts as nginx's master, and this process as its
+// worker.
 
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -42,7 +43,7 @@ import { withoutConfigId } from './nginx/config-id.ts'
 import { endOf, findRunningNginx, killGroup } from './nginx/running-nginx.ts'
 import { serve } from './serve.ts'
 
-// Below the ephemeral range.
+// These ports are below the ephemeral range.
 const [healthPort, otherPort] = [0, 1].map((at) => 21_000 + (process.pid % 500) * 2 + at)
 const eventually = (read) => expect.poll(read, { timeout: 60_000, interval: 20 })
 const [cert, key] = (await createFakeCertificate(Date.now())).split(/(?=-----BEGIN)/)
@@ -58,7 +59,7 @@ async function listen(handler, ...where) {
   return server.address().port
 }
 
-/** Serves what the test puts into it. Writes are only recorded. */
+/** Starts a fake API server that serves the objects passed to `put`. Writes are recorded but not applied. */
 async function startApi() {
   const [sources, reads, writes] = [{}, [], []]
   const source = (plural) => (sources[plural] ??= scriptedSource())
@@ -197,7 +198,7 @@ async function createWorld() {
   return { api, worker, at, read, lines, launch, start, warnings }
 }
 
-it('does not start on a taken port, outside a Pod, or without what its flags name', async () => {
+it('exits with 1 if a port is in use, POD_NAME is unset, or a Service or file named by a flag is missing', async () => {
   const { api, at, launch, lines } = await createWorld()
   for (const [flags, env, message] of [
     [{ 'http-port': api.port }, undefined, 'already in use'],
@@ -211,20 +212,20 @@ it('does not start on a taken port, outside a Pod, or without what its flags nam
   expect(lines('masters')).toEqual([])
 })
 
-it('starts no nginx before the lists are complete, and asks only for its namespace', async () => {
+it('does not start nginx before the caches are synced, and reads only the watched namespace', async () => {
   const { api, launch, lines } = await createWorld()
   api.put({ kind: 'Namespace', metadata: { name: 'shop' } })
   api.source('endpointslices').refuse('watch', { code: 500 })
   for (const verb of ['list', 'watch']) api.source('ingresses').stall(verb)
   const { health, stop } = launch({ 'watch-namespace': 'shop' })
   await eventually(health).toMatch(/^500 .*not running/)
-  // A failure and its retry give a start that is too early the time to show.
+  // Wait for a failed watch to be retried, which leaves enough time for a premature start to happen.
   await eventually(() => api.source('endpointslices').openWatches).toBe(1)
   expect([await stop(), lines('masters')]).toEqual([0, []])
   expect(api.reads.filter((path) => /v1\/(?:secrets|ingresses|services|configmaps)/.test(path))).toEqual([])
 })
 
-it('follows the cluster, and is healthy only while nginx can serve', async () => {
+it('pushes endpoint changes, recovers from an nginx crash and a rejected push, and is healthy only while nginx can serve', async () => {
   const { api, worker, start, at, read, warnings } = await createWorld()
   const { health, page, progress } = await start()
   expect([worker.pushed, await page('/healthz', '127.0.0.2')]).toEqual([
@@ -243,7 +244,7 @@ it('follows the cluster, and is healthy only while nginx can serve', async () =>
     expect(await health()).toMatch(answer)
   }
 
-  // The output of dbg can hold private keys.
+  // The socket's directory is private, because the output of dbg can contain private keys.
   expect(statSync(at('run/debug')).mode & 0o777).toBe(0o700)
   expect(await text(connect(at('run/debug/dbg.sock')).end('backends list\n'))).toMatch(/^0.*shop-tea-80/s)
 
@@ -266,7 +267,7 @@ it('follows the cluster, and is healthy only while nginx can serve', async () =>
   expect(worker.pushed).toContain('10.244.1.7')
 })
 
-it('quarantines an Ingress that nginx rejects, and serves it after its repair', async () => {
+it('quarantines an Ingress that nginx rejects, and serves it once it is fixed', async () => {
   const { api, start, read, warnings } = await createWorld()
   const { page, progress } = await start({ dynamic: false })
   api.put(front('lab/new', 'rejected.test'))
@@ -298,7 +299,7 @@ it('reports a configuration that it cannot write, and pushes endpoints meanwhile
   await eventually(() => page('/metrics')).toMatch(/last_reload_successful{.*} 1/)
 })
 
-it('fails its probe through the grace period, then lets both nginx finish, and waits again before it exits', async () => {
+it('fails /healthz during the shutdown grace period, then stops both nginx instances, and waits again before exiting', async () => {
   const { api, start, lines } = await createWorld()
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
   const { health, stop } = await start({
@@ -317,19 +318,19 @@ it('fails its probe through the grace period, then lets both nginx finish, and w
     71000: [expect.stringMatching(/^500 .*shutting down/)],
     72000: ['ECONNREFUSED', 'run', 'streams'],
   })
-  // The limits of nginx's sessions, and of each step.
+  // The timeouts for nginx to finish its sessions, and for each shutdown step.
   expect(timers.mock.calls.map(([, ms]) => ms)).toEqual(expect.arrayContaining([240_000, 300_000]))
 })
 
-it('leaves both nginx running for a controller that has taken them over', async () => {
+it('leaves both nginx instances running at shutdown if another controller has taken them over', async () => {
   const { api, start, lines, worker } = await createWorld()
   const flags = { 'tcp-services-configmap': 'edge/tcp' }
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
-  // The streams wait for nginx to name the owner, however busy the machine is.
+  // Disable the one-second timeout of the ownership check, which could expire on a busy machine.
   vi.spyOn(timersPromises, 'setTimeout').mockReturnValue(new Promise(() => {}))
   syncBuiltinESMExports()
   const first = await start(flags)
-  // The running nginx holds the ports.
+  // A port that is in use does not stop the second controller, because the port check is skipped on a takeover.
   const second = await start({ ...flags, 'healthz-port': otherPort, 'profiler-port': api.port })
   api.put(configMap('tcp', { 5433: 'shop/tea:80' }))
   await eventually(() => first.log.error.mock.calls).toContainEqual([
@@ -342,14 +343,14 @@ it('leaves both nginx running for a controller that has taken them over', async 
   expect(lines('quit').sort()).toEqual(['run', 'streams'])
 })
 
-it('ends its nginx if that cannot name its owner', async () => {
+it('stops nginx at shutdown if the ownership check fails', async () => {
   const { start, worker, lines } = await createWorld()
   const { stop } = await start()
   worker.ownerStatus = 500
   expect([await stop(), lines('quit')]).toEqual([0, ['run']])
 })
 
-it('ends an earlier nginx that is quitting, and starts its own', async () => {
+it('kills a leftover nginx that is shutting down, and starts a new one', async () => {
   const { start, at, lines } = await createWorld()
   const script = `(exec -a 'nginx: worker process is shutting down' sleep 300) & exec -a "nginx: master process $0" sleep 300`
   const earlier = spawn('bash', ['-c', script, at('run')], { detached: true, stdio: 'ignore' })
@@ -362,7 +363,7 @@ it('ends an earlier nginx that is quitting, and starts its own', async () => {
   expect([await exited, lines('masters').length]).toEqual([[null, 'SIGKILL'], 1])
 })
 
-it('has the certificate in nginx before it is healthy, and follows a change of passwords', async () => {
+it('pushes the TLS certificate before it is healthy, and applies a changed basic auth Secret', async () => {
   const { api, worker, start, at, read } = await createWorld()
   const secret = (name, data) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { namespace: 'shop', name }, data })
   const passwords = () =>
@@ -386,14 +387,14 @@ it('has the certificate in nginx before it is healthy, and follows a change of p
     expect.stringContaining('ann:'),
   ])
   expect(await page('/metrics')).toMatch(/ssl_expire_time_seconds{.*secret_name="tls"/)
-  // Sweeps keep what is in use.
+  // Sweeps must keep the Secrets that are referenced.
   const [sweep] = intervals.mock.calls.find(([, ms]) => ms === 300_000)
   for (let round = 0; round < 2; round++) sweep()
   api.put(secret('users', { auth: btoa('bob:{PLAIN}b') }))
   await eventually(passwords).toContain('bob:')
 })
 
-it('restarts the nginx for streams, and reports a stream that it rejects', async () => {
+it('restarts a crashed TCP/UDP nginx, and reports a stream that nginx rejects', async () => {
   const { api, start, at, read, lines, warnings } = await createWorld()
   writeFileSync(at('ngx_stream_js_module.so'), '')
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
@@ -418,7 +419,7 @@ it('restarts the nginx for streams, and reports a stream that it rejects', async
   await eventually(progress).toMatchObject({ streams: { isSettled: true }, versions: { configmaps: '3' } })
 })
 
-it('keeps both nginx to --sync-rate-limit, and a reload that waits does not hold up the shutdown', async () => {
+it('applies --sync-rate-limit to both nginx instances, and a delayed reload does not block shutdown', async () => {
   const { api, start, read } = await createWorld()
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
   const { stop } = await start({ 'tcp-services-configmap': 'edge/tcp', 'sync-rate-limit': 0.00001, dynamic: false })
@@ -444,7 +445,7 @@ const gatewayObjects = [
   httpRoute('shop/route', [ruleTo('tea')]),
 ]
 
-it('writes statuses, finalizers, ports and owners as the leader, and cleans up as the last replica', async () => {
+it('writes statuses, finalizers and the port and host owner ConfigMaps as the leader, and cleans up as the last replica', async () => {
   const { api, start } = await createWorld()
   api.put(...gatewayObjects)
   const { page, stop, progress } = await start(gatewayFlags)
@@ -462,7 +463,7 @@ it('writes statuses, finalizers, ports and owners as the leader, and cleans up a
   expect(status.loadBalancer.ingress).toEqual([{ ip: '192.0.2.9' }])
   api.put({ ...front('shop/front', 'tea.test'), status })
   await eventually(progress).toMatchObject({ versions: { ingresses: '2' } })
-  // The class as the API server has it after the patch. The writer sees it before it corrects the status again.
+  // Apply the recorded patch to the GatewayClass. The next status write shows that the writer has seen it.
   const [{ metadata }] = api.written(/PATCH .*kubewire$/)
   api.put({ ...gatewayObjects[0], metadata: { ...metadata, name: 'kubewire', generation: 2 } })
   await eventually(() => api.written(/kubewire\/status/).at(-1).metadata.generation).toBe(2)
@@ -482,7 +483,7 @@ it('writes only Events while another replica holds the Lease', async () => {
   expect(api.written(/(?<!events)$/)).toEqual([])
 })
 
-it("has its webhook refuse another namespace's host, and follows the extension", async () => {
+it('denies a host of another namespace in the admission webhook, and reloads a changed extension', async () => {
   const { api, start, at, read, warnings } = await createWorld()
   const extend = (mark) =>
     writeFileSync(
@@ -523,7 +524,7 @@ it("has its webhook refuse another namespace's host, and follows the extension",
   expect(await review(route('shop/more'))).toBe('allowed')
   for (const refused of [claim('lab/more'), route('lab/more'), front('shop/twin', 'tea.test'), service('shop/milk')])
     expect(await review(refused), `${refused.kind} ${refused.metadata.name}`).not.toBe('allowed')
-  // Without an election every replica records the owners.
+  // Without leader election, every replica writes the host ownership ConfigMap.
   await eventually(() => api.written(/configmaps/)).not.toEqual([])
   expect([api.written(/leases|status/), read('run/nginx.conf')]).toEqual([[], expect.stringContaining('# first')])
 

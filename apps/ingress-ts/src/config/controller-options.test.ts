@@ -1,4 +1,4 @@
-// What flags and the machine decide before the controller runs.
+// Tests the options that are derived at startup from the flags and the machine.
 
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
@@ -33,7 +33,7 @@ function runDirectory() {
   return directory
 }
 
-it('trusts the API server by --certificate-authority, and signs in by --kubeconfig', async () => {
+it('verifies the API server with --certificate-authority, and authenticates with --kubeconfig', async () => {
   const server = createServer(pair, ({ headers }, response) =>
     response
       .setHeader('content-type', 'application/json')
@@ -65,7 +65,7 @@ it('trusts the API server by --certificate-authority, and signs in by --kubeconf
   ])
 })
 
-it("tells the generator the Pod's own addresses and ports, its limits, and whether a key fits", () => {
+it('controllerOptions includes the flags, the local addresses, the webhook port, the limits and a key matcher', () => {
   const options = controllerOptions(flagsOf('--validating-webhook=:8443', '--disable-catch-all'), false, 'west')
   expect(options).toMatchObject({
     host: { addresses: expect.arrayContaining(['127.0.0.1']), webhookPort: 8443, hasResolver: true },
@@ -82,7 +82,7 @@ it("tells the generator the Pod's own addresses and ports, its limits, and wheth
 it.each([
   [0, 'www'],
   [101, undefined],
-])('as user %i, has the workers change to the user %s', (uid, user) => {
+])('when running as UID %i, sets the worker user to %s', (uid, user) => {
   const getuid = vi.spyOn(process, 'getuid').mockReturnValue(uid)
   onTestFinished(() => getuid.mockRestore())
   const paths = { controlSocket: 'socket', tempDir: 'temp', streamDir: 'stream', pidFile: 'pid' }
@@ -94,7 +94,7 @@ it.each([
   })
 })
 
-it('does not move the cache of an nginx that it takes over', () => {
+it('ignores --temp-directory when taking over an nginx whose cache is in the run directory', () => {
   const directory = runDirectory()
   const flags = flagsOf(`--run-directory=${directory}`, '--temp-directory=/bodies')
   expect([wantedTempDirectory(flagsOf(), false), wantedTempDirectory(flags, true)]).toEqual([
@@ -105,7 +105,7 @@ it('does not move the cache of an nginx that it takes over', () => {
   expect([wantedTempDirectory(flags, false), wantedTempDirectory(flags, true)]).toEqual(['/bodies', undefined])
 })
 
-it('lets clients invent no series by a host or a method', async () => {
+it('creates no metric series for an unknown host or method', async () => {
   const metrics = createMetrics()
   const requests = requestMetricsOf(flagsOf('--enable-metrics'), metrics, {})
   requests.countHosts(new Set(['tea.test']))
@@ -114,7 +114,7 @@ it('lets clients invent no series by a host or a method', async () => {
   expect(await metrics.text()).not.toMatch(/invented/i)
 })
 
-it('uses njs for streams only if it is installed and the workers can reach their tables', () => {
+it('uses njs for streams only if it is installed and the workers can enter the run directory', () => {
   const runDir = runDirectory()
   const hasScript = (closedFolder) =>
     streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder }).script !== undefined
@@ -123,7 +123,7 @@ it('uses njs for streams only if it is installed and the workers can reach their
   expect([hasScript(), hasScript('/root')]).toEqual([true, false])
 })
 
-it('restores its links beside those of another version, and only warns if it cannot', () => {
+it('restoreLinks keeps the Lua link of another version, and only logs a warning on failure', () => {
   const [runDir, warn] = [runDirectory(), vi.fn()]
   writeFileSync(join(runDir, 'lua-000000000000'), '')
   for (const lua of [fileURLToPath(new URL('../../../../packages/nginx-gen/src/lua', import.meta.url)), '/none'])
@@ -134,7 +134,7 @@ it('restores its links beside those of another version, and only warns if it can
 it.each([
   [7, undefined],
   [undefined, 'nginx is not running'],
-])('without Lua it owns the master %s, and its probe says %s', async (pid, reason) => {
+])('without Lua, with master PID %s, the controller is the owner and the health error is %s', async (pid, reason) => {
   const push = createStaticPush(() => pid)
   expect([await push.isOwner(), await push.whyNotServing()]).toEqual([true, reason])
 })
@@ -142,6 +142,6 @@ it.each([
 it.each([
   ['EACCES', 0],
   ['EMFILE', 6],
-])('finds fault with ports that fail with %s: %i', async (code, count) => {
+])('when binding fails with %s, checkPorts returns %i errors', async (code, count) => {
   expect(await checkPorts(flagsOf(), async () => code)).toHaveLength(count)
 })

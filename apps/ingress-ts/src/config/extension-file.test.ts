@@ -15,8 +15,8 @@ function fileWith(name: string, text: string): string {
   return file
 }
 
-describe('The module of --extension', () => {
-  it('is loaded again after a change, though Node keeps the modules it has loaded', async () => {
+describe('loadExtension', () => {
+  it('loads the new content of a changed file despite the module cache of Node', async () => {
     const file = fileWith('one.mjs', 'export default () => ({ transform: (tree) => tree })')
     expect((await loadExtension(file, 1)).families).toBeUndefined()
     fileWith('one.mjs', 'export default () => ({ families: [] })')
@@ -27,12 +27,12 @@ describe('The module of --extension', () => {
     { name: 'does not parse', text: 'export default {' },
     { name: 'throws while it is loaded', text: 'throw new Error("no")' },
     { name: 'exports nothing', text: 'export const a = 1' },
-  ])('is refused when it $name', async ({ name, text }) => {
+  ])('rejects a module that $name', async ({ name, text }) => {
     await expect(loadExtension(fileWith(`${name.replaceAll(' ', '-')}.mjs`, text), 1)).rejects.toThrow()
   })
 })
 
-describe('An extension that does not work', () => {
+describe('an extension that nginx rejects', () => {
   const renderer = () =>
     createStateRenderer({
       options: {},
@@ -47,7 +47,7 @@ describe('An extension that does not work', () => {
     transform: (tree) => [{ kind: 'comment', text: mark }, ...tree],
   })
 
-  it('is given up for the last one that nginx accepted', () => {
+  it('is replaced by the last one that nginx accepted', () => {
     const one = renderer()
     const serve = () => 'serve' as const
     one.extend(marked('good'))

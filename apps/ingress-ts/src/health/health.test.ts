@@ -5,16 +5,16 @@ const saying = (reason) => ({ whyNotServing: async () => reason })
 const healthy = { isShuttingDown: () => false, nginx: { pid: 7 }, push: saying(undefined), streams: saying(undefined) }
 
 it.each([
-  ['both nginx serve', {}, undefined],
-  ['the Pod stops', { isShuttingDown: () => true }, expect.stringContaining('shutting down')],
-  ['nginx has exited', { nginx: {} }, expect.stringContaining('not running')],
-  ['nginx has no backends', { push: saying('no backends') }, 'no backends'],
+  ['passes when both nginx instances serve', {}, undefined],
+  ['fails during shutdown', { isShuttingDown: () => true }, expect.stringContaining('shutting down')],
+  ['fails when nginx has exited', { nginx: {} }, expect.stringContaining('not running')],
+  ['fails when nginx has no backends', { push: saying('no backends') }, 'no backends'],
   [
-    'nginx hangs',
+    'fails when nginx does not respond',
     { push: { whyNotServing: () => Promise.reject(new Error('timeout')) } },
     expect.stringContaining('not answer'),
   ],
-  ['the streams are down', { streams: saying('no streams') }, 'no streams'],
-])('/healthz when %s', async (_, change, reason) => {
+  ['fails when the TCP/UDP nginx is down', { streams: saying('no streams') }, 'no streams'],
+])('/healthz %s', async (_, change, reason) => {
   expect(await whyUnhealthy({ ...healthy, ...change })).toEqual(reason)
 })

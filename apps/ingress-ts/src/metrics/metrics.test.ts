@@ -2,11 +2,11 @@ import { createMetrics } from '@kubewire/daemon-kit'
 import { describe, expect, it } from 'vitest'
 import { createControllerMetrics } from './metrics.ts'
 
-describe('What there is one of per Ingress', () => {
+describe('the orphan_ingress gauge', () => {
   const labels = { controller_namespace: 'ingress', controller_class: 'k8s.io/ingress-nginx', controller_pod: 'pod-0' }
   const front = { namespace: 'shop', ingress: 'front', type: 'no-service' } as const
 
-  it('is counted when the metrics are asked for, and once', async () => {
+  it('is computed at the first scrape, and not again', async () => {
     const metrics = createMetrics()
     const own = createControllerMetrics(metrics, labels, '1', 'nginx')
     let asked = 0
@@ -21,7 +21,7 @@ describe('What there is one of per Ingress', () => {
     expect(asked).toBe(1)
   })
 
-  it('goes with the Ingress', async () => {
+  it('drops the series of a deleted Ingress', async () => {
     const metrics = createMetrics()
     const own = createControllerMetrics(metrics, labels, '1', 'nginx')
     own.orphans(() => [{ ...front, isOrphan: true }])

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createStatusSum, readStatus } from './nginx-metrics.ts'
 
-it('reads the numbers of nginx’s status page', () => {
+it('readStatus parses the stub_status page, and returns undefined for other text', () => {
   const page = `Active connections: 3 \nserver accepts handled requests\n 10 9 25 \nReading: 0 Writing: 1 Waiting: 2 \n`
   expect(readStatus(page)).toEqual({
     active: 3,
@@ -15,7 +15,7 @@ it('reads the numbers of nginx’s status page', () => {
   expect(readStatus('something else')).toBeUndefined()
 })
 
-it('adds up both nginx, and lowers no counter when one ends or restarts', () => {
+it('sums both nginx instances, and no counter decreases when one exits or restarts', () => {
   const sum = createStatusSum()
   const status = (count) => ({
     active: 1,

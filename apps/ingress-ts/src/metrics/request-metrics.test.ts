@@ -14,7 +14,8 @@ const defaults: RequestMetricsOptions = {
   sizeBuckets: [10, 1000],
 }
 
-// host, namespace, ingress, service, canary, path, method, status, then sizes and times as the Lua side sends them
+// A row as the Lua code sends it: host, namespace, ingress, service, canary, path, method, status, then sizes and
+// times.
 const row = (host: string, status: string): readonly (string | number)[] => [
   host,
   'shop',
@@ -46,7 +47,7 @@ async function exposition(
 
 describe('request metrics', () => {
   const counter = 'nginx_ingress_controller_requests'
-  it('name no path where no Ingress answers', async () => {
+  it('have an empty path label for a request that matches no Ingress', async () => {
     const [host, , , , ...rest] = row('nobody.example.org', '404')
     const text = await exposition({ perUndefinedHost: true }, [[host ?? '', '', '', '', ...rest]])
     expect(text).toMatch(
@@ -78,40 +79,52 @@ describe('request metrics', () => {
     has: RegExp,
     isThere: boolean,
   ])[] = [
-    ['hosts of a mask count under the mask', {}, row('a.wild.example.org', '200'), /host="\*\.wild/, true],
     [
-      'or by themselves where each host is asked for',
+      'label a host that matches a wildcard with the wildcard',
+      {},
+      row('a.wild.example.org', '200'),
+      /host="\*\.wild/,
+      true,
+    ],
+    [
+      'label a host that matches a wildcard with its own name, with perUndefinedHost',
       { perUndefinedHost: true },
       row('a.wild.example.org', '200'),
       /host="a\.wild/,
       true,
     ],
     [
-      'hosts of no Ingress count where hosts are no label',
+      'count a request for an undefined host if perHost is off',
       { perHost: false },
       row('x.example.net', '200'),
       /requests\{.*ingress="tea".*\} 1$/m,
       true,
     ],
-    ['hosts of no Ingress are not counted', {}, row('x.example.net', '200'), /host="x\.example\.net"/, false],
     [
-      'unless that is asked for',
+      'do not count a request for an undefined host by default',
+      {},
+      row('x.example.net', '200'),
+      /host="x\.example\.net"/,
+      false,
+    ],
+    [
+      'count a request for an undefined host with perUndefinedHost',
       { perUndefinedHost: true },
       row('x.example.net', '200'),
       /host="x\.example\.net"/,
       true,
     ],
-    ['classes instead of codes', { statusClasses: true }, row('tea.example.org', '404'), /status="4xx"/, true],
-    ['no host label where it is off', { perHost: false }, row('tea.example.org', '200'), /host="/, false],
     [
-      'a metric that is left out is not there',
-      { excluded: ['response_size'] },
-      row('tea.example.org', '200'),
-      /response_size/,
-      false,
+      'label status 404 as 4xx with statusClasses',
+      { statusClasses: true },
+      row('tea.example.org', '404'),
+      /status="4xx"/,
+      true,
     ],
+    ['have no host label if perHost is off', { perHost: false }, row('tea.example.org', '200'), /host="/, false],
+    ['omit an excluded metric', { excluded: ['response_size'] }, row('tea.example.org', '200'), /response_size/, false],
     [
-      'durations are histograms in seconds',
+      'export durations as histograms in seconds',
       {},
       row('tea.example.org', '200'),
       /request_duration_seconds_bucket\{le="0\.1"/,
@@ -122,7 +135,7 @@ describe('request metrics', () => {
     expect(has.test(await exposition(options, [one]))).toBe(isThere)
   })
 
-  it('forget the series of Ingresses that are gone', async () => {
+  it('drop the series of deleted Ingresses', async () => {
     const metrics = createMetrics()
     const requests = createRequestMetrics(metrics, defaults)
     requests.countHosts(new Set(['tea.example.org']))
@@ -132,25 +145,31 @@ describe('request metrics', () => {
   })
 })
 
-it.each([1, 2, 3])('requests that share a row count like a row of numbers for each, seed %i', async (seed) => {
-  let state = seed
-  const pick = (items) => {
-    state = (state * 48_271) % 2_147_483_647
-    return items[state % items.length]
-  }
-  const times = Object.entries({ '0.000': 0, '0.100': 0.1, '12.345': 12.345, '-': -1, '': -1, '-, -': -1 }).concat(
-    Object.entries({ '5.000, 0.002': 0.002, '0.004 : -': 0.004, '-, 0.300 : 1.500': 1.5 }),
-  )
-  const sizes = [0, 10, 11, 1000, 2 ** 33].map((size) => [String(size), size])
-  const [single, shared] = [[], new Map()]
-  for (let count = 0; count < 500; count++) {
-    const names = row(pick(['tea.example.org', 'a.wild.example.org', 'unknown.test']), pick(['200', '502'])).slice(0, 8)
-    const values = [sizes, times, times, times, times, sizes, sizes].map(pick)
-    single.push([...names, ...values.map(([, number]) => number)])
-    shared.set(names.join(), [...(shared.get(names.join()) ?? names), ...values.map(([text]) => text)])
-  }
-  const ours = (text) => text.split('\n').filter((line) => line.startsWith('nginx_ingress'))
-  const wanted = ours(await exposition({}, single))
-  expect(wanted.length).toBeGreaterThan(100)
-  expect(ours(await exposition({}, [...shared.values()]))).toEqual(wanted)
-})
+it.each([1, 2, 3])(
+  'requests batched as strings in one row give the same metrics as one numeric row each (seed %i)',
+  async (seed) => {
+    let state = seed
+    const pick = (items) => {
+      state = (state * 48_271) % 2_147_483_647
+      return items[state % items.length]
+    }
+    const times = Object.entries({ '0.000': 0, '0.100': 0.1, '12.345': 12.345, '-': -1, '': -1, '-, -': -1 }).concat(
+      Object.entries({ '5.000, 0.002': 0.002, '0.004 : -': 0.004, '-, 0.300 : 1.500': 1.5 }),
+    )
+    const sizes = [0, 10, 11, 1000, 2 ** 33].map((size) => [String(size), size])
+    const [single, shared] = [[], new Map()]
+    for (let count = 0; count < 500; count++) {
+      const names = row(pick(['tea.example.org', 'a.wild.example.org', 'unknown.test']), pick(['200', '502'])).slice(
+        0,
+        8,
+      )
+      const values = [sizes, times, times, times, times, sizes, sizes].map(pick)
+      single.push([...names, ...values.map(([, number]) => number)])
+      shared.set(names.join(), [...(shared.get(names.join()) ?? names), ...values.map(([text]) => text)])
+    }
+    const ours = (text) => text.split('\n').filter((line) => line.startsWith('nginx_ingress'))
+    const wanted = ours(await exposition({}, single))
+    expect(wanted.length).toBeGreaterThan(100)
+    expect(ours(await exposition({}, [...shared.values()]))).toEqual(wanted)
+  },
+)

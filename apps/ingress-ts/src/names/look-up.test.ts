@@ -8,11 +8,11 @@ const search = { domains: ['broken.example', 'svc.example'], ndots: 5 }
 
 it.each([
   [
-    'takes the first answer after a search domain that fails',
+    'continues with the next search domain after a SERVFAIL',
     'sso.svc.example',
     { addresses: ['192.0.2.7'], hasFailed: false },
   ],
-  ['reports the failure if no name has an address', 'other', { addresses: [], hasFailed: true }],
+  ['sets hasFailed if a name server failed and no name has an address', 'other', { addresses: [], hasFailed: true }],
 ])('a lookup %s', async (_, known, answer) => {
   vi.spyOn(Resolver.prototype, 'resolve4').mockImplementation(async (name) => {
     if (name.replace(/\.$/, '') === known) return [{ address: '192.0.2.7', ttl: 5 }]
@@ -24,7 +24,7 @@ it.each([
 it.each([
   [true, '192.0.2.1'],
   [false, '10.96.0.7'],
-])('with the absolute name first (%s), finds %s', async (isAbsoluteFirst, address) => {
+])('with isAbsoluteFirst=%s, resolves sso.test to %s', async (isAbsoluteFirst, address) => {
   vi.spyOn(Resolver.prototype, 'resolve4').mockImplementation(async (name) => [
     { address: name.includes('example') ? '10.96.0.7' : '192.0.2.1', ttl: 5 },
   ])

@@ -12,7 +12,7 @@ function open() {
   return { clock, state, resolver: createNameResolver(lookUp, (name) => state.changed.push(name), clock) }
 }
 
-it('follows a name by its TTL, keeps it through an outage, and drops it when it is deleted', async () => {
+it('refreshes a followed name after its TTL, keeps its addresses during a DNS outage, and clears them on NXDOMAIN', async () => {
   const { clock, state, resolver } = open()
   await resolver.follow(['a.test'])
   await clock.advance(29_000)
@@ -29,7 +29,7 @@ it('follows a name by its TTL, keeps it through an outage, and drops it when it 
   expect(state.asked).toHaveLength(count)
 })
 
-it('limits the lookups of one namespace, and still answers another', async () => {
+it('limits a namespace to 100 lookups in flight, and still answers another namespace', async () => {
   const { state, resolver } = open()
   const query = (host, namespace) => resolver.query({ host, port: 80, use: 'auth', namespace })
   for (let at = 0; at < 500; at++) void query(`silent${at}`, 'tenant')
@@ -38,7 +38,7 @@ it('limits the lookups of one namespace, and still answers another', async () =>
   expect(await query('a.test', 'victim')).toEqual({ addresses: ['192.0.2.1'], ttlSeconds: 30 })
 })
 
-it("keeps 1,000 names of a namespace, and evicts no other namespace's", async () => {
+it('caches 1,000 names per namespace, without evicting those of another namespace', async () => {
   const { state, resolver } = open()
   const query = (host, namespace) => resolver.query({ host, port: 80, use: 'auth', namespace })
   await query('kept.test', 'victim')
@@ -52,21 +52,21 @@ it("keeps 1,000 names of a namespace, and evicts no other namespace's", async ()
 it.each([
   [0, 1],
   [86_400, 300],
-])('keeps a name with a TTL of %i s for %i s', async (ttlSeconds, kept) => {
+])('caches a name with a TTL of %i s for %i s', async (ttlSeconds, kept) => {
   const { state, resolver } = open()
   state.answer.ttlSeconds = ttlSeconds
   for (let round = 0; round < 2; round++) expect((await resolver.query({ host: 'a.test' })).ttlSeconds).toBe(kept)
   expect(state.asked).toHaveLength(1)
 })
 
-it('does not let the search list answer first for an auth URL, even through the cache', async () => {
+it('resolves an auth URL as an absolute name first, even if the same host is cached for a mirror', async () => {
   const lookUp = async (_, isAbsoluteFirst) => ({ addresses: [isAbsoluteFirst ? 'public' : 'Service'], ttlSeconds: 30 })
   const resolver = createNameResolver(lookUp, () => {}, fakeClock())
   const ask = async (use) => (await resolver.query({ host: 'sso.test', use, namespace: 'shop' })).addresses[0]
   expect([await ask('mirror'), await ask('auth')]).toEqual(['Service', 'public'])
 })
 
-it('waits only so long for a silent name server, and asks nothing after its end', async () => {
+it('limits the wait for an unresponsive name server, and stops refreshing names after close', async () => {
   const { clock, state, resolver } = open()
   await resolver.query({ host: 'a.test' })
   await Promise.all([resolver.follow(['silent.test', 'b.test']), clock.advance(2000)])

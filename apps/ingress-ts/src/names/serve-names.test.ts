@@ -12,17 +12,20 @@ it.each([
   [destination('a.test'), [], 'ENOTFOUND'],
   [destination('a.test'), undefined, 'ESERVFAIL'],
   ['a.test', ['192.0.2.1'], 'EREFUSED'],
-])('answers %s, which resolves to %j, with %s and only on loopback', async (name, addresses, expected) => {
-  const query = async () => addresses && { addresses, ttlSeconds: 5 }
-  const socket = await serveNames({ query }, { statusPort: 0, allowedLocalPorts: ['4180'] }, console)
-  onTestFinished(() => void socket.close())
-  const { address, port } = socket.address()
-  const resolver = new Resolver()
-  resolver.setServers([`127.0.0.1:${port}`])
-  expect([address, await resolver.resolve4(name).then(String, ({ code }) => code)]).toEqual(['127.0.0.1', expected])
-})
+])(
+  'listens on loopback and answers a query for %s, which resolves to %j, with %s',
+  async (name, addresses, expected) => {
+    const query = async () => addresses && { addresses, ttlSeconds: 5 }
+    const socket = await serveNames({ query }, { statusPort: 0, allowedLocalPorts: ['4180'] }, console)
+    onTestFinished(() => void socket.close())
+    const { address, port } = socket.address()
+    const resolver = new Resolver()
+    resolver.setServers([`127.0.0.1:${port}`])
+    expect([address, await resolver.resolve4(name).then(String, ({ code }) => code)]).toEqual(['127.0.0.1', expected])
+  },
+)
 
-it('shares its port with the controller that takes over, and survives a bad query and a socket error', async () => {
+it('shares its port with a second controller, and survives a malformed query and a socket error', async () => {
   const log = { debug: vi.fn(), warn: vi.fn() }
   const first = await serveNames({}, { statusPort: 0 }, log)
   onTestFinished(() => void first.close())

@@ -5,7 +5,7 @@ import { createServer, Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createBusyPorts, listensOf } from './busy-ports.ts'
 
-it('reads the ports of a configuration', () => {
+it('listensOf returns the IP listeners of a configuration, without Unix sockets and comments', () => {
   const text =
     '  listen 80;\nlisten [::]:53 udp reuseport;\nlisten "192.0.2.1:443" ssl;\nlisten unix:/a:1;\n# listen 81;'
   expect(listensOf(text).map(({ host, port }) => `${host} ${port}`)).toEqual([
@@ -18,7 +18,7 @@ it('reads the ports of a configuration', () => {
 it.each([
   ['TCP', '', () => createServer().listen(0, '127.0.0.1')],
   ['UDP', ' udp', () => createSocket('udp4').bind(0, '127.0.0.1')],
-])('a %s port is busy while another program has it', async (protocol, option, open) => {
+])('marks a %s port busy until the program that uses it releases it', async (protocol, option, open) => {
   const other = open()
   await once(other, 'listening')
   const [port, text] = [`${protocol} ${other.address().port}`, `listen 127.0.0.1:${other.address().port}${option};`]
@@ -32,7 +32,7 @@ it.each([
   expect(changes).toEqual([true, false])
 })
 
-it('tries an IPv6 port for that family alone, as nginx opens it', async () => {
+it('probes an IPv6 port with ipv6Only, as nginx binds it', async () => {
   function succeed() {
     process.nextTick(() => this.emit('listening'))
     return this

@@ -11,12 +11,12 @@ const folders: { readonly [path: string]: FolderMode } = {
   '/tmp/x/run': { ...root, mode: 0o755 },
 }
 
-describe('folders on the way', () => {
+describe('the search for an inaccessible directory', () => {
   it.each([
-    ['are open to everybody', '/run', { uid: 33, gid: 33 }, undefined],
-    ['are open to the group', '/run/ours', { uid: 33, gid: 33 }, undefined],
-    ['are closed to others', '/run/ours', { uid: 34, gid: 34 }, '/run/ours'],
-    ['are closed further up', '/tmp/x/run', { uid: 33, gid: 33 }, '/tmp/x'],
+    ['finds none in a world-executable path', '/run', { uid: 33, gid: 33 }, undefined],
+    ['finds none if the group of the user has access', '/run/ours', { uid: 33, gid: 33 }, undefined],
+    ['finds a 0750 directory of another group', '/run/ours', { uid: 34, gid: 34 }, '/run/ours'],
+    ['finds an inaccessible parent directory', '/tmp/x/run', { uid: 33, gid: 33 }, '/tmp/x'],
   ] as const)('%s', (_, path, user, closed) => {
     expect(closedFolder(path, user, (one) => folders[one] as FolderMode)).toBe(closed)
   })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createDataPush, PushError } from './data-push.ts'
 
-describe('the control socket', () => {
+describe('the control socket client', () => {
   let dir: string
   let server: Server
   let seen: (readonly [path: string, body: unknown])[]
@@ -36,7 +36,7 @@ describe('the control socket', () => {
   const push = () => createDataPush({ path: join(dir, 'control.sock'), token: 'secret' })
   const empty = { backends: {}, servers: {}, certificates: {}, routes: {} }
 
-  it('what a route names is there before the route and goes after it', async () => {
+  it('adds backends before the routes, and removes them after the routes', async () => {
     const data = { backends: { a: '{}' }, servers: { h: 'id' }, certificates: { id: 'pem' }, routes: { h: '{}' } }
     await push().pushAll(data)
     expect(seen).toEqual([
@@ -54,29 +54,29 @@ describe('the control socket', () => {
     ])
   })
 
-  it('of two controllers the later one is told apart in every push', async () => {
+  it('includes its owner number in pushes after takeOver', async () => {
     const later = push()
     await later.takeOver()
     await later.pushChange({ ...empty, backends: { a: null } })
     expect(seen.at(-1)).toEqual(['/configuration/backends', { owner: 7, backends: { a: null } }])
   })
 
-  it('only the parts that changed are sent', async () => {
+  it('sends only the kinds of data that changed', async () => {
     await push().pushChange({ ...empty, backends: { a: null } })
     expect(seen).toEqual([['/configuration/backends', { backends: { a: null } }]])
   })
 
-  it('tells how often workers have started', async () => {
+  it('returns the generation of nginx, or 0 if the socket does not exist', async () => {
     expect(await push().generation()).toBe(7)
     expect(await createDataPush(join(dir, 'no.sock')).generation()).toBe(0)
   })
 
-  it('another answer is an error', async () => {
+  it('rejects with PushError if nginx responds 507', async () => {
     status = 507
     await expect(push().pushChange({ ...empty, backends: { a: '{}' } })).rejects.toThrow(PushError)
   })
 
-  it('with a listener, a rejected push is reported and blocks no other', async () => {
+  it('reports a rejected push to the listener, and continues with the next one', async () => {
     status = 507
     const failed = []
     const client = createDataPush({ path: join(dir, 'control.sock'), token: 'secret' }, (kind, error) =>
@@ -89,11 +89,11 @@ describe('the control socket', () => {
     ])
   })
 
-  it('a socket that does not answer is an error', async () => {
+  it('rejects if the socket does not exist', async () => {
     await expect(createDataPush(join(dir, 'no.sock')).status()).rejects.toThrow('does not answer')
   })
 
-  it('only a whole push counts as a repair, and a takeover or silence is no rejected push', async () => {
+  it('calls the listener after a successful full push, but not after an incremental push, a 409 or a failed connection', async () => {
     const accepted = []
     const clientOf = (name) => createDataPush({ path: join(dir, name), token: 'secret' }, (kind) => accepted.push(kind))
     await clientOf('control.sock').pushChange({ ...empty, backends: { a: '{}' } })
@@ -104,7 +104,7 @@ describe('the control socket', () => {
     expect(accepted).toEqual(['servers', 'routes', 'backends'])
   })
 
-  it('a drain is asked for in seconds', async () => {
+  it('sends a drain time of 1500 ms as 1.5 seconds', async () => {
     await push().drain(1500)
     expect(seen).toEqual([['/drain', { seconds: 1.5 }]])
   })

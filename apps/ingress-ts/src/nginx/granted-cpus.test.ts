@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest'
 import { allowedCpus, grantedCpus } from './granted-cpus.ts'
 
-describe('CPUs of a control group', () => {
+describe('grantedCpus', () => {
   it.each([
-    ['a quota is rounded up', '150000 100000\n', 2],
-    ['a small one is one', '20000 100000\n', 1],
-    ['no more than there are', '6400000 100000\n', 8],
-    ['without a quota nginx counts', 'max 100000\n', undefined],
-    ['without a quota in version 1 it counts, too', '-1 100000', undefined],
-    ['so it does without a control group', '', undefined],
+    ['rounds a quota of 1.5 CPUs up to 2', '150000 100000\n', 2],
+    ['rounds a quota of 0.2 CPUs up to 1', '20000 100000\n', 1],
+    ['caps a quota of 64 CPUs at the 8 present', '6400000 100000\n', 8],
+    ['returns undefined for cgroup v2 without a quota', 'max 100000\n', undefined],
+    ['returns undefined for cgroup v1 without a quota', '-1 100000', undefined],
+    ['returns undefined without a cgroup', '', undefined],
   ] as const)('%s', (_, text, cpus) => {
     expect(grantedCpus(text, 8)).toBe(cpus)
   })
 })
 
-it('counts the CPUs that a process may run on', () => {
+it('allowedCpus counts 5 CPUs in the list 0-3,7', () => {
   expect(allowedCpus('Cpus_allowed:\t8f\nCpus_allowed_list:\t0-3,7\n')).toBe(5)
 })

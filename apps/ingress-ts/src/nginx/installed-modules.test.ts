@@ -7,16 +7,16 @@ const none = { brotli: false, modsecurity: undefined, geoip2: undefined }
 const city = '/etc/ingress-controller/geoip/GeoLite2-City.mmdb'
 const asn = '/etc/ingress-controller/geoip/GeoLite2-ASN.mmdb'
 
-describe('optional modules', () => {
+describe('installedModules', () => {
   const rows: readonly (readonly [string, readonly string[], ReturnType<typeof installedModules>])[] = [
-    ['are none in an image without them', [], { brotli: false, modsecurity: undefined, geoip2: undefined }],
+    ['finds nothing if no module file exists', [], { brotli: false, modsecurity: undefined, geoip2: undefined }],
     [
-      'may be brotli',
+      'finds Brotli if its module exists',
       ['/m/ngx_http_brotli_filter_module.so'],
       { brotli: true, modsecurity: undefined, geoip2: undefined },
     ],
     [
-      'may be ModSecurity with the rules of Debian’s packages',
+      'finds ModSecurity with the rules of the Debian packages',
       ['/m/ngx_http_modsecurity_module.so', '/etc/nginx/modsecurity.conf', '/usr/share/modsecurity-crs/owasp-crs.load'],
       {
         brotli: false,
@@ -25,7 +25,7 @@ describe('optional modules', () => {
       },
     ],
     [
-      'prefer the rules of an ingress-nginx image',
+      'prefers the ModSecurity rules of the ingress-nginx image',
       ['/m/ngx_http_modsecurity_module.so', '/etc/nginx/modsecurity.conf', '/etc/nginx/modsecurity/modsecurity.conf'],
       {
         brotli: false,
@@ -34,13 +34,17 @@ describe('optional modules', () => {
       },
     ],
     [
-      'are none without rules',
+      'ignores the ModSecurity module without rules',
       ['/m/ngx_http_modsecurity_module.so'],
       { brotli: false, modsecurity: undefined, geoip2: undefined },
     ],
-    ['may be GeoIP2 with all databases', ['/m/ngx_http_geoip2_module.so', city, asn], { ...none, geoip2: [city, asn] }],
-    ['are none without one of the databases', ['/m/ngx_http_geoip2_module.so', city], none],
-    ['are none with databases and no module', [city, asn], none],
+    [
+      'finds GeoIP2 if the module and all databases exist',
+      ['/m/ngx_http_geoip2_module.so', city, asn],
+      { ...none, geoip2: [city, asn] },
+    ],
+    ['ignores GeoIP2 if a database is missing', ['/m/ngx_http_geoip2_module.so', city], none],
+    ['ignores GeoIP2 databases without the module', [city, asn], none],
   ]
   it.each(rows)('%s', (_, files, modules) => {
     expect(installedModules('/m', ['GeoLite2-City', 'GeoLite2-ASN'], (path) => files.includes(path))).toMatchObject(

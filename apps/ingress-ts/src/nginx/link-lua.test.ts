@@ -23,7 +23,7 @@ describe('the link to the Lua files', () => {
     for (const path of made.splice(0)) rmSync(path, { recursive: true })
   })
 
-  it('leads to them and has the same name for the same contents, wherever they lie', () => {
+  it('points to the files, and has the same name for the same content in another directory', () => {
     const [runDir, other] = [folder(), copy()]
     const first = linkLua(runDir, source)
     expect(readFileSync(join(first, 'kubewire.lua'), 'utf8')).toBe(readFileSync(join(source, 'kubewire.lua'), 'utf8'))
@@ -31,7 +31,7 @@ describe('the link to the Lua files', () => {
     expect(readdirSync(runDir)).toEqual([basename(first)])
   })
 
-  it('has another name when a file has changed, and the old one is gone', () => {
+  it('gets a new name when a file changes, and replaces the old link', () => {
     const [runDir, changed] = [folder(), copy()]
     const first = linkLua(runDir, source)
     writeFileSync(join(changed, 'kubewire/route.lua'), '-- another version')

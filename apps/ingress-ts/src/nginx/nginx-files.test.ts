@@ -6,7 +6,7 @@ import { StartError } from '../startup/start-checks.ts'
 import { createNginxFiles } from './nginx-files.ts'
 import { userIds } from './user-ids.ts'
 
-it('names the flag where the run directory cannot be made, and closes the control folder to others', async () => {
+it('names --run-directory in the error if it cannot be created, and creates control/ with mode 0700', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-files-'))
   try {
     writeFileSync(join(dir, 'file'), '')
@@ -28,7 +28,7 @@ function runDirectory() {
 
 const passwords = { name: 'passwd', content: 'a:b', isSecret: true }
 
-it('keeps keys, passwords and the token from other users, also in directories that were left open', async () => {
+it('restricts the modes of the configuration, passwords and token, also in existing world-writable directories', async () => {
   const dir = runDirectory()
   for (const name of ['control', 'files', 'temp', 'stream']) mkdirSync(join(dir, name), { mode: 0o777 })
   const files = await createNginxFiles(dir, 'nobody')
@@ -47,7 +47,7 @@ it('keeps keys, passwords and the token from other users, also in directories th
     expect(statOf(name)).toMatchObject({ uid: userInfo().uid, gid: worker.gid })
 })
 
-it('the next controller keeps the token, drops what was handed to a reload, and replaces a damaged token', async () => {
+it('a second controller reuses the token, removes leftover reload files, and replaces a corrupt token', async () => {
   const dir = runDirectory()
   const first = await createNginxFiles(dir, 'nobody')
   for (const file of [first.controlSocket, join(first.streamDir, 'a.sock')]) writeFileSync(file, '')
@@ -61,14 +61,14 @@ it('the next controller keeps the token, drops what was handed to a reload, and 
   }
 })
 
-it('removes the files that no configuration names', async () => {
+it('removeFilesExcept deletes the files that are not listed', async () => {
   const files = await createNginxFiles(runDirectory(), 'nobody')
   await files.writeFiles([passwords, { ...passwords, name: 'old' }])
   files.removeFilesExcept(new Set(['passwd']))
   expect(readdirSync(files.filesDir)).toEqual(['passwd'])
 })
 
-it("buffers bodies in the run directory if the wanted one is another user's", async () => {
+it('buffers bodies in the run directory if the preferred directory is unusable', async () => {
   const [dir, wanted] = [runDirectory(), join(runDirectory(), 'nginx/bodies')]
   expect((await createNginxFiles(dir, 'nobody', wanted)).tempDir).toBe(wanted)
   if (userInfo().uid === 0) chownSync(wanted, 1, 1)

@@ -1,4 +1,4 @@
-// The adapters for nginx's processes, on a shell script that has nginx's titles.
+// Tests the control of nginx processes against shell scripts that imitate nginx's process titles.
 
 import childProcess from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { createNginxProcess, nginxVersionOf } from './nginx-process.ts'
 import { createOldWorkerCheck } from './old-workers.ts'
 import { endOf, findRunningNginx, killGroup, workersOf } from './running-nginx.ts'
 
-// The adapters read /proc.
+// The code under test reads /proc.
 const it = test.runIf(process.platform === 'linux')
 const [current, old] = ['nginx: worker process', 'nginx: worker process is shutting down']
 
@@ -24,7 +24,7 @@ function create(script) {
   return { runDir, file, onExit, nginx: createNginxProcess({ binary, runDir, onExit }) }
 }
 
-/** A master that never finishes its sessions, with workers of these titles. */
+/** Starts a fake master that ignores SIGQUIT, with workers that have these process titles. */
 async function start(...titles) {
   const children = titles.map((title) => `(exec -a '${title}' sleep 300) &`).join('\n')
   const made = create(
@@ -40,7 +40,7 @@ async function start(...titles) {
   return { ...made, pid, workers: workersOf(pid).map((one) => one.pid) }
 }
 
-it('the test of a file gives the reason and the line, and one that was killed decides nothing', async () => {
+it('a failed nginx -t returns the message and line, and a killed one throws', async () => {
   const test = (script, { nginx, file } = create(script)) => nginx.test(file)
   expect(await test('[ "$1" = -t ]')).toBeUndefined()
   expect(await test('echo "nginx: [emerg] 12#12: unknown directive in $6:42" >&2; exit 1')).toEqual({
@@ -51,7 +51,7 @@ it('the test of a file gives the reason and the line, and one that was killed de
   for (const signal of ['KILL', 'TERM']) await expect(test(`kill -${signal} $$`)).rejects.toThrow(signal)
 })
 
-it('a master that crashes is reported, and its workers do not go on serving', async () => {
+it('reports a crashed master, and kills its workers', async () => {
   const { nginx, pid, workers, onExit } = await start(current)
   expect(nginx.hasOldWorkers()).toBe(false)
   process.kill(pid, 'SIGKILL')
@@ -59,7 +59,7 @@ it('a master that crashes is reported, and its workers do not go on serving', as
   expect([nginx.pid, onExit.mock.calls]).toEqual([undefined, [['SIGKILL']]])
 })
 
-it('a shutdown ends at its limit although sessions remain, and restarts nothing', async () => {
+it('quit kills nginx at the time limit, and does not report an unexpected exit', async () => {
   const { nginx, workers, onExit } = await start(old, current)
   expect(nginx.hasOldWorkers()).toBe(true)
   await nginx.quit(10)
@@ -71,14 +71,14 @@ it.each([
   [[old, current], false],
   [[old], true],
   [[], false],
-])('an nginx with the workers %j is found, and is quitting: %s', async (titles, isQuitting) => {
+])('findRunningNginx finds a master with the workers %j, with isQuitting=%s', async (titles, isQuitting) => {
   const { runDir, file, pid } = await start(...titles)
   writeFileSync(file, withConfigId('http {\n}\n', runDir).text)
-  // No worker confirms the file, so it may never have been loaded.
+  // No worker confirms the configuration ID, so the file may never have been loaded.
   expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting, config: undefined })
 })
 
-it('no other process is taken over', async () => {
+it('findRunningNginx ignores a PID file that is invalid or names another process', async () => {
   const [{ runDir }, other] = [create(''), await start(current)]
   for (const pid of ['', 'x', process.pid, other.pid]) {
     writeFileSync(join(runDir, 'nginx.pid'), String(pid))
@@ -86,7 +86,7 @@ it('no other process is taken over', async () => {
   }
 })
 
-it('old workers stay until the memory limit has no room for them, and then go with a log line and a metric', async () => {
+it('keeps old workers until they exceed the memory budget, then stops one with a log line and a metric', async () => {
   const { pid, workers } = await start(old, old, current)
   const [warn, oldWorkers] = [vi.fn(), vi.fn()]
   const { check } = createOldWorkerCheck({ log: { warn }, controllerMetrics: { oldWorkers } }, () => false)
@@ -108,7 +108,7 @@ it('old workers stay until the memory limit has no room for them, and then go wi
   ])
 })
 
-it('an old worker that watches its sessions is asked to end them, and gets SIGTERM only if it stays', async () => {
+it('orders an old worker that polls the controller to stop, and sends SIGTERM only if it is still running after 5 s', async () => {
   const { pid, workers } = await start(old, old, current)
   const reporting = { log: { warn: vi.fn() }, controllerMetrics: { oldWorkers: vi.fn() } }
   const { check, isStopping } = createOldWorkerCheck(reporting, () => true)
@@ -124,7 +124,7 @@ it('an old worker that watches its sessions is asked to end them, and gets SIGTE
   expect(kill.mock.calls).toEqual([[workers[0], 'SIGTERM']])
 })
 
-it('reloads and quits by the signals that let requests finish, and reports a crash after the next start', async () => {
+it('reloads with SIGHUP, quits with SIGQUIT, and reports a crash after the next start', async () => {
   const { nginx, file, onExit } = create(
     `exec >> "$4"\ntrap 'echo HUP' HUP\ntrap 'echo QUIT; exit' QUIT\necho up\nwhile [ -e "$4" ]; do sleep 0.02; done`,
   )
@@ -140,7 +140,7 @@ it('reloads and quits by the signals that let requests finish, and reports a cra
   await vi.waitFor(() => expect(onExit.mock.calls).toEqual([['SIGKILL']]), 60_000)
 })
 
-it('reloads and quits an nginx that was taken over and has just ended, without an error', async () => {
+it('reload and quit do not fail if an nginx that was taken over has just exited', async () => {
   const { nginx, pid, runDir } = await start(current)
   await nginx.quit(10)
   const takenOver = createNginxProcess({ runDir, onExit: vi.fn() }, pid)
@@ -150,7 +150,7 @@ it('reloads and quits an nginx that was taken over and has just ended, without a
   expect(takenOver.pid).toBeUndefined()
 })
 
-it('fails to reload and quit an nginx that it may not signal', async () => {
+it('reload and quit fail if sending the signal gives EPERM', async () => {
   const { nginx } = await start(current)
   const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
     throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' })
@@ -160,13 +160,13 @@ it('fails to reload and quit an nginx that it may not signal', async () => {
   await expect(nginx.quit(60_000)).rejects.toThrow('EPERM')
 })
 
-it("keeps the output of nginx's test, which quotes the configuration, from other users", async () => {
+it('writes the output of nginx -t, which quotes the configuration, with mode 0600', async () => {
   const { nginx, file } = create('')
   await nginx.test(file)
   expect(statSync(`${file}.log`).mode & 0o777).toBe(0o600)
 })
 
-it('does not restart an nginx that it has left to another controller', async () => {
+it('does not report the exit of an nginx after leave', async () => {
   const { nginx, pid, onExit } = await start()
   nginx.leave()
   killGroup(pid)
@@ -174,7 +174,7 @@ it('does not restart an nginx that it has left to another controller', async () 
   expect(onExit).not.toHaveBeenCalled()
 })
 
-it("runs nginx in the foreground with the controller's output, and its test with a time limit", async () => {
+it('runs nginx in the foreground with inherited output, and nginx -t with a timeout', async () => {
   const spawn = vi.spyOn(childProcess, 'spawn')
   syncBuiltinESMExports()
   onTestFinished(() => {
@@ -192,7 +192,7 @@ it("runs nginx in the foreground with the controller's output, and its test with
   ])
 })
 
-it('a missing binary has no version, and fails the test and the start', async () => {
+it('a missing binary has no version, and makes test and start reject', async () => {
   const { nginx, runDir, file } = create('')
   rmSync(join(runDir, 'nginx'))
   expect(await nginxVersionOf(join(runDir, 'nginx'))).toBeUndefined()
@@ -201,7 +201,7 @@ it('a missing binary has no version, and fails the test and the start', async ()
   expect(nginx.pid).toBeUndefined()
 })
 
-it('an nginx whose file is gone is found with an unknown configuration', async () => {
+it('findRunningNginx returns an unknown configuration if nginx.conf is missing', async () => {
   const { runDir, pid } = await start(current)
   expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting: false, config: undefined })
 })

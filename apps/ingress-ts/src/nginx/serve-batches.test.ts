@@ -18,13 +18,13 @@ async function start() {
   return { path, files, take, dropped, warn }
 }
 
-it("admits only its own user and the workers' group", async () => {
+it('creates the socket with mode 0660 and the group of the workers', async () => {
   const { path, files } = await start()
   const { mode, gid } = statSync(path)
   expect([mode & 0o777, gid]).toEqual([0o660, statSync(files).gid])
 })
 
-it('skips a damaged line, and takes a batch that is larger than one read', async () => {
+it('skips a malformed line, and receives a batch that is larger than one read', async () => {
   const { path, take, dropped, warn } = await start()
   const rows = ['€'.repeat(100_000)]
   await once(

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { restoreLinks } from './restore-links.ts'
 
-it('relays an output that cannot be opened through one private FIFO, and removes those without a reader', async () => {
+it('relays through one private FIFO if /dev/stdout cannot be opened, and removes FIFOs without a reader', async () => {
   const fresh = './standard-output.ts?again'
   const { linkStandardOutput } = await import(fresh)
   const runDir = fs.mkdtempSync(join(tmpdir(), 'kwtest-relay-'))
@@ -35,12 +35,12 @@ it('relays an output that cannot be opened through one private FIFO, and removes
   const relay = fs.statSync(linkStandardOutput(runDir))
   expect([relay.isFIFO(), relay.mode & 0o777]).toEqual([true, 0o600])
   expect([abandoned, used].map(fs.existsSync)).toEqual([false, true])
-  // The relay outlives this controller, as nginx may.
+  // The relay is detached, because nginx may outlive this controller.
   expect(spawn.mock.calls).toEqual([['cat', [], { stdio: [expect.any(Number), 'inherit', 'ignore'], detached: true }]])
   expect(unref).toHaveBeenCalledOnce()
 })
 
-it('links that cannot be restored do not keep nginx from restarting', () => {
+it('restoreLinks logs a warning instead of throwing if the links cannot be created', () => {
   const warn = vi.fn()
   restoreLinks('/dev/null/run', '/dev/null/lua', { warn })
   expect(warn).toHaveBeenCalledOnce()

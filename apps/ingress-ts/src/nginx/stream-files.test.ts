@@ -17,7 +17,7 @@ it('removes the table of a port at once, and that of a backend one change later'
   expect(after('b', 'tcp-1')).toEqual(['b', 'tcp-1'])
 })
 
-it('writes every table again after another controller had them, and removes stale sockets', () => {
+it('rewrites every table after forgetTables, and removes stale sockets', () => {
   const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const [files, tables] = [createStreamFiles(dir), new Map([['a', 'row\n']])]
@@ -30,11 +30,11 @@ it('writes every table again after another controller had them, and removes stal
   expect(['tables', 'control'].map((name) => readdirSync(join(files.runDir, name)))).toEqual([['a'], []])
 })
 
-it('lets the workers read a table that was created without that permission', () => {
+it('makes a table world-readable even if it was created with mode 0600', () => {
   const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const files = createStreamFiles(dir)
-  // As under umask 077, which a worker thread cannot set.
+  // Simulates umask 077, which a worker thread cannot set.
   writeFileSync(join(files.runDir, `tables/.${process.pid}`), '', { mode: 0o600 })
   files.writeTables(new Map([['a', 'row\n']]))
   expect(statSync(join(files.runDir, 'tables/a')).mode & 0o777).toBe(0o644)

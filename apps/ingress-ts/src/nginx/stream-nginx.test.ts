@@ -1,4 +1,4 @@
-// The nginx for streams, with a shell script as its master and this process as its worker.
+// Tests the TCP/UDP nginx handle. A shell script acts as nginx's master, and this process as its worker.
 
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -44,7 +44,7 @@ async function start() {
   return { nginx, files, world, busy, written }
 }
 
-it('starts once, reloads from then on, and keeps its files from other users', async () => {
+it('starts nginx on the first load, reloads it on the next, and writes its configuration with mode 0600', async () => {
   const { nginx, files } = await start()
   const { pid } = nginx
   await nginx.load(config(2))
@@ -53,15 +53,15 @@ it('starts once, reloads from then on, and keeps its files from other users', as
   for (const suffix of ['', '.candidate']) expect(statSync(files.configFile + suffix).mode & 0o777).toBe(0o600)
 })
 
-it('keeps the running configuration and its file if nginx rejects the next', async () => {
+it('keeps the running configuration and its file if nginx -t rejects the new one', async () => {
   const { nginx, written } = await start()
   await expect(nginx.load(config('invalid'))).rejects.toThrow('rejects')
   expect([nginx.loaded, written().text]).toEqual([config(1), config(1)])
 })
 
 it.each([
-  ['does not know what runs after an unconfirmed reload', 2, undefined],
-  ['knows that a reload with a busy port changed nothing', 22, config(1)],
+  ['treats the loaded configuration as unknown after an unconfirmed reload', 2, undefined],
+  ['treats the previous configuration as loaded after a reload fails on a busy port', 22, config(1)],
 ])('%s, and recovers', async (_name, port, loaded) => {
   const { nginx, world, busy } = await start()
   world.loads = false

@@ -1,4 +1,4 @@
-// The njs module, run by Node, on tables in a directory.
+// Runs the njs module in Node, against table files in a temporary directory.
 
 import { hash } from 'node:crypto'
 import fs from 'node:fs'
@@ -34,7 +34,7 @@ it.each([
   [5432, undefined, 0.1, '192.0.2.1:1'],
   [5433, undefined, 0.1, 'no-endpoints'],
 ])(
-  'sends a session on port %i for %s, with the draw %d, to %s',
+  'routes a session on port %i with SNI %s and random number %d to %s',
   (server_port, ssl_preread_server_name, draw, expected) => {
     const directory = fs.mkdtempSync(join(tmpdir(), 'kwtest-script-'))
     onTestFinished(() => fs.rmSync(directory, { recursive: true }))
@@ -65,7 +65,7 @@ it.each([
 it.each([
   ['A', ['192.0.2.1', '192.0.2.2']],
   ['AAAA', ['2001:db8::1']],
-])('answers a query for %s with the addresses in its name', (type, expected) => {
+])('answers a DNS query of type %s with the addresses encoded in its name', (type, expected) => {
   const name = `c0000201.c0000202.20010db8${'1'.padStart(24, '0')}.addresses.invalid`
   const session = {
     on: (_, read) => read(encode({ id: 7, questions: [{ name, type }] })),

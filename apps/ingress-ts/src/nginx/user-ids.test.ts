@@ -8,13 +8,13 @@ www-data:x:33:34:www-data:/var/www:/usr/sbin/nologin
 half:x::
 `
 
-describe('the numbers of a user in a password file', () => {
+describe('parsePasswd', () => {
   it.each<[string, { uid: number; gid: number } | undefined, string]>([
-    ['root', { uid: 0, gid: 0 }, 'zero is a number, too'],
-    ['www-data', { uid: 33, gid: 34 }, 'user and group may differ'],
-    ['www', undefined, 'a name is a whole name'],
-    ['half', undefined, 'a line without numbers says nothing'],
-    ['', undefined, 'nobody has no name'],
+    ['root', { uid: 0, gid: 0 }, 'ID 0 is valid'],
+    ['www-data', { uid: 33, gid: 34 }, 'the UID and GID may differ'],
+    ['www', undefined, 'a prefix of a name does not match'],
+    ['half', undefined, 'a line without IDs is ignored'],
+    ['', undefined, 'an empty name matches no line'],
   ])('%s: %o, %s', (user, ids) => {
     expect(parsePasswd(passwd, user)).toEqual(ids)
   })

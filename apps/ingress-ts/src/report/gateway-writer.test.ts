@@ -1,4 +1,4 @@
-// The statuses, Services and EndpointSlices of Gateways. In virtual time.
+// Tests the writes of Gateway API statuses, Services and EndpointSlices, with fake timers.
 
 import { errorOfStatus } from '@kubewire/informer'
 import { snapshotOf } from '@kubewire/kube-model'
@@ -36,7 +36,7 @@ function start() {
     pipeline: { acceptedState, view: { snapshot: () => snapshot }, options: { options } },
     controllerService: 'edge/controller',
   })
-  /** The bodies that are sent to such a path in the next second. */
+  /** Advances one second, and returns the bodies sent to paths that contain `part`. */
   const written = async (part) => {
     request.mockClear()
     await vi.advanceTimersByTimeAsync(1000)
@@ -54,15 +54,18 @@ it.each([
   [409, 2, [undefined, new Set(['HTTPRoute shop/route'])]],
   [500, 2, [undefined]],
   [404, 1, [undefined]],
-])('sends a status that is answered %i %i times, and plans anew only after a conflict', async (code, count, plans) => {
-  const { writer, written, refuseRoute, acceptedState } = start()
-  refuseRoute(code)
-  writer.onLeader(true)
-  expect(await written('route/status')).toHaveLength(count)
-  expect(acceptedState.mock.calls.flat().filter((routes) => !Array.isArray(routes))).toEqual(plans)
-})
+])(
+  'sends a status that gets HTTP %i %i times in total, and plans it again only after a 409',
+  async (code, count, plans) => {
+    const { writer, written, refuseRoute, acceptedState } = start()
+    refuseRoute(code)
+    writer.onLeader(true)
+    expect(await written('route/status')).toHaveLength(count)
+    expect(acceptedState.mock.calls.flat().filter((routes) => !Array.isArray(routes))).toEqual(plans)
+  },
+)
 
-it('does not repeat a status while the store lags behind', async () => {
+it('does not write a status again while the informer cache lags behind', async () => {
   const { writer, written } = start()
   writer.onLeader(true)
   expect(await written('/status')).toHaveLength(3)
@@ -73,7 +76,7 @@ it('does not repeat a status while the store lags behind', async () => {
 it.each([
   ['has lost the Lease', (writer) => writer.onLeader(false)],
   ['is closed', (writer) => writer.close()],
-])('stops retrying a status when it %s', async (_, stop) => {
+])('stops retrying a status when the writer %s', async (_, stop) => {
   const { writer, written, refuseRoute } = start()
   refuseRoute(500, 500, 500)
   writer.onLeader(true)
@@ -82,7 +85,7 @@ it.each([
   expect(await written('route/status')).toEqual([])
 })
 
-it("creates a Gateway's Service as the leader, and follows a rollout with its slice as any replica", async () => {
+it('creates the Service of a Gateway only as the leader, and updates its EndpointSlice on any replica', async () => {
   const { writer, put, written } = start()
   const accept = () => writer.onAccepted({ routes: [], haveGatewaysChanged: true })
   accept()

@@ -1,5 +1,5 @@
-// Common mistakes of operators, and what the controller reports. Each comment names the place where ingress-nginx 1.15 logs
-// the same, under internal/ingress/controller.
+// Tests what the controller reports for common mistakes of operators. The comments in the table name the file, under
+// internal/ingress/controller, where ingress-nginx 1.15 logs the same mistake.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
@@ -43,7 +43,7 @@ const routeTo = (name, port, protocol = 'HTTP') => [
   }),
 ]
 
-/** A controller on a healthy cluster with these objects added or replaced. */
+/** Starts a pipeline and a problem reporter on a healthy cluster, with these objects added or replaced. */
 function start(objects, options = {}) {
   const healthy = [ingressClass('nginx', flags['controller-class']), configMap('settings'), web()]
   const all = new Map([...healthy, ...objects].map((one) => [`${one.kind} ${one.metadata.name}`, one]))
@@ -260,7 +260,7 @@ it('logs each time that a Service is scaled to zero, but not a gap of under half
   expect([counts, events]).toEqual([[0, 0, 1, 1, 1, 2], []])
 })
 
-it('summarizes 300 backends that fail at once, and still names another kind of mistake', () => {
+it('summarizes the log lines of 300 Services without endpoints, and still logs a different mistake individually', () => {
   const names = Array.from({ length: 300 }, (_, at) => `app${at}`)
   const { lines } = start([...names.flatMap((name) => [web(name), site({ name, to: name })]), site({ port: 81 })])
   expect(lines).toHaveLength(22)

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { createOwnerWriter } from './owner-writer.ts'
 
-it('only the leader records the owners, and it tries again after a failure', async () => {
+it('writes the host ownership ConfigMap only as the leader, and retries after a failure', async () => {
   const object = { kind: 'ConfigMap', metadata: { namespace: 'edge', name: 'owners', resourceVersion: '7' } }
   const [request, warn] = [vi.fn().mockRejectedValueOnce(new Error('forbidden')), vi.fn()]
   const writer = createOwnerWriter(

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { trackPushFailures } from './push-failures.ts'
 
-it('rejected data is reported, and pushed again until nginx accepts it', () => {
+it('reports a rejected push in an Event and a metric, and retries every 5 s until nginx accepts it', () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [retry, tell, pushed] = [vi.fn(), vi.fn(), vi.fn()]

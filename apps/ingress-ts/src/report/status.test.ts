@@ -4,7 +4,7 @@ import type { Ingress } from '@kubewire/kube-model'
 import { describe, expect, it, vi } from 'vitest'
 import { createStatusWriter, type StatusParts } from './status.ts'
 
-/** Answers of the API by path; what is missing is not there, an Error is thrown. */
+/** API responses by path. A missing path gives 404, and an Error is thrown. */
 type Answers = { readonly [path: string]: object }
 
 const notFound = new WatchError({ code: 'INF_CONNECT', step: 'request', message: 'none', status: { code: 404 } })
@@ -15,7 +15,7 @@ const front: Ingress = {
   status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } },
 }
 
-/** What the leader's first round writes. */
+/** Returns the bodies that the leader writes in its first iteration and at shutdown. */
 async function written(answers: Answers, parts: Partial<StatusParts>): Promise<readonly unknown[]> {
   const bodies: unknown[] = []
   const cluster = {
@@ -51,24 +51,34 @@ describe('the status of Ingresses', () => {
   const pod = '/api/v1/namespaces/ingress/pods/controller-0'
   const balancer = { spec: { type: 'LoadBalancer' }, status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } } }
   const rows: readonly (readonly [string, Answers, Partial<StatusParts>, readonly unknown[]])[] = [
-    ['shows published addresses', {}, { published: '192.0.2.8' }, [[{ ip: '192.0.2.8' }]]],
-    ['shows those of a Service', { [service]: balancer }, { publishService: 'ingress/front' }, [[{ ip: '192.0.2.9' }]]],
+    ['gets the address of --publish-status-address', {}, { published: '192.0.2.8' }, [[{ ip: '192.0.2.8' }]]],
     [
-      'is emptied where the Service has none',
+      'gets the address of the --publish-service',
+      { [service]: balancer },
+      { publishService: 'ingress/front' },
+      [[{ ip: '192.0.2.9' }]],
+    ],
+    [
+      'is cleared if the published Service has no address',
       { [service]: { spec: { type: 'LoadBalancer' } } },
       { publishService: 'ingress/front' },
       [[]],
     ],
-    ['stays where the Service does not exist', {}, { publishService: 'ingress/front' }, []],
-    ['stays where the Service cannot be read', { [service]: down }, { publishService: 'ingress/front' }, []],
-    ['stays where the own Pod does not exist', {}, {}, []],
+    ['is unchanged if the published Service does not exist', {}, { publishService: 'ingress/front' }, []],
     [
-      'stays where nodes cannot be read',
+      'is unchanged if the published Service cannot be read',
+      { [service]: down },
+      { publishService: 'ingress/front' },
+      [],
+    ],
+    ['is unchanged if the controller Pod does not exist', {}, {}, []],
+    [
+      'is unchanged if Nodes cannot be read',
       { [pod]: { metadata: {}, spec: { nodeName: 'edge' } }, '/api/v1/nodes': down },
       {},
       [],
     ],
-    ['is not written where it says that already', {}, { published: '192.0.2.1' }, []],
+    ['is not written if it already has the address', {}, { published: '192.0.2.1' }, []],
   ]
   it.each(rows)('%s', async (_, answers, parts, addresses) => {
     expect(await written(answers, parts)).toEqual(
@@ -76,7 +86,7 @@ describe('the status of Ingresses', () => {
     )
   })
 
-  it('is replaced where it may not be patched', async () => {
+  it('is written with PUT if PATCH is forbidden', async () => {
     const path = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/front'
     const answers = { PATCH: forbidden, [path]: { ...front, spec: {} } }
     expect(await written(answers, { published: '192.0.2.8' })).toEqual([
@@ -104,11 +114,35 @@ it('writes a status once per interval, however often another controller overwrit
 })
 
 it.each([
-  ['the last replica', ['controller-0'], { clearsOnShutdown: true }, true, true],
-  ['a rollout', ['controller-0', 'next'], { clearsOnShutdown: true }, false, false],
-  ['--update-status-on-shutdown=false', ['controller-0'], {}, false, true],
-  ['two addresses', ['controller-0'], { clearsOnShutdown: true, published: '192.0.2.1,192.0.2.2' }, false, true],
-])('the status and the finalizers at a shutdown with %s', async (_, names, parts, isCleared, isReleased) => {
+  [
+    'clears the status and removes the finalizers as the last replica',
+    ['controller-0'],
+    { clearsOnShutdown: true },
+    true,
+    true,
+  ],
+  [
+    'keeps the status and the finalizers during a rollout',
+    ['controller-0', 'next'],
+    { clearsOnShutdown: true },
+    false,
+    false,
+  ],
+  [
+    'keeps the status but removes the finalizers with --update-status-on-shutdown=false',
+    ['controller-0'],
+    {},
+    false,
+    true,
+  ],
+  [
+    'keeps a status with two addresses but removes the finalizers',
+    ['controller-0'],
+    { clearsOnShutdown: true, published: '192.0.2.1,192.0.2.2' },
+    false,
+    true,
+  ],
+])('at shutdown, %s', async (_, names, parts, isCleared, isReleased) => {
   const items = names.map((name) => ({ metadata: { name, labels: { app: 'edge' } }, status: { phase: 'Running' } }))
   const answers = {
     '/api/v1/namespaces/ingress/pods': { items },
@@ -120,7 +154,7 @@ it.each([
   expect(onLastReplica).toHaveBeenCalledTimes(Number(isReleased))
 })
 
-it('keeps the status and the finalizers at a shutdown when it cannot tell whether it is the last replica', async () => {
+it('at shutdown, keeps the status and the finalizers if the replicas cannot be listed', async () => {
   const answers = {
     '/api/v1/namespaces/ingress/pods': down,
     '/api/v1/namespaces/ingress/pods/controller-0': { metadata: { name: 'controller-0', labels: { app: 'edge' } } },
@@ -130,7 +164,7 @@ it('keeps the status and the finalizers at a shutdown when it cannot tell whethe
   expect(onLastReplica).not.toHaveBeenCalled()
 })
 
-it('does not replace a status whose patch failed for another reason than the role', async () => {
+it('does not fall back to PUT if PATCH fails with an error other than 403', async () => {
   const answers = { PATCH: down, '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/front': front }
   expect(await written(answers, { published: '192.0.2.8' })).toEqual([])
 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createWriteQueue } from './write-queue.ts'
 
-it('writes for one namespace while those of another hang or fail', async () => {
+it('sends the write of one namespace while those of other namespaces hang or fail', async () => {
   const queue = createWriteQueue('a status', { warn: () => {} })
   const write = (namespace, name, send) => ({ object: { kind: 'Ingress', namespace, name }, content: '', send })
   const hanging = new Promise(() => {})

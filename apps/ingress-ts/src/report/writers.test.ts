@@ -1,4 +1,4 @@
-// Who writes to the API server, how often, and what happens when it refuses. In virtual time.
+// Tests the writers to the API server with fake timers: which replica writes, how often, and how errors are retried.
 
 import { errorOfStatus } from '@kubewire/informer'
 import { gateway, gatewayObject, ingress, pod } from '@kubewire/kube-model/testing'
@@ -26,7 +26,7 @@ describe('Events', () => {
     return { request, tell: (namespace, message) => writer.tell({ object: ingress(`${namespace}/a`, {}), message }) }
   }
 
-  it('are cut to size, and repeated only after ten minutes', async () => {
+  it('are truncated to 1,024 characters, and repeated only after ten minutes', async () => {
     const { request, tell } = start(() => refuse(403))
     for (const [ms, calls] of [
       [599_999, 1],
@@ -39,7 +39,7 @@ describe('Events', () => {
     expect(request.mock.lastCall[0].body.message).toHaveLength(1024)
   })
 
-  it('are dropped beyond 1,000 that wait in one namespace, and 2,000 are remembered', async () => {
+  it('are dropped beyond 1,000 queued in one namespace, and only the last 2,000 are deduplicated', async () => {
     const { request, tell } = start()
     for (const round of [1, 2]) {
       for (let at = 0; at < 1100; at++) tell('noisy', `${round} ${at}`)
@@ -50,7 +50,7 @@ describe('Events', () => {
     expect(await callsAfter(request, 0)).toBe(2003)
   })
 
-  it('are sent four at a time, one of each namespace', async () => {
+  it('are sent four at a time, at most one per namespace', async () => {
     const { request, tell } = start(never)
     for (const [at, namespace] of [...'aabcde'].entries()) tell(namespace, `${at}`)
     await callsAfter(request, 0)
@@ -70,16 +70,16 @@ describe('a write', () => {
     [500, 3],
     [404, 1],
     [409, 1],
-  ])('that is answered %i is sent %i times in a second', async (code, calls) => {
+  ])('that fails with HTTP %i is sent %i times in the first second', async (code, calls) => {
     const send = vi.fn(() => refuse(code))
     createWriteQueue('', log).replace([write(send)])
     expect(await callsAfter(send, 1000)).toBe(calls)
   })
 
   it.each([
-    ['keeps its back-off when it is planned again', (queue, same) => queue.replace([same]), 2],
-    ['outlives a plan for other objects', (queue) => queue.replace([], () => false), 2],
-    ['is dropped when it is no longer due', (queue) => queue.replace([]), 1],
+    ['keeps its back-off when it is queued again', (queue, same) => queue.replace([same]), 2],
+    ['is still retried after the writes of other objects are replaced', (queue) => queue.replace([], () => false), 2],
+    ['is dropped when it is no longer needed', (queue) => queue.replace([]), 1],
   ])('that failed %s', async (_, act, calls) => {
     const [queue, send] = [createWriteQueue('', log), vi.fn(() => refuse(500))]
     queue.replace([write(send)])
@@ -90,7 +90,7 @@ describe('a write', () => {
 
   const slowly = () => new Promise((done) => setTimeout(done, 100))
 
-  it('that is planned during the one before it follows', async () => {
+  it('that is queued while an earlier one for the object is in flight is sent afterwards', async () => {
     const [queue, send] = [createWriteQueue('', log), vi.fn(slowly)]
     queue.replace([write(send, 'old')])
     await callsAfter(send, 1)
@@ -98,7 +98,7 @@ describe('a write', () => {
     expect([await callsAfter(send, 1), await callsAfter(send, 1000)]).toEqual([1, 2])
   })
 
-  it('is awaited at the end if it is among the 32 in flight, and dropped if not', async () => {
+  it('is awaited by close if it is among the 32 in flight, and dropped otherwise', async () => {
     const [queue, send, closed] = [createWriteQueue('', log), vi.fn(slowly), vi.fn()]
     queue.replace(Array.from({ length: 40 }, (_, at) => write(send, '', `n${at}`)))
     await callsAfter(send, 1)
@@ -122,13 +122,13 @@ describe('a write', () => {
         query: { fieldManager: 'ingress-ts', force: 'true' },
       },
     ],
-  ])('to %s a %s is %j', (verb, kind, expected) => {
+  ])('to %s a %s sends the request %j', (verb, kind, expected) => {
     const object = { kind, metadata: { namespace: 'shop', name: 'a' } }
     expect(writeObject({ request: (sent) => sent }, { verb, object })).toMatchObject(expected)
   })
 })
 
-describe('the writer of statuses', () => {
+describe('the Ingress status writer', () => {
   function start() {
     const world = { lease: undefined, isCutOff: false, patch: vi.fn(), onLeader: vi.fn(), onLastReplica: vi.fn() }
     const request = async ({ method, path, body }) => {
@@ -159,7 +159,7 @@ describe('the writer of statuses', () => {
     expect(world.onLeader.mock.calls).toEqual([[true], [false]])
   })
 
-  it('stops before its Lease can expire, retries nothing, and clears nothing at its shutdown', async () => {
+  it('stops leading before its Lease expires if the API server fails, and then writes nothing, even at shutdown', async () => {
     const { world, writer } = start()
     world.patch.mockImplementation(() => refuse(500))
     await callsAfter(world.patch, 1)
@@ -171,7 +171,7 @@ describe('the writer of statuses', () => {
   })
 })
 
-it("only the leader sets a GatewayClass's finalizer, and does not set it again after it has released it", async () => {
+it('only the leader sets the finalizer of a GatewayClass, and does not set it again after release', async () => {
   const gatewayClass = gatewayObject('GatewayClass', 'kubewire', { controllerName: 'own' })
   Object.assign(gatewayClass.metadata, { resourceVersion: '7', finalizers: ['other'] })
   const snapshot = { gatewayClasses: [gatewayClass], gateways: [gateway('shop/edge')] }

@@ -16,7 +16,7 @@ function createDirectory() {
   return directory
 }
 
-/** A cluster without any stream. */
+/** The session rules of a cluster that has no TCP or UDP ports. */
 const empty = { settings: () => parseSettings({}).value, isListed: () => false }
 const session = { text: 'socket 9000\tTCP\t192.0.2.1\t\t' }
 
@@ -39,19 +39,19 @@ async function start(rules) {
   return { ...parts, path, ask }
 }
 
-it('answers a worker, and reports its stuck sessions', async () => {
+it('denies a session whose port is no longer served, and reports it as stuck', async () => {
   const { ask, report } = await start(() => empty)
   const reason = 'client 192.0.2.1 to port 9000: the ConfigMap no longer serves it'
   const answer = JSON.parse(await ask({ pid: 7, sessions: [session], stuck: [session] }))
   expect([answer.refusals, answer.stop, report.noteAnswer.mock.calls[0][0].stuck]).toEqual([[reason], true, [reason]])
 })
 
-it('refuses nothing before the first sync', async () => {
+it('sends an empty response before the first sync', async () => {
   const { ask } = await start(() => undefined)
   expect(await ask({ pid: 1, sessions: [session] })).toBe('')
 })
 
-it('answers the others beside a worker that is silent or sends nonsense', async () => {
+it('still responds to a worker while others are silent or send invalid requests', async () => {
   const { ask, path, log } = await start(() => empty)
   const silent = connect(path)
   onTestFinished(() => void silent.destroy())
@@ -59,7 +59,7 @@ it('answers the others beside a worker that is silent or sends nonsense', async 
   expect([JSON.parse(await ask({ pid: 1 })).refusals, log.error.mock.calls.length]).toEqual([[], 2])
 })
 
-it('finds a worker that has left its file behind, once', () => {
+it('takeCrashedWorkers returns an exited worker with a leftover file only once', () => {
   const directory = createDirectory()
   const ended = 2 ** 22 + 1
   for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
@@ -68,7 +68,7 @@ it('finds a worker that has left its file behind, once', () => {
   expect([isWatching(directory, process.pid), isWatching(directory, 1)]).toEqual([true, false])
 })
 
-it('finds that worker later if no descriptor is free', () => {
+it('takeCrashedWorkers finds a crashed worker on the next call after EMFILE', () => {
   const directory = createDirectory()
   writeFileSync(join(directory, '4194305'), '')
   vi.mocked(readdirSync).mockImplementationOnce(() => {

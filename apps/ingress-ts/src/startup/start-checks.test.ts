@@ -12,7 +12,10 @@ function flagsOf(...argv: readonly string[]): IngressFlags {
 
 const silent: Log = createLog({ format: 'json', write: () => {} })
 
-/** A cluster of GET answers by path; what is absent is 404, and an Error is a connection that fails. */
+/**
+ * Creates a fake cluster from GET responses by path. A missing path gives 404, and an Error simulates a failed
+ * connection.
+ */
 function clusterOf(answers: { readonly [path: string]: unknown }): Cluster {
   return {
     request: ({ path }: ClusterRequest) => {
@@ -28,18 +31,18 @@ function clusterOf(answers: { readonly [path: string]: unknown }): Cluster {
 
 const found = { '/version': {}, '/api/v1/namespaces/shop/services/tea': {}, '/api/v1/namespaces/shop': {} }
 
-describe('Ports at the start', () => {
+describe('checkPorts', () => {
   it.each([
-    { name: 'nothing is wrong while all are free', taken: [], argv: [], errors: [] },
+    { name: 'returns no error if all ports are free', taken: [], argv: [], errors: [] },
     {
-      name: 'a taken port names its flag',
+      name: 'names the flag of a port that is in use',
       taken: [8443],
       argv: ['--https-port=8443'],
       errors: ['port 8443 is already in use, check the flag --https-port'],
     },
-    { name: 'the passthrough port counts only with passthrough', taken: [442], argv: [], errors: [] },
+    { name: 'ignores the passthrough port without --enable-ssl-passthrough', taken: [442], argv: [], errors: [] },
     {
-      name: 'with passthrough it counts',
+      name: 'checks the passthrough port with --enable-ssl-passthrough',
       taken: [442],
       argv: ['--enable-ssl-passthrough'],
       errors: ['port 442 is already in use, check the flag --ssl-passthrough-proxy-port'],
@@ -50,7 +53,7 @@ describe('Ports at the start', () => {
     expect(await checkPorts(flagsOf(...argv), probe)).toEqual(errors)
   })
 
-  it('are really tried', async () => {
+  it('detects a port that a real socket is listening on', async () => {
     const { createServer } = await import('node:net')
     const server = createServer().listen(0)
     const address = server.address()
@@ -61,11 +64,19 @@ describe('Ports at the start', () => {
   })
 })
 
-describe('What must be known before the start', () => {
+describe('the startup requirements', () => {
   it.each([
-    { name: 'both names', env: { POD_NAME: 'a', POD_NAMESPACE: 'b' }, pod: { name: 'a', namespace: 'b' } },
-    { name: 'no name of the Pod', env: { POD_NAMESPACE: 'b' }, pod: undefined },
-    { name: 'an empty namespace', env: { POD_NAME: 'a', POD_NAMESPACE: '' }, pod: undefined },
+    {
+      name: 'ownPod returns the Pod if POD_NAME and POD_NAMESPACE are set',
+      env: { POD_NAME: 'a', POD_NAMESPACE: 'b' },
+      pod: { name: 'a', namespace: 'b' },
+    },
+    { name: 'ownPod returns undefined without POD_NAME', env: { POD_NAMESPACE: 'b' }, pod: undefined },
+    {
+      name: 'ownPod returns undefined if POD_NAMESPACE is empty',
+      env: { POD_NAME: 'a', POD_NAMESPACE: '' },
+      pod: undefined,
+    },
   ])('$name', ({ env, pod }) => {
     expect(ownPod(env)).toEqual(pod)
   })
@@ -74,33 +85,33 @@ describe('What must be known before the start', () => {
     ['1', '18+', 'expected Kubernetes 1.19 or newer, the API server is 1.18+'],
     ['1', '19', undefined],
     ['2', '0', undefined],
-  ])('the API server of version %s.%s', async (major, minor, error) => {
+  ])('checkCluster requires Kubernetes 1.19 or newer, given version %s.%s', async (major, minor, error) => {
     const outcome = checkCluster(clusterOf({ '/version': { major, minor } }), flagsOf(), silent)
     await (error === undefined ? expect(outcome).resolves.toBeUndefined() : expect(outcome).rejects.toThrow(error))
   })
 })
 
-describe('Objects that flags name', () => {
+describe('checkCluster', () => {
   it.each([
-    { name: 'a Service that exists', argv: ['--default-backend-service=shop/tea'], error: undefined },
+    { name: 'accepts a default backend that exists', argv: ['--default-backend-service=shop/tea'], error: undefined },
     {
-      name: 'a default backend that does not exist',
+      name: 'rejects a default backend that does not exist',
       argv: ['--default-backend-service=shop/milk'],
       error: 'Service shop/milk of --default-backend-service does not exist',
     },
     {
-      name: 'a published Service that does not exist',
+      name: 'rejects a published Service that does not exist',
       argv: ['--publish-service=shop/milk'],
       error: 'Service shop/milk of --publish-service does not exist',
     },
     {
-      name: 'a name without a namespace',
+      name: 'rejects a Service name without a namespace',
       argv: ['--publish-service=milk'],
       error: 'expected namespace/name in --publish-service, got milk',
     },
-    { name: 'a Namespace that exists', argv: ['--watch-namespace=shop'], error: undefined },
+    { name: 'accepts a watched namespace that exists', argv: ['--watch-namespace=shop'], error: undefined },
     {
-      name: 'a Namespace that does not exist',
+      name: 'rejects a watched namespace that does not exist',
       argv: ['--watch-namespace=lab'],
       error: 'Namespace lab of --watch-namespace does not exist',
     },
@@ -109,7 +120,7 @@ describe('Objects that flags name', () => {
     await (error === undefined ? expect(outcome).resolves.toBeUndefined() : expect(outcome).rejects.toThrow(error))
   })
 
-  it('are looked for after ten tries to reach the server at most, each wait half as long again', async () => {
+  it('tries an unreachable API server ten times, with delays that grow by a factor of 1.5', async () => {
     const waits: number[] = []
     const clock = { nowMs: () => 0, sleep: async (ms: number) => void waits.push(Math.round(ms)) }
     const cluster = clusterOf({ '/version': new Error('connection refused') })
@@ -120,9 +131,9 @@ describe('Objects that flags name', () => {
   })
 })
 
-describe('The zone of the controller', () => {
+describe('zoneOfPod', () => {
   const pod = { name: 'edge-0', namespace: 'edge' }
-  it('is that of the node of its Pod', async () => {
+  it('returns the zone label of the Node that runs the Pod', async () => {
     const cluster = clusterOf({
       '/api/v1/namespaces/edge/pods/edge-0': { spec: { nodeName: 'n1' } },
       '/api/v1/nodes/n1': { metadata: { labels: { 'topology.kubernetes.io/zone': 'west' } } },
@@ -130,7 +141,7 @@ describe('The zone of the controller', () => {
     expect(await zoneOfPod(cluster, pod, silent)).toBe('west')
   })
 
-  it('is unknown, with a warning, where the Pod cannot be read', async () => {
+  it('returns undefined and logs a warning if the Pod cannot be read', async () => {
     const warnings: string[] = []
     const log = { ...silent, warn: (message: string) => void warnings.push(message) }
     expect(await zoneOfPod(clusterOf({}), pod, log)).toBeUndefined()
@@ -138,7 +149,7 @@ describe('The zone of the controller', () => {
   })
 })
 
-it('does not start when the Service of a flag cannot be read, and does not call it missing', async () => {
+it('checkCluster reports a Service whose request times out as unreadable, not as missing', async () => {
   const cluster = clusterOf({ ...found, '/api/v1/namespaces/shop/services/tea': new Error('timeout') })
   await expect(checkCluster(cluster, flagsOf('--publish-service=shop/tea'), silent)).rejects.toThrow(
     'cannot be read: timeout',

@@ -8,12 +8,20 @@ import { createNginxFiles } from '../nginx/nginx-files.ts'
 import { startPipeline } from './start-pipeline.ts'
 
 it.each([
-  ['as usual', {}, {}],
-  ['with an untested nginx', { nginxVersion: '9.0.0' }, { warns: true }],
-  ['with a directory that workers cannot enter', { closedFolder: '/closed' }, { hasSessions: false }],
-  ['for one namespace', { argv: ['--watch-namespace=shop'] }, { hasOwners: false }],
-  ['with topology-aware routing', { argv: ['--enable-topology-aware-routing'] }, { readsPod: true }],
-])('starts %s', async (_, { argv = [], nginxVersion = '1.26.3', closedFolder }, expected) => {
+  ['enables session checks and host ownership by default', {}, {}],
+  ['warns about an untested nginx version', { nginxVersion: '9.0.0' }, { warns: true }],
+  [
+    'disables session checks if the workers cannot enter the run directory',
+    { closedFolder: '/closed' },
+    { hasSessions: false },
+  ],
+  ['disables host ownership with --watch-namespace', { argv: ['--watch-namespace=shop'] }, { hasOwners: false }],
+  [
+    'reads its Pod with --enable-topology-aware-routing',
+    { argv: ['--enable-topology-aware-routing'] },
+    { readsPod: true },
+  ],
+])('startPipeline %s', async (_, { argv = [], nginxVersion = '1.26.3', closedFolder }, expected) => {
   const runDir = mkdtempSync(join(tmpdir(), 'kwtest-'))
   onTestFinished(() => rmSync(runDir, { recursive: true }))
   const { values: flags } = parseFlags(ingressFlags, [`--run-directory=${runDir}`, ...argv], { dialect: 'pflag' })

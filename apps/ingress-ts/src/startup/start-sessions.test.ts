@@ -1,4 +1,4 @@
-// When the wiring speaks about sessions, with scripted workers.
+// Tests the Events, log lines and worker orders of `startSessions`, with mocked workers.
 
 import { createMetrics } from '@kubewire/daemon-kit'
 import { Subject } from 'rxjs'
@@ -37,11 +37,11 @@ it.each([
   expect((await start(worker)).tell).toHaveBeenCalledTimes(count)
 })
 
-it.each([[[]], [[8]]])('logs the crashed workers %j', async (crashed) => {
+it.each([[[]], [[8]]])('logs a warning only if workers have crashed: %j', async (crashed) => {
   expect((await start({ crashed, watches: true })).warn).toHaveBeenCalledTimes(crashed.length)
 })
 
-it('judges no session before the first sync, and closes shared connections only on request', async () => {
+it('provides no session rules before the first sync, and closes shared HTTP/2 connections only after endStuck', async () => {
   const { rules, reports$, ordersFor, endStuck } = await start()
   expect([rules(), ordersFor(7).endsShared]).toEqual([undefined, false])
   reports$.next({ kind: 'accepted' })

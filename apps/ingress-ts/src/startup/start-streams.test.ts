@@ -13,11 +13,21 @@ function createDirectory() {
 }
 
 it.each([
-  ['names this controller', async () => true, 'accepted', ['hosts']],
-  ['is down', () => Promise.reject(new Error('ECONNREFUSED')), 'accepted', ['hosts']],
-  ['is stuck', () => new Promise(() => {}), 'accepted', ['hosts']],
-  ['names another controller', async () => false, 'Warning', []],
-])('updates the streams, or not, while the first nginx %s', async (_, isOwner, expected, tables) => {
+  [
+    'writes the stream tables if the HTTP nginx reports this controller as its owner',
+    async () => true,
+    'accepted',
+    ['hosts'],
+  ],
+  [
+    'writes the stream tables if the HTTP nginx is down',
+    () => Promise.reject(new Error('ECONNREFUSED')),
+    'accepted',
+    ['hosts'],
+  ],
+  ['writes the stream tables if the HTTP nginx does not respond', () => new Promise(() => {}), 'accepted', ['hosts']],
+  ['writes no stream tables if the HTTP nginx reports another owner', async () => false, 'Warning', []],
+])('startStreams %s', async (_, isOwner, expected, tables) => {
   const runDir = createDirectory()
   const sleep = vi
     .spyOn(timersPromises, 'setTimeout')
@@ -27,7 +37,7 @@ it.each([
     sleep.mockRestore()
     syncBuiltinESMExports()
   })
-  // Tables without a port start no nginx.
+  // With tables but no stream port, nginx is not started.
   const wanted = { hasStreams: false, hasPassthrough: true, tables: new Map([['hosts', '']]), model: { stream: [] } }
   const outcome = await new Promise((resolve) => {
     const events = { tell: ({ type }) => resolve(type) }
@@ -59,9 +69,12 @@ it.each([
   [true, undefined, true],
   [false, undefined, false],
   [true, '/closed', false],
-])('with njs installed: %s, and the closed folder %s, uses the script: %s', (isInstalled, closedFolder, expected) => {
-  const runDir = createDirectory()
-  if (isInstalled) writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
-  const { script } = streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder })
-  expect(script !== undefined).toBe(expected)
-})
+])(
+  'with njs installed=%s and inaccessible directory %s, uses the script: %s',
+  (isInstalled, closedFolder, expected) => {
+    const runDir = createDirectory()
+    if (isInstalled) writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
+    const { script } = streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder })
+    expect(script !== undefined).toBe(expected)
+  },
+)

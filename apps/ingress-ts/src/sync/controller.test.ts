@@ -1,4 +1,4 @@
-// A real pipeline and a scripted nginx, in virtual time.
+// Tests the sync controller with a real pipeline, a mocked nginx and fake timers.
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { snapshotOf } from '@kubewire/kube-model'
@@ -44,7 +44,7 @@ function create(found) {
   return { ...parts, controller, slices, sync }
 }
 
-it('tests a configuration only when the streams have given up its ports and its files are written', async () => {
+it('runs nginx -t only after the TCP/UDP nginx has released the ports and the files are written', async () => {
   const { streams, files, nginx, sync } = create()
   const free = vi.fn()
   streams.freePortsFor.mockReturnValue(new Promise((resolve) => free.mockImplementation(resolve)))
@@ -58,7 +58,7 @@ it('tests a configuration only when the streams have given up its ports and its 
   expect(files.writeFiles).toHaveBeenCalledOnce()
 })
 
-it('repeats a failed push of everything or of a change within its sync', async () => {
+it('retries a failed full or incremental push within the same sync', async () => {
   const earlier = create()
   await earlier.sync()
   const [config] = earlier.files.writeCandidate.mock.lastCall

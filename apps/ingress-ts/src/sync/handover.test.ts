@@ -12,7 +12,10 @@ import { createHandover, retryPush } from './handover.ts'
 
 const text = 'events {\n}\nhttp {\n    access_log off;\n}\n'
 
-/** A running nginx whose workers answer with `state.id`, and whose generation grows as after a worker's crash. */
+/**
+ * Begins a reload of a fake nginx whose workers respond with `state.id`. Its generation keeps growing, as it does when
+ * workers crash.
+ */
 async function reloading(routes) {
   const runDir = mkdtempSync(join(tmpdir(), 'kw-'))
   const files = await createNginxFiles(runDir, userInfo().username)
@@ -38,7 +41,7 @@ async function reloading(routes) {
   return { files, state, nginx, handover, done, load }
 }
 
-it('a reload is done only when a worker of its own configuration answers', async () => {
+it('a reload completes only when a worker responds with the new configuration ID', async () => {
   const { files, state, load } = await reloading({ a: '1' })
   expect([state.isDone, existsSync(files.routesFile)]).toEqual([false, true])
   await load()
@@ -48,7 +51,7 @@ it('a reload is done only when a worker of its own configuration answers', async
   ])
 })
 
-it('the new workers get the routes and keep the files that were pushed meanwhile', async () => {
+it('amendReload appends to the routes file, and keeps the files added during the reload', async () => {
   const { files, handover, load } = await reloading({ a: '1' })
   const passwords = { name: 'passwd-1', content: 'a:b', isSecret: true }
   await files.writeFiles([passwords])
@@ -64,7 +67,7 @@ it('a reload fails if the master exits', async () => {
   await expect(done).rejects.toThrow('nginx exited')
 })
 
-/** An nginx that loads what it is given, and a log of what happens to it. Sleeps take no time. */
+/** Starts a fake nginx that loads any configuration, and records the calls made to it. Sleeps return immediately. */
 async function obedient() {
   const runDir = mkdtempSync(join(tmpdir(), 'kw-'))
   const files = await createNginxFiles(runDir, userInfo().username)
@@ -114,7 +117,7 @@ async function obedient() {
   return { world, parts, apply, handover }
 }
 
-it('a controller that was followed reloads nothing, until it takes over again', async () => {
+it('rejects a reload after another controller has taken over, unless the reload takes nginx back', async () => {
   const { world, parts, apply, handover } = await obedient()
   world.isOwner = false
   await expect(apply()).rejects.toMatchObject({ status: takenOver })
@@ -128,7 +131,7 @@ it('a controller that was followed reloads nothing, until it takes over again', 
   expect([parts.files.seedFile, parts.files.routesFile].filter(existsSync)).toEqual([])
 })
 
-it('clients are asked to reconnect before a reload, which also happens if that fails', async () => {
+it('drains connections before a reload unless --reload-drain is 0, and reloads even if the drain fails', async () => {
   const { world, parts, apply } = await obedient()
   world.status = 'Active connections: 12'
   expect(await apply()).toEqual(['drain 1200', 'sleep 200', 'load 600:'])
@@ -139,7 +142,7 @@ it('clients are asked to reconnect before a reload, which also happens if that f
   expect(await apply()).toEqual(['load 600:'])
 })
 
-it('a reload during a drain drains again, although no client is connected at that moment', async () => {
+it('drains again for a reload during a drain, even if no client is connected', async () => {
   const { world, apply } = await obedient()
   const now = vi.spyOn(systemClock, 'nowMs').mockReturnValue(0)
   onTestFinished(() => now.mockRestore())
@@ -151,7 +154,7 @@ it('a reload during a drain drains again, although no client is connected at tha
   expect(await apply()).toEqual(['load 600:'])
 })
 
-it('a password file outlives its configuration by one reload', async () => {
+it('keeps a password file for one reload after it is last used', async () => {
   const { parts, apply } = await obedient()
   const present = []
   for (const files of [[{ name: 'passwd-1', content: 'a:b', isSecret: true }], [], []]) {
@@ -162,11 +165,11 @@ it('a password file outlives its configuration by one reload', async () => {
 })
 
 it.each([
-  ['once', [500], 1, ['sleep 1000', 'done']],
-  ['always', [500, 500, 500], 1, ['sleep 1000', 'sleep 1300', 'failed']],
-  ['because of another controller', [takenOver], 1, ['failed']],
-  ['because nginx has exited', [500], undefined, ['failed']],
-])('a push that fails %s', async (_, statuses, pid, calls) => {
+  ['succeeds on the retry after one failure', [500], 1, ['sleep 1000', 'done']],
+  ['gives up after two retries', [500, 500, 500], 1, ['sleep 1000', 'sleep 1300', 'failed']],
+  ['does not retry after another controller has taken over', [takenOver], 1, ['failed']],
+  ['does not retry after nginx has exited', [500], undefined, ['failed']],
+])('retryPush %s', async (_, statuses, pid, calls) => {
   const { world, parts } = await obedient()
   const attempt = vi.fn()
   for (const status of statuses) attempt.mockRejectedValueOnce(new PushError('no', status))

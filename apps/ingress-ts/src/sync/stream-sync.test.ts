@@ -33,14 +33,14 @@ function start() {
   return { world, nginx, sync, want }
 }
 
-it('starts no nginx without streams, and is not ready before it knows', async () => {
+it('does not start nginx without streams, and is unhealthy until the first sync', async () => {
   const { world, sync, want } = start()
   expect(await sync.whyNotServing()).toBeDefined()
   await want('none')
   expect([world.calls, await sync.whyNotServing(), sync.isSettled()]).toEqual([[], undefined, true])
 })
 
-it('writes endpoints at once while a reload waits for the rate limit, and accepts only what is loaded', async () => {
+it('writes tables at once while a reload waits for the rate limit, and reports only loaded configurations as accepted', async () => {
   const { world, want } = start()
   await want('a', '1')
   await want('b', '2')
@@ -75,7 +75,7 @@ it('stays healthy while a first stream cannot start, but not when nginx stops an
   expect(await sync.whyNotServing()).toMatch(/does not answer/)
 })
 
-it('keeps an nginx whose streams come back before its last session has ended', async () => {
+it('keeps nginx running if a stream is added again before its last session has ended', async () => {
   const { world, nginx, want } = start()
   await want('a')
   world.hasOldWorkers = true
@@ -86,7 +86,7 @@ it('keeps an nginx whose streams come back before its last session has ended', a
   }
 })
 
-it('leaves nginx and its tables to a controller that has taken over', async () => {
+it('neither writes tables nor restarts nginx after another controller has taken over', async () => {
   const { world, nginx, sync, want } = start()
   await want('a', '1')
   world.isOwner = false
@@ -97,7 +97,7 @@ it('leaves nginx and its tables to a controller that has taken over', async () =
   expect(world.calls).toEqual(['write 1', 'load a'])
 })
 
-it('lets the other nginx wait only for a port that it still holds', async () => {
+it('freePortsFor waits only for a port on which the TCP/UDP nginx still listens', async () => {
   const { sync, want } = start()
   await want('listen 9000;\nlisten 80 udp reuseport;')
   await want('b')
@@ -127,7 +127,7 @@ it('is unhealthy after each crash, until nginx runs again', async () => {
 it.each([
   [true, undefined],
   [false, 7],
-])('stops an nginx without streams or sessions if it owns it: %s', async (isOwner, pid) => {
+])('stops an nginx without streams or sessions only as its owner (isOwner=%s)', async (isOwner, pid) => {
   const { world, nginx, want } = start()
   const forget = vi.spyOn(nginx.files, 'forgetTables')
   await want('a')
@@ -139,7 +139,7 @@ it.each([
   expect([nginx.pid, forget.mock.calls.length > 0]).toEqual([pid, !isOwner])
 })
 
-it('drops a reload that waits at the shutdown', async () => {
+it('drops a pending reload at shutdown', async () => {
   const { nginx, sync, want } = start()
   await want('a')
   await want('b')

@@ -2,7 +2,7 @@ import { createMetrics } from '@kubewire/daemon-kit'
 import { expect, it } from 'vitest'
 import { createSpanQueue } from './span-queue.ts'
 
-it('keeps no spans before the first sync, and counts them with those that nginx has dropped', async () => {
+it('drops spans before the first sync, and counts them together with those that nginx dropped', async () => {
   const metrics = createMetrics()
   const queue = createSpanQueue({ metrics, labels: {} }, () => undefined)
   queue.take([{}, {}])
