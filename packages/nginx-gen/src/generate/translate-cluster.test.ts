@@ -50,12 +50,16 @@ describeRequests(
   'path types',
   treeOf(front('a', 0, ['t.example /foo Prefix tea', 't.example /bar Exact milk', 't.example /foo Exact sugar'])),
   [
-    ['t.example/foo', 'backend shop-sugar-80', 'an Exact path beats the Prefix of the same text'],
-    ['t.example/foo/x', 'backend shop-tea-80', 'a Prefix path takes what is below it'],
-    ['t.example/foobar', 'backend upstream-default-backend', 'a Prefix path ends at an element'],
-    ['t.example/bar', 'backend shop-milk-80', 'an Exact path takes itself'],
-    ['t.example/bar/', 'backend upstream-default-backend', 'an Exact path takes nothing else'],
-    ['other.example/foo', 'backend upstream-default-backend', 'another host is nobody’s'],
+    ['t.example/foo', 'backend shop-sugar-80', 'prefers the Exact path /foo to the Prefix path /foo'],
+    ['t.example/foo/x', 'backend shop-tea-80', 'matches /foo/x to the Prefix path /foo'],
+    ['t.example/foobar', 'backend upstream-default-backend', 'does not match /foobar to the Prefix path /foo'],
+    ['t.example/bar', 'backend shop-milk-80', 'matches /bar to the Exact path /bar'],
+    ['t.example/bar/', 'backend upstream-default-backend', 'does not match /bar/ to the Exact path /bar'],
+    [
+      'other.example/foo',
+      'backend upstream-default-backend',
+      'sends a request for an unknown host to the default backend',
+    ],
   ],
 )
 
@@ -66,9 +70,9 @@ describeRequests(
     front('b', 1, ['t.example /api ImplementationSpecific milk'], { 'rewrite-target': '/x' }),
   ),
   [
-    ['t.example/foobar', 'backend shop-tea-80', 'opens the end of every Prefix path of the host'],
-    ['t.example/FOO', 'backend shop-tea-80', 'makes letters of both cases equal'],
-    ['t.example/api/1', 'backend shop-milk-80 /x', 'rewrites its own paths'],
+    ['t.example/foobar', 'backend shop-tea-80', 'makes /foobar match the Prefix path /foo of another Ingress'],
+    ['t.example/FOO', 'backend shop-tea-80', 'makes /FOO match the path /foo of another Ingress'],
+    ['t.example/api/1', 'backend shop-milk-80 /x', 'rewrites its own path /api/1 to /x'],
   ],
 )
 
@@ -76,10 +80,10 @@ describeRequests(
   'hosts',
   treeOf(front('a', 0, ['*.t.example / Prefix tea', 'a.t.example / Prefix milk', '* /any Prefix sugar'])),
   [
-    ['a.t.example/', 'backend shop-milk-80', 'an exact host beats a wildcard'],
-    ['b.t.example/', 'backend shop-tea-80', 'a wildcard stands for one label'],
-    ['c.b.t.example/', 'backend upstream-default-backend', 'a wildcard is not two labels'],
-    ['x.example/any', 'backend shop-sugar-80', 'a rule without host is for every host that has no rule'],
+    ['a.t.example/', 'backend shop-milk-80', 'prefers the exact host a.t.example to *.t.example'],
+    ['b.t.example/', 'backend shop-tea-80', 'matches b.t.example to *.t.example'],
+    ['c.b.t.example/', 'backend upstream-default-backend', 'does not match c.b.t.example to *.t.example'],
+    ['x.example/any', 'backend shop-sugar-80', 'applies a rule without a host to a host that has no rule'],
   ],
 )
 

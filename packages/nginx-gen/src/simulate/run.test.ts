@@ -61,9 +61,9 @@ describeRequests(
   http(`server { listen 80; location / { set $proxy_upstream_name $arg_u; set $ssl_redirect tls; set $redirect_code 308;
     set $pass_access_scheme $scheme; rewrite_by_lua_block { kubewire.rewrite() } proxy_pass http://upstream_balancer; } }`),
   [
-    ['secure.test/a/?u=full', '308 https://secure.test/a/?u=full', 'a host with a certificate is redirected'],
-    ['plain.test/?u=full', 'backend full', 'a backend with endpoints serves'],
-    ['plain.test/?u=empty', '503', 'a backend without endpoints answers 503'],
+    ['secure.test/a/?u=full', '308 https://secure.test/a/?u=full', 'redirects a host with a certificate to HTTPS'],
+    ['plain.test/?u=full', 'backend full', 'proxies to a backend that has endpoints'],
+    ['plain.test/?u=empty', '503', 'answers 503 for a backend without endpoints'],
   ],
   {
     lua: kubewireLua({

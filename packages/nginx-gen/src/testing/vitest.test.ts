@@ -31,8 +31,8 @@ const front = ingressOf(
 describe('toServe', () => {
   it.each([
     ['shop.example.org/tea/cups', 'backend shop/tea', 'a backend by its Service'],
-    ['shop.example.org/tea/cups', 'backend shop/tea /cups', 'and the path that it sees'],
-    ['shop.example.org/tea/cups', 'backend shop-tea-80', 'or by its upstream'],
+    ['shop.example.org/tea/cups', 'backend shop/tea /cups', 'a backend with the path that it receives'],
+    ['shop.example.org/tea/cups', 'backend shop-tea-80', 'a backend by its upstream name'],
     ['secure.example.org/tea/', '308 https://secure.example.org/tea', 'a redirect with its target'],
   ])('%s → %s: %s', (request, answer) => {
     expect(front).toServe(request, answer)

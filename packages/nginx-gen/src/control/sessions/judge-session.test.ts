@@ -583,18 +583,24 @@ describe('an open TCP or UDP session', () => {
   ])
   const tlsRoute = (backendRefs) => route('web', backendRefs, 'TLSRoute', { hostnames: ['web.example.org'] })
   it.each([
-    ['Ingress', 'passes it through', [site('web', { 'ssl-passthrough': 'true' })], undefined],
-    ['Ingress', 'terminates TLS now', [site('web')], 'gone'],
+    ['Ingress', 'still passes TLS through, and continues', [site('web', { 'ssl-passthrough': 'true' })], undefined],
+    ['Ingress', 'now terminates TLS, and ends', [site('web')], 'gone'],
     [
       'Ingress',
-      'has been replaced by one with another Service',
+      'has been replaced by one with another Service, and ends',
       [site('other', { 'ssl-passthrough': 'true' }, onWeb('/', { to: 'next' }))],
       'gone',
     ],
-    ['Ingress', 'has become a TLSRoute', [tlsEdge, tlsRoute(split)], undefined],
-    ['TLSRoute', 'has a backend left', [tlsEdge, tlsRoute(split)], undefined],
-    ['TLSRoute', 'has lost its only grant', [tlsEdge, tlsRoute(split.slice(1))], 'grant', inBank],
-    ['TLSRoute', 'has lost it under a worker of 0.3.0', [tlsEdge, tlsRoute(split.slice(1))], 'gone', { services: [] }],
+    ['Ingress', 'has become a TLSRoute, and continues', [tlsEdge, tlsRoute(split)], undefined],
+    ['TLSRoute', 'still has a usable backend, and continues', [tlsEdge, tlsRoute(split)], undefined],
+    ['TLSRoute', 'has lost its only ReferenceGrant, and ends', [tlsEdge, tlsRoute(split.slice(1))], 'grant', inBank],
+    [
+      'TLSRoute',
+      'has lost its only ReferenceGrant, and ends even if a 0.3.0 worker recorded no Service',
+      [tlsEdge, tlsRoute(split.slice(1))],
+      'gone',
+      { services: [] },
+    ],
   ])('on the HTTPS port, is re-authorized when its %s %s', (kind, _, objects, cause, more?) => {
     const session = { ...stream, port: 443, host: 'web.example.org', owner: ref(kind, 'web'), ...more }
     expect(checkSession(session, rulesOf(objects))?.cause).toBe(cause)

@@ -140,7 +140,7 @@ describe('a change during a pending reload', () => {
 })
 
 describe('a controller that finds nginx running', () => {
-  it.each(['data', 'static'])('takes it over without a reload, with routes as %s', async (routes) => {
+  it.each(['data', 'static'])('takes it over without a reload, with --routes=%s', async (routes) => {
     const world = await new Simulation([...tea, site('a')], {}, routes).settled()
     await world.suffer('controller')
     expect(await costOf(world, () => world)).toEqual(['take over', 'push all'])

@@ -22,9 +22,17 @@ function withCanary() {
 }
 
 describeRequests('a canary without Lua', withCanary().tree, [
-  ['tea.example/', 'backend shop-tea-80', 'an ordinary request goes to the main backend'],
-  [{ host: 'tea.example', headers: { 'x-canary': 'always' } }, 'backend shop-next-80', 'always goes to the canary'],
-  [{ host: 'tea.example', headers: { 'x-canary': 'never' } }, 'backend shop-tea-80', 'never stays'],
+  ['tea.example/', 'backend shop-tea-80', 'sends a request without X-Canary to the main backend'],
+  [
+    { host: 'tea.example', headers: { 'x-canary': 'always' } },
+    'backend shop-next-80',
+    'sends X-Canary: always to the canary',
+  ],
+  [
+    { host: 'tea.example', headers: { 'x-canary': 'never' } },
+    'backend shop-tea-80',
+    'sends X-Canary: never to the main backend',
+  ],
 ])
 
 describe('a configuration without Lua', () => {
@@ -63,7 +71,7 @@ describe('a configuration without Lua', () => {
 describeRequests(
   'rewrite-target without Lua',
   shop({ options, annotations: { 'rewrite-target': '/new', 'force-ssl-redirect': 'true' } }).tree,
-  [['tea.example/', '308', 'the redirect to HTTPS comes first']],
+  [['tea.example/', '308', 'redirects to HTTPS before it rewrites the path']],
 )
 
 it('without Lua, the server of a www redirect has the certificate for its host', () => {

@@ -70,10 +70,13 @@ describe('TCP services in the running controller', () => {
     })
   })
 
-  it.each(['shop/gone:80', 'shop/tea:81'])('the port of %s stays, and is reported', (value) => {
-    expect(exposed(value)).toMatchObject({
-      value: { stream: [{ port: 9000, endpoints: [] }] },
-      problems: [{ code: 'NGX_STREAM' }],
-    })
-  })
+  it.each(['shop/gone:80', 'shop/tea:81'])(
+    'keep the port open without endpoints, and report a problem, if the target %s does not exist',
+    (value) => {
+      expect(exposed(value)).toMatchObject({
+        value: { stream: [{ port: 9000, endpoints: [] }] },
+        problems: [{ code: 'NGX_STREAM' }],
+      })
+    },
+  )
 })

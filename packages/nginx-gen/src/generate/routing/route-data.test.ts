@@ -36,13 +36,16 @@ it('Ingresses with different source ranges, CORS origins, auth URLs and timeouts
   expect(textOf(application(2), application(3))).toBe(textOf(application(1)))
 })
 
-it.each(['route_limit', 'route_auth_cache', 'route_auth_url'])('but each has its own $%s', (name) => {
-  const lookup = lookupIn(renderRouted(modelOf(application(1), application(2))).table)
-  const values = [1, 2]
-    .map((at) => lookup(`app${at}.example.org`).routes[0].set)
-    .map((set) => set[set.indexOf(name) + 1])
-  expect(new Set(values).size).toBe(2)
-})
+it.each(['route_limit', 'route_auth_cache', 'route_auth_url'])(
+  'two Ingresses that share a settings class each get their own $%s in the routing table',
+  (name) => {
+    const lookup = lookupIn(renderRouted(modelOf(application(1), application(2))).table)
+    const values = [1, 2]
+      .map((at) => lookup(`app${at}.example.org`).routes[0].set)
+      .map((set) => set[set.indexOf(name) + 1])
+    expect(new Set(values).size).toBe(2)
+  },
+)
 
 it.each([
   ['satisfy: any', { ...office, satisfy: 'any' }, {}, 'allow 10.1.0.0/16'],

@@ -42,9 +42,12 @@ describe.each([
 ])('%s', (_, data, servers) => {
   const beside = (...objects) => served([settings(data), ...objects])
 
-  it.each([[[host]], [['*.example.org']], [[]]])('a solver takes only its path from a route for %j', (hostnames) => {
-    expect(beside(solver(), route(...hostnames))).toEqual({ ...shared, servers })
-  })
+  it.each([[[host]], [['*.example.org']], [[]]])(
+    'an ACME solver Ingress takes only its challenge path from a route with the hostnames %j',
+    (hostnames) => {
+      expect(beside(solver(), route(...hostnames))).toEqual({ ...shared, servers })
+    },
+  )
 
   it('an Ingress with a path other than a challenge takes the whole host from a route', () => {
     expect(beside(solver(), site('page', {}, { host, path: '/page' }), route(host))).toMatchObject(kept)

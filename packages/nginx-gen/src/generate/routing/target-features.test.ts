@@ -100,7 +100,7 @@ describe.each([
   })
 })
 
-it.each(['settings', 'policy'])('a deny list in the %s applies to challenges', (place) => {
+it.each(['settings', 'policy'])('a deny list in the %s also denies an ACME challenge with 403', (place) => {
   const world = { [place]: { 'denylist-source-range': '0.0.0.0/0' }, rule: { matches: [exact(token)] } }
   expect(serve({ ...world, request: { path: token } }).answer).toBe(403)
 })

@@ -57,7 +57,10 @@ describe('parsing invalid nginx text', () => {
   })
 })
 
-it.each(['\f', '\v', '\u00a0', '\u2028'])('%j is no space to nginx, but a part of a word', (character) => {
-  const { value, problems } = parseConfig(`a${character}b ${character};`)
-  expect([value, problems]).toMatchObject([[{ kind: 'directive', name: `a${character}b` }], []])
-})
+it.each(['\f', '\v', '\u00a0', '\u2028'])(
+  'treats %j as part of a token, not as whitespace, as nginx does',
+  (character) => {
+    const { value, problems } = parseConfig(`a${character}b ${character};`)
+    expect([value, problems]).toMatchObject([[{ kind: 'directive', name: `a${character}b` }], []])
+  },
+)

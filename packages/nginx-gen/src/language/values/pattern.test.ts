@@ -15,10 +15,13 @@ it.each([
   expect([yes, no].map((text) => compilePattern(pattern, false)?.test(text))).toEqual([true, false])
 })
 
-it.each(['a++a', '(?>a+)a', 'a(?i)b', '\\p{L}', 'a\\Kb'])('%s is valid and is not simulated', (pattern) => {
-  expect([compiles(pattern), compilePattern(pattern, false)]).toEqual([true, undefined])
-})
+it.each(['a++a', '(?>a+)a', 'a(?i)b', '\\p{L}', 'a\\Kb'])(
+  'accepts the regex %s as valid, but cannot compile it for the simulator',
+  (pattern) => {
+    expect([compiles(pattern), compilePattern(pattern, false)]).toEqual([true, undefined])
+  },
+)
 
-it.each(['[:digit:]', '[[.a.]]', '[[:nope:]]', '[]', '\\y', '(a'])('%s is invalid', (pattern) => {
+it.each(['[:digit:]', '[[.a.]]', '[[:nope:]]', '[]', '\\y', '(a'])('rejects the regex %s as invalid', (pattern) => {
   expect(compiles(pattern)).toBe(false)
 })

@@ -9,13 +9,13 @@ const listed = shop({
 const from = (origin: string, method = 'OPTIONS') => ({ host: 'tea.example', method, headers: { origin } })
 
 describeRequests('cors-allow-origin with a list of origins', listed.tree, [
-  [from('https://a.example'), '204', 'a preflight of a listed origin is answered'],
-  [from('HTTPS://A.EXAMPLE'), '204', 'the case of letters does not count'],
-  [from('https://x.b.example:8443'), '204', 'a star stands for one label'],
-  [from('https://x.y.b.example:8443'), 'backend shop-tea-80', 'a star is not two labels'],
-  [from('https://evil-a.example'), 'backend shop-tea-80', 'the start of an origin is anchored'],
-  [from('https://a.example.evil'), 'backend shop-tea-80', 'the end of an origin is anchored'],
-  [from('https://a.example', 'GET'), 'backend shop-tea-80', 'other methods reach the backend'],
+  [from('https://a.example'), '204', 'answers a preflight from a listed origin with 204'],
+  [from('HTTPS://A.EXAMPLE'), '204', 'matches the origin case-insensitively'],
+  [from('https://x.b.example:8443'), '204', 'matches one DNS label to a wildcard'],
+  [from('https://x.y.b.example:8443'), 'backend shop-tea-80', 'does not match two DNS labels to a wildcard'],
+  [from('https://evil-a.example'), 'backend shop-tea-80', 'does not match evil-a.example to a.example'],
+  [from('https://a.example.evil'), 'backend shop-tea-80', 'does not match a.example.evil to a.example'],
+  [from('https://a.example', 'GET'), 'backend shop-tea-80', 'passes a GET from a listed origin to the backend'],
 ])
 
 describe('enable-cors', () => {

@@ -29,7 +29,7 @@ describe('custom-http-errors', () => {
     expect(locationLines(built)).toContain('proxy_intercept_errors on')
   })
 
-  it.each([['200'], ['404 x'], ['600']])('%s refuses the Ingress', (value) => {
+  it.each([['200'], ['404 x'], ['600']])('rejects the Ingress for the invalid value %s', (value) => {
     expect(shop({ annotations: { 'custom-http-errors': value } }).translation.accepted).toEqual([])
   })
 })

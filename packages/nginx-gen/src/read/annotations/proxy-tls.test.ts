@@ -34,7 +34,10 @@ describe('proxy-ssl-*', () => {
     expect(locationLines(shop({ objects, annotations })).join()).toContain('grpc_ssl_verify off')
   })
 
-  it.each([['shop/gone'], ['shop/mixed'], ['other/full']])('the Secret %s denies', (name) => {
-    expect(locationLines(shop({ objects, annotations: { 'proxy-ssl-secret': name } }))).toContain('return 503')
-  })
+  it.each([['shop/gone'], ['shop/mixed'], ['other/full']])(
+    'make the location return 503 if proxy-ssl-secret names the unusable Secret %s',
+    (name) => {
+      expect(locationLines(shop({ objects, annotations: { 'proxy-ssl-secret': name } }))).toContain('return 503')
+    },
+  )
 })

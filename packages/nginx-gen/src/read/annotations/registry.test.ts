@@ -19,6 +19,9 @@ it.each([
   expect(names.filter((name) => !gatewayEquivalentOf(name).includes(place))).toEqual([])
 })
 
-it.each(['load-balance', 'auth-keepalive', 'canary-misspelt'])('names nothing for %s', (name) => {
-  expect(gatewayEquivalentOf(name)).toBe('')
-})
+it.each(['load-balance', 'auth-keepalive', 'canary-misspelt'])(
+  'gatewayEquivalentOf returns an empty string for %s',
+  (name) => {
+    expect(gatewayEquivalentOf(name)).toBe('')
+  },
+)

@@ -9,9 +9,9 @@ const captured = shop({
 })
 
 describeRequests('rewrite-target with a capture group of the path', captured.tree, [
-  ['tea.example/something', 'backend shop-tea-80 /', 'nothing behind the path gives the root'],
-  ['tea.example/something/', 'backend shop-tea-80 /', 'a slash behind the path gives the root'],
-  ['tea.example/something/new', 'backend shop-tea-80 /new', 'what is behind the path stays'],
+  ['tea.example/something', 'backend shop-tea-80 /', 'rewrites /something to /'],
+  ['tea.example/something/', 'backend shop-tea-80 /', 'rewrites /something/ to /'],
+  ['tea.example/something/new', 'backend shop-tea-80 /new', 'rewrites /something/new to /new'],
 ])
 
 describe('rewrite-target', () => {
@@ -66,9 +66,12 @@ describe('app-root', () => {
     expect(locationLines(built)).toContain('return 503')
   })
 
-  it.each([['https://evil.example'], ['app']])('%s is no path and is ignored', (value) => {
-    const built = shop({ annotations: { 'app-root': value } })
-    expect(serverLines(built).join('\n')).not.toContain('return 302')
-    expect(built.problems).toHaveLength(1)
-  })
+  it.each([['https://evil.example'], ['app']])(
+    'ignores %s, which is not an absolute path, and reports a problem',
+    (value) => {
+      const built = shop({ annotations: { 'app-root': value } })
+      expect(serverLines(built).join('\n')).not.toContain('return 302')
+      expect(built.problems).toHaveLength(1)
+    },
+  )
 })

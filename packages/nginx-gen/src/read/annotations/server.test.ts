@@ -11,7 +11,7 @@ describe('annotations of a whole host', () => {
     expect(serverLines(shop({ annotations: { 'server-alias': '~^t\\d+\\.example$' } }))[0]).toMatch(/~\^t/)
   })
 
-  it.each([['~^('], ['a.example; return 299'], ['a b']])('the alias %s refuses the Ingress', (value) => {
+  it.each([['~^('], ['a.example; return 299'], ['a b']])('the invalid server-alias %s rejects the Ingress', (value) => {
     expect(shop({ annotations: { 'server-alias': value } }).translation.accepted).toEqual([])
   })
 

@@ -42,7 +42,7 @@ describe('source ranges', () => {
     expect(rules(options)[0]).toBe('deny 192.0.2.66')
   })
 
-  it.each(['allowlist-source-range', 'denylist-source-range'])('an empty %s denies the location', (name) => {
+  it.each(['allowlist-source-range', 'denylist-source-range'])('an empty %s makes the location return 503', (name) => {
     expect(rules({ annotations: { [name]: '' } })).toEqual(['return 503'])
   })
 
@@ -57,9 +57,12 @@ describe('source ranges', () => {
     expect(locationLines(built, 'location /', '_').join()).not.toMatch(/allow|deny/)
   })
 
-  it.each([['192.0.2.0/33'], ['everyone'], ['192.0.2.0/24; allow all']])('%s denies the location', (value) => {
-    expect(rules({ annotations: { 'allowlist-source-range': value } })).toEqual(['return 503'])
-  })
+  it.each([['192.0.2.0/33'], ['everyone'], ['192.0.2.0/24; allow all']])(
+    'the invalid allow list %s makes the location return 503',
+    (value) => {
+      expect(rules({ annotations: { 'allowlist-source-range': value } })).toEqual(['return 503'])
+    },
+  )
 
   it('an invalid satisfy is ignored, so every check must pass', () => {
     const built = shop({ annotations: { satisfy: 'some' } })

@@ -24,13 +24,13 @@ describe('settings of the main ConfigMap', () => {
   })
 
   const bad: readonly (readonly [string, string, string])[] = [
-    ['use-gzip', 'yes', 'a flag that is none'],
+    ['use-gzip', 'yes', 'an invalid boolean'],
     ['keep-alive', '75s', 'a number with a unit'],
     ['ssl-protocols', 'TLSv1.2; return 299', 'a directive in a list'],
-    ['worker-processes', 'many', 'a word for a number'],
-    ['http-redirect-code', '303', 'a status that is not admitted'],
-    ['global-auth-method', 'GETX', 'a method that is none'],
-    ['log-format-stream', 'a$', 'a dollar without a name'],
+    ['worker-processes', 'many', 'text instead of a number'],
+    ['http-redirect-code', '303', 'an unsupported redirect status'],
+    ['global-auth-method', 'GETX', 'an invalid HTTP method'],
+    ['log-format-stream', 'a$', 'a $ without a variable name'],
   ]
   it.each(bad)('%s: %s (%s) keeps the default, with a warning', (key, value) => {
     const parsed = parseSettings({ [key]: value })
