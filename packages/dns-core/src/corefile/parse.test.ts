@@ -28,15 +28,15 @@ const parse = (text: string, files: { [path: string]: string } = {}): string[] =
 describe('parseCorefile', () => {
   it.each([
     ['.:53\nerrors\nlog', ['.:53: errors; log'], 'a file without braces is one block'],
-    ['a,\nb {\n errors\n}', ['a b: errors'], 'keys go on after a comma'],
+    ['a,\nb {\n errors\n}', ['a b: errors'], 'block keys continue on the next line after a comma'],
     [
       '. {\n a "b c" "d\\"e" "f\\g"\n}',
       ['.: a "b c" "d\\"e" "f\\\\g"'],
       'quotes preserve spaces, and only a quote can be escaped',
     ],
-    ['. {\n a "" b\n}', ['.: a "" "b"'], 'a quoted word may be empty'],
-    ['. {\n a # c\n b\n}', ['.: a; b'], 'comments end with their line'],
-    ['. {\n foo#bar baz\n}', ['.: foo "baz"'], 'a # inside a word ends the word only'],
+    ['. {\n a "" b\n}', ['.: a "" "b"'], 'a quoted token may be empty'],
+    ['. {\n a # c\n b\n}', ['.: a; b'], 'a comment ends at the end of its line'],
+    ['. {\n foo#bar baz\n}', ['.: foo "baz"'], 'a # inside a token discards only the rest of that token'],
     ['. {\n a {\n b {\n c\n }\n }\n}', ['.: a { b { c } }'], 'blocks nest'],
     [
       '.:{$PORT} {\n a {%SPACED%} {$NONE}x {$}\n}',
@@ -49,7 +49,7 @@ describe('parseCorefile', () => {
       'a snippet is expanded where it is imported',
     ],
     ['. {\n import other\n}', ['.: whoami "x"'], 'files are imported'],
-    ['a {\n errors\n}\nb {\n log\n}', ['a: errors', 'b: log'], 'blocks follow each other'],
+    ['a {\n errors\n}\nb {\n log\n}', ['a: errors', 'b: log'], 'a file may have several server blocks'],
   ])('parses %j', (text, expected) => {
     expect(parse(text, { other: 'whoami x' })).toEqual(expected)
   })

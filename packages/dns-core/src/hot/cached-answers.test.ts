@@ -194,10 +194,10 @@ describe('a pre-encoded response from the cache', () => {
   })
 
   it.each([
-    ['loadbalance {\nprefer 192.0.2.0/31\n}\ncache', 'an order that is preferred'],
-    ['rewrite continue ttl regex (.*) 7-40\ncache', 'a plugin that changes answers'],
-    ['log\ncache', 'a plugin that wants to see each question'],
-    ["view v {\nexpr type() == 'A'\n}\ncache", 'a block that is not for everybody'],
+    ['loadbalance {\nprefer 192.0.2.0/31\n}\ncache', 'loadbalance prefers a subnet'],
+    ['rewrite continue ttl regex (.*) 7-40\ncache', 'rewrite changes the answer'],
+    ['log\ncache', 'log must see every query'],
+    ["view v {\nexpr type() == 'A'\n}\ncache", 'a view limits the server block to some queries'],
   ])('is not stored with %s (%s)', async (lines) => {
     const { slowly, quickly } = setUp(addresses(3), lines)
     await slowly(ask())

@@ -21,21 +21,25 @@ const show = (request: NameRequest): string => {
 describe('parseRequestName', () => {
   it.each([
     ['', 'apex', 'the zone itself'],
-    ['svc.', 'apex', 'the tree of services'],
-    ['x.', 'invalid', 'neither services nor pods'],
+    ['svc.', 'apex', 'the svc subdomain'],
+    ['x.', 'invalid', 'neither svc nor pod'],
     ['shop.svc.', 'svc namespace shop', 'a namespace'],
-    ['shop.pod.', 'pod namespace shop', 'a namespace of pods'],
+    ['shop.pod.', 'pod namespace shop', 'a namespace under pod'],
     ['tea.shop.svc.', 'tea of shop [|||]', 'a service'],
     ['e.tea.shop.svc.', 'tea of shop [e|||]', 'an endpoint'],
     ['_http._tcp.tea.shop.svc.', 'tea of shop [||http|tcp]', 'a port'],
-    ['http.tcp.tea.shop.svc.', 'tea of shop [||http|tcp]', 'underscores are not needed'],
+    ['http.tcp.tea.shop.svc.', 'tea of shop [||http|tcp]', 'port and protocol without underscores'],
     ['_._tcp.tea.shop.svc.', 'tea of shop [|||tcp]', 'an empty port matches everything'],
     ['a.b.c.tea.shop.svc.', 'invalid', 'too many labels'],
     ['10-0-0-1.shop.pod.', 'pod 10-0-0-1 of shop', 'a pod'],
-    ['x.y.10-0-0-1.shop.pod.', 'pod 10-0-0-1 of shop', 'labels in front of a pod are ignored'],
+    ['x.y.10-0-0-1.shop.pod.', 'pod 10-0-0-1 of shop', 'labels before the Pod address are ignored'],
     ['eu.west.pin._zone.tea.shop.svc.', 'tea of shop [|||] pin eu.west', 'endpoints of one topology zone'],
-    ['pin._zone.tea.shop.svc.', 'tea of shop [||pin|zone]', 'without a zone label it is a port'],
-    ['a.only._zone.tea.shop.svc.', 'invalid', 'another directive'],
+    [
+      'pin._zone.tea.shop.svc.',
+      'tea of shop [||pin|zone]',
+      'without a topology zone, the labels are a port and a protocol',
+    ],
+    ['a.only._zone.tea.shop.svc.', 'invalid', 'an unknown zonal directive'],
   ])('parses %s as %s (%s)', (left, expected) => {
     const options = { isMulticluster: false, hasZonalNames: true }
     expect(show(parseRequestName(`${left}cluster.local.`, 'cluster.local.', options))).toBe(expected)

@@ -14,29 +14,29 @@ describe('the SOA serial', () => {
   const slice = endpointSlice('shop/tea', ['10.20.3.4'])
   const client = pod('shop/client', ['10.20.9.9'])
   it.each([
-    ['Service', tea, service('shop/tea', { clusterIPs: ['10.96.4.5'] }), false, 'another cluster IP'],
-    ['Service', tea, service('shop/tea', { clusterIPs: ['10.96.4.4'], ports: [{ port: 81 }] }), true, 'another port'],
-    ['Service', tea, undefined, true, 'a service that goes'],
-    ['EndpointSlice', slice, endpointSlice('shop/tea', ['10.20.3.5']), true, 'another endpoint'],
+    ['Service', tea, service('shop/tea', { clusterIPs: ['10.96.4.5'] }), false, 'a changed cluster IP'],
+    ['Service', tea, service('shop/tea', { clusterIPs: ['10.96.4.4'], ports: [{ port: 81 }] }), true, 'a changed port'],
+    ['Service', tea, undefined, true, 'a deleted Service'],
+    ['EndpointSlice', slice, endpointSlice('shop/tea', ['10.20.3.5']), true, 'a changed endpoint'],
     [
       'EndpointSlice',
       slice,
       endpointSlice('shop/tea', [{ addresses: ['10.20.3.4'], targetRef: { name: 'x' } }]),
       false,
-      'another targetRef name',
+      'a changed targetRef name',
     ],
     [
       'EndpointSlice',
       slice,
       endpointSlice('shop/tea', [{ addresses: ['10.20.3.4'], zone: 'a' }]),
       true,
-      'another zone',
+      'a changed topology zone',
     ],
-    ['Pod', client, pod('shop/client', ['10.20.9.9', 'fd00::9']), true, 'another address of a pod'],
-    ['Pod', client, pod('shop/client', ['10.20.9.9'], { a: 'b' }), false, 'a label of a pod'],
-    ['Namespace', namespace('shop'), undefined, false, 'a namespace that goes'],
+    ['Pod', client, pod('shop/client', ['10.20.9.9', 'fd00::9']), true, 'an added Pod address'],
+    ['Pod', client, pod('shop/client', ['10.20.9.9'], { a: 'b' }), false, 'an added Pod label'],
+    ['Namespace', namespace('shop'), undefined, false, 'a deleted Namespace'],
   ] as const)(
-    '%s: %#',
+    'advances only for some changes: %s, row %#',
     (kind: WatchedKind, before: KubeObject, after: KubeObject | undefined, moves: boolean, says: string) => {
       const index = createZoneIndex({ keepsZones: true })
       const key = { kind, namespace: before.metadata?.namespace ?? '', name: before.metadata?.name ?? '' }

@@ -6,8 +6,8 @@ describe('names', () => {
     ['example.org.', 'a.example.org.', true, 'a name below its zone'],
     ['example.org.', 'example.org.', true, 'the apex'],
     ['.', 'anything.', true, 'everything is below the root'],
-    ['example.org.', 'badexample.org.', false, 'a longer label'],
-    ['lab.', 'one\\.lab.', false, 'an escaped dot separates nothing'],
+    ['example.org.', 'badexample.org.', false, 'a label that only ends with the zone name'],
+    ['lab.', 'one\\.lab.', false, 'an escaped dot does not separate labels'],
     ['lab.', 'one\\\\.lab.', true, 'an escaped backslash before a dot'],
   ])('the zone %s contains %s: %s (%s)', (zone, name, expected) => {
     expect(isUnder(zone, name)).toBe(expected)

@@ -49,7 +49,7 @@ describe('an invalid Corefile', () => {
       'plugin/kubernetes: Corefile:3 - Error during parsing: ttl must be in range [0, 3600]: 3601',
       'a TTL over an hour',
     ],
-    [inside('ttl x'), 'plugin/kubernetes: strconv.Atoi: parsing "x": invalid syntax', 'a TTL that is no number'],
+    [inside('ttl x'), 'plugin/kubernetes: strconv.Atoi: parsing "x": invalid syntax', 'a non-numeric TTL'],
     [
       inside('ttl'),
       "plugin/kubernetes: Corefile:3 - Error during parsing: Wrong argument count or unexpected line ending after 'ttl'",
@@ -65,7 +65,7 @@ describe('an invalid Corefile', () => {
       `plugin/kubernetes: unable to parse label selector value: 'a!=b': "!=" is not a valid label selector operator`,
       'an unsupported label selector operator',
     ],
-    [inside('ignore x'), "plugin/kubernetes: unable to parse ignore value: 'x'", 'a value of ignore'],
+    [inside('ignore x'), "plugin/kubernetes: unable to parse ignore value: 'x'", 'an invalid value of ignore'],
     [
       inside('upstream'),
       "plugin/kubernetes: Corefile:3 - Error during parsing: unknown property 'upstream'",
@@ -84,10 +84,14 @@ describe('an invalid Corefile', () => {
     [
       '.:53 {\n  kubernetes 10.in-addr.arpa\n}',
       'plugin/kubernetes: non-reverse zone name must be used',
-      'reverse zones alone',
+      'only reverse zones',
     ],
-    ['.:53 {\n  cache 0\n}', 'plugin/cache: cache TTL can not be zero or negative: 0', 'a cache without time'],
-    ['.:53 {\n  reload 1s\n}', 'plugin/reload: interval value must be greater or equal to 2s', 'a reload without rest'],
+    ['.:53 {\n  cache 0\n}', 'plugin/cache: cache TTL can not be zero or negative: 0', 'a cache TTL of zero'],
+    [
+      '.:53 {\n  reload 1s\n}',
+      'plugin/reload: interval value must be greater or equal to 2s',
+      'a reload interval under 2 s',
+    ],
   ])('%j is rejected with: %s', (corefile, expected) => {
     expect(problemsOf(corefile)).toEqual([expected])
   })
@@ -127,10 +131,10 @@ describe('server block keys', () => {
     }).value.flatMap(({ facts }) => facts.keys.map(({ scheme, zone, port }) => `${scheme}://${zone}:${port}`))
 
   it.each([
-    ['Example.ORG', ['dns://example.org.:53'], 'names fold and get the default port'],
-    ['tls://example.org', ['tls://example.org.:853'], 'a scheme brings its port'],
+    ['Example.ORG', ['dns://example.org.:53'], 'the name is lowercased and gets the default port'],
+    ['tls://example.org', ['tls://example.org.:853'], 'a scheme sets the default port'],
     ['.:1053, example.org:1053', ['dns://.:1053', 'dns://example.org.:1053'], 'a comma separates keys'],
-    ['10.0.0.0/8', ['dns://10.in-addr.arpa.:53'], 'a prefix stands for its reverse zone'],
+    ['10.0.0.0/8', ['dns://10.in-addr.arpa.:53'], 'a CIDR expands to its reverse zone'],
     [
       '192.0.2.0/25',
       ['dns://2.0.192.in-addr.arpa.:53'].flatMap(() =>
@@ -138,7 +142,7 @@ describe('server block keys', () => {
       ),
       'a CIDR between octet boundaries expands to all zones at the next boundary',
     ],
-    ['fd00::/8:5300', ['dns://d.f.ip6.arpa.:5300'], 'an IPv6 prefix with a port'],
+    ['fd00::/8:5300', ['dns://d.f.ip6.arpa.:5300'], 'an IPv6 CIDR with a port'],
   ])('expands %s to %s', (key, expected) => {
     expect(zonesOf(key)).toEqual(expected)
   })

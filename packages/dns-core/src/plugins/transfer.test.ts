@@ -30,12 +30,12 @@ function setUp() {
 
 describe('an incremental transfer', () => {
   it.each([
-    ['numbered.example.', 7, 'noop', 'sends the SOA to whoever holds the serial'],
-    ['numbered.example.', 6, 'whole', 'sends everything to whoever holds an earlier one'],
-    ['numbered.example.', 8, 'whole', 'sends everything to whoever holds a later one'],
-    ['ext.example.', 0, 'whole', 'sends everything to whoever holds 0, also where the serial is 0'],
-    ['ext.example.', 1, 'noop', 'of external names sends the SOA to whoever holds a later serial'],
-    ['cluster.local.', 1, 'whole', 'of the cluster sends everything to whoever holds a later serial'],
+    ['numbered.example.', 7, 'noop', 'sends only the SOA if the client has the current serial'],
+    ['numbered.example.', 6, 'whole', 'sends the whole zone if the client has an older serial'],
+    ['numbered.example.', 8, 'whole', 'sends the whole zone if the client has a newer serial'],
+    ['ext.example.', 0, 'whole', 'sends the whole zone for serial 0, even if that is the current serial'],
+    ['ext.example.', 1, 'noop', 'sends only the SOA of a k8s_external zone if the client has a newer serial'],
+    ['cluster.local.', 1, 'whole', 'sends the whole cluster zone if the client has a newer serial'],
   ] as const)('of %s from %d: %s: %s', async (zone, ixfrSerial, form, _says) => {
     const { server, lines } = setUp()
     await askServer(server, `${zone} IXFR`, { transport: 'tcp', ixfrSerial })

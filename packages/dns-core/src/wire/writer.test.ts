@@ -14,10 +14,10 @@ const addresses = (count: number): DnsRecord[] =>
 describe('the size of encoded replies', () => {
   it.each([
     [1, 84, 1, false, 'one address is sent without compression'],
-    [11, 494, 11, false, 'what fits without compression stays so'],
-    [12, 235, 12, false, 'what does not fit is compressed first'],
-    [29, 507, 29, false, 'the last count that fits 512 bytes'],
-    [30, 507, 29, true, 'one more is left out and TC set'],
+    [11, 494, 11, false, 'a reply that fits is not compressed'],
+    [12, 235, 12, false, 'a larger reply is compressed instead of truncated'],
+    [29, 507, 29, false, 'the most records that fit in 512 bytes'],
+    [30, 507, 29, true, 'a record that does not fit is dropped'],
   ])('%i addresses: %i bytes, %i records, TC %s (%s)', (count, bytes, records, truncated) => {
     const encoded = encodeReply(queryOf(name, rrType.A), authoritativeReply(addresses(count)))
     const message = decodeMessage(encoded)

@@ -73,8 +73,14 @@ describe('the cache', () => {
   })
 
   it.each([
-    ['cache', address(0), 'NOERROR | a.example.org. 5 A 192.0.2.1', 2, 'at least five seconds'],
-    ['cache {\nkeepttl\n}', address(60), 'NOERROR | a.example.org. 60 A 192.0.2.1', 1, 'TTLs that do not count down'],
+    ['cache', address(0), 'NOERROR | a.example.org. 5 A 192.0.2.1', 2, 'raises a TTL of 0 to five seconds'],
+    [
+      'cache {\nkeepttl\n}',
+      address(60),
+      'NOERROR | a.example.org. 60 A 192.0.2.1',
+      1,
+      'does not count TTLs down with keepttl',
+    ],
     [
       'cache',
       { rcode: 3, authority: [soa(60)] },
@@ -82,7 +88,7 @@ describe('the cache', () => {
       1,
       'caches NXDOMAIN with a SOA',
     ],
-    ['cache', { rcode: 3 }, 'NXDOMAIN', 2, 'no denials without a SOA'],
+    ['cache', { rcode: 3 }, 'NXDOMAIN', 2, 'does not cache NXDOMAIN without a SOA'],
     [
       'cache',
       { ...address(60), truncated: true },
@@ -90,8 +96,14 @@ describe('the cache', () => {
       2,
       'does not cache a truncated reply',
     ],
-    ['cache', { rcode: 5 }, 'REFUSED', 2, 'no refusals'],
-    ['cache example.net', address(60), 'NOERROR | a.example.org. 60 A 192.0.2.1', 2, 'nothing outside its zones'],
+    ['cache', { rcode: 5 }, 'REFUSED', 2, 'does not cache REFUSED'],
+    [
+      'cache example.net',
+      address(60),
+      'NOERROR | a.example.org. 60 A 192.0.2.1',
+      2,
+      'does not cache names outside its zones',
+    ],
     [
       'cache {\ndisable success example.org\n}',
       address(60),

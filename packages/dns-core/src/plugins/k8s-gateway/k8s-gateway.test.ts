@@ -235,14 +235,17 @@ describe('the watches of k8s_gateway', () => {
     }
   })
 
-  it.each(['markSynced', 'markFailed'])('that such a Service needs at the start hold readiness until %s', (end) => {
-    const { open, sync, isReady } = start()
-    open.Service.apply('shop/db', named('db'))
-    sync()
-    expect(isReady()).toBe(false)
-    open.EndpointSlice[end]()
-    expect(isReady()).toBe(true)
-  })
+  it.each(['markSynced', 'markFailed'])(
+    'keep the plugin unready until %s is called on the EndpointSlices that a Service needs at startup',
+    (end) => {
+      const { open, sync, isReady } = start()
+      open.Service.apply('shop/db', named('db'))
+      sync()
+      expect(isReady()).toBe(false)
+      open.EndpointSlice[end]()
+      expect(isReady()).toBe(true)
+    },
+  )
 
   it('keep the plugin unready while listing Services fails', () => {
     const { open, isReady } = start()
