@@ -40,7 +40,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     log.error('expected POD_NAME and POD_NAMESPACE in the environment: they name the Lease, Events and metrics')
     return 1
   }
-  const fallbackCertificate = createFakeCertificate(wallMs()) // Not awaited: key generation is slow, and runs on another thread.
+  const fallbackCertificate = createFakeCertificate(wallMs()) // Slow, so it runs in the background.
   const base = await createBase(flags, pod, log)
   try {
     const { signal, done } = base.shutdown
