@@ -1,4 +1,5 @@
-// A connection that an Ingress or route may serve: to the controller, and through it.
+// The steps of `explain` that take a connection to an ingress controller or Gateway and route it there, and the results
+// for a host that nothing serves. An `Entrance` is an Ingress class or Gateway that could take the request.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -20,7 +21,7 @@ import { isOutsider, peerOf, portOf, type Scene } from './scene.ts'
 
 const controllerOf = oncePer(({ input, options }: Scene) => findController(input, options.ingress))
 
-/** The classes that claim the host, and all Gateways; see `rank`. */
+/** Returns the Ingress classes that serve the host, and all Gateways. Callers choose among them by `rank`. */
 export function entrancesFor(scene: Scene, request: WebRequest): readonly Entrance[] {
   const snapshot: GatewaySnapshot = scene.snapshot
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
@@ -31,13 +32,16 @@ export function entrancesFor(scene: Scene, request: WebRequest): readonly Entran
   const ofGateways = gatewayEntrances(scene, model, request)
   const isOwn = ({ isShared }: Entrance): boolean => isShared
   if (!ofIngresses.some(isOwn) || !ofGateways.some(isOwn)) return [...ofIngresses, ...ofGateways]
-  // On one address, the simulation says whether an Ingress or a route gets the request.
+  // An Ingress and a Gateway share the controller's address, so the simulation decides which gets the request.
   return simulateGateway(model, request) === undefined
     ? [...ofIngresses, ...ofGateways.filter((one) => !isOwn(one))]
     : [...ofIngresses.filter((one) => !isOwn(one)), ...ofGateways]
 }
 
-/** The way through the entrances with the best claim; DNS, which the input does not show, chooses among them. */
+/**
+ * Continues through the entry points with the best (lowest) rank. If several tie, each is followed as an alternative,
+ * because the input does not show which one DNS points to.
+ */
 export function throughBest(entrances: readonly Entrance[], way: (entrance: Entrance) => Leg): Fork {
   const rank = Math.min(...entrances.map((one) => one.rank))
   const best = entrances.filter((one) => one.rank === rank)
@@ -48,18 +52,22 @@ export function throughBest(entrances: readonly Entrance[], way: (entrance: Entr
   )
 }
 
-/** On to the rules of an entrance, in one of its Pods if that is known. */
+/** Returns the `route` step for an entry point. `pod` is the controller Pod, if one is known. */
 export function toRoutes(entrance: Entrance, pod: KnownPod | undefined, request: WebRequest): Leg {
   return next('route', { entrance, request, controller: pod ? peerOf(pod) : { kind: 'unseen', name: entrance.name } })
 }
 
-/** From a client that does not use the controller's own address: its load balancer, its Pods, and on. */
+/**
+ * Takes a client that did not address a specific controller Service or Pod to the controller, through its load balancer
+ * if it has one.
+ */
 export function entranceHop(scene: Scene, { from, entrance, request }: Legs['entrance']): Plan {
   const { pods, name, gateway, privacy } = entrance
   if (privacy?.isInternal && !scene.isOnPrivateNetwork && isOutsider(scene, from)) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
-    // Stored assertions use the client without an address for any client outside, and a name proves none of them wrong.
+    // Existing assertions use the default client, which has no address, to mean any external client. Do not fail them
+    // when only a name suggests an internal load balancer.
     if (privacy.isDeclared || from.ip !== undefined)
       return [fails('service', { what: `${what}, and the client is on the internet`, object: privacy.object, fix })]
     scene.notes.add(`${what}; the client is taken to be on its network`)
@@ -75,7 +83,7 @@ export function entranceHop(scene: Scene, { from, entrance, request }: Legs['ent
     const via = service.spec?.type === 'LoadBalancer' ? 'loadBalancer' : 'endpoints'
     return [next('service', { ...flow, service, via, purpose: { kind: 'entrance', entrance, request } })]
   }
-  // The client's egress policy sees the load balancer, or the controller's Pod if kube-proxy takes a shortcut.
+  // The client's egress policy sees either the load balancer or, if kube-proxy short-circuits it, the controller's Pod.
   const ends: readonly Peer[] = [{ kind: 'address' }, running[0] ? peerOf(running[0]) : { kind: 'unseen', name }]
   const controllers = running.length === 0 ? [undefined] : running.slice(0, 5)
   return [
@@ -93,7 +101,9 @@ export function entranceHop(scene: Scene, { from, entrance, request }: Legs['ent
 
 const mostRedirects = 10
 
-/** From a controller on. Redirects within the host are followed. */
+/**
+ * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
+ */
 export function routeHop(scene: Scene, leg: Legs['route']): Plan {
   const { entrance, controller, request, visited = [] } = leg
   noteServerName(scene, request)
@@ -123,7 +133,7 @@ export function routeHop(scene: Scene, leg: Legs['route']): Plan {
   ]
 }
 
-/** A hop if an object of another routing API names the host. */
+/** Returns an `unknown` hop if an object of another routing API, which is not evaluated, names the host. */
 export function vendorHop(
   { input }: Scene,
   host: string,
@@ -140,9 +150,12 @@ export function vendorHop(
   )
 }
 
-/** A hop if something that is not evaluated names the host: a route that it creates would win over a wildcard. */
+/**
+ * Returns an `unknown` hop if a custom resource or unrendered input names the host. It may create an Ingress or route
+ * that takes precedence over a wildcard.
+ */
 export function closerClaimHop({ input }: Scene, host: string): Hop | undefined {
-  // On a cluster, what operators and releases create has been read.
+  // In a live cluster, the objects that operators and Helm releases create are already in the input.
   if (input.isCluster) return undefined
   const custom = input.objects
     .filter(isOfOtherApi)
@@ -158,7 +171,10 @@ export function closerClaimHop({ input }: Scene, host: string): Hop | undefined 
       })
 }
 
-/** The hop for a host that no Ingress or route claims. */
+/**
+ * Returns the hop for a host that no Ingress or route serves. It fails for a route without a Gateway. Otherwise it
+ * fails only if `isCertain` is set and nothing outside the input could serve the host.
+ */
 export function unclaimedHost(scene: Scene, host: string, isCertain: boolean): Hop {
   const vendor = vendorHop(scene, host) ?? closerClaimHop(scene, host)
   if (vendor !== undefined) return vendor
@@ -185,7 +201,7 @@ export function unclaimedHost(scene: Scene, host: string, isCertain: boolean): H
     field: close?.field ?? '',
   }
   if (!scene.knows('Ingress')) return unknown('route', { ...trouble, fix: howToKnow(scene.input, 'Ingress') })
-  // Routes of other APIs may match by a pattern, and a cluster may have such APIs that are not read.
+  // Routes of other APIs may match the host by a pattern, and a cluster may have such objects that were not read.
   const { input, snapshot } = scene
   const mayBeElsewhere =
     otherRoutes(input.objects).length > 0 ||

@@ -1,28 +1,31 @@
-// Objects from which an operator generates NetworkPolicies, such as a Kyverno policy with a `generate` rule.
+// Finds the objects from which an operator generates NetworkPolicies, such as a Kyverno policy with a `generate` rule.
+// The generated policies are not in the files, so policy-index.ts reports the connections that they could affect as
+// unknown.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Direction } from './network-policy.ts'
 
-/** An object that generates NetworkPolicies, and where they may apply. */
+/** An object that generates NetworkPolicies, and the traffic that they could restrict. */
 export interface PolicyGenerator {
   readonly object: KubeObject
-  /** `undefined`: any namespace. */
+  /** Undefined if the policies can be in any namespace. */
   readonly namespace: string | undefined
   readonly directions: readonly Direction[]
 }
 
-/** The generators among some objects. */
+/** Returns the objects whose spec contains a NetworkPolicy template or otherwise generates policies. */
 export function policyGenerators(objects: readonly KubeObject[]): readonly PolicyGenerator[] {
   return objects.flatMap((object): readonly PolicyGenerator[] => {
     const { apiVersion = '', kind, metadata, spec } = object as KubeObject & { readonly spec?: unknown }
     if (isReadKind(object) || kind === 'CustomResourceDefinition') return []
-    // Capsule lists the specs of policies, and Kyverno's GeneratingPolicy builds them in CEL.
+    // These have no embedded NetworkPolicy object: a Capsule Tenant lists only policy specs, and a Kyverno
+    // GeneratingPolicy builds policies in CEL.
     const isIndirect =
       (kind === 'Tenant' || kind === 'GeneratingPolicy') && /networkpolicies/i.test(JSON.stringify(spec))
     const templates = isIndirect ? [spec] : templatesIn(spec)
     if (templates.length === 0) return []
-    // A template without a podSelector is a copy of a policy that is elsewhere.
+    // A template without a `podSelector` clones a policy defined elsewhere, which may restrict egress too.
     const hasEgress = templates
       .map((template) => JSON.stringify(template))
       .some((text) => /egress/i.test(text) || !text.includes('podSelector'))

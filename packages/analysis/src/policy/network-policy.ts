@@ -1,4 +1,5 @@
-// Whether the NetworkPolicies of an input allow one connection, after DNAT. What the input cannot decide is unknown.
+// Matches NetworkPolicy rules against one connection, as it looks after DNAT. A match has three possible results,
+// because the input may lack labels or addresses. policy-index.ts combines the matches into a decision.
 // Source: the field documentation of networking.k8s.io/v1 NetworkPolicy.
 
 import {
@@ -15,7 +16,7 @@ import {
 import { oncePer } from '../input/knows.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 
-/** networking.k8s.io/v1 NetworkPolicy. */
+/** The fields of a networking.k8s.io/v1 NetworkPolicy that are evaluated. */
 export interface NetworkPolicy extends KubeObject {
   readonly spec?: {
     readonly podSelector?: LabelSelector
@@ -44,12 +45,12 @@ interface PolicyPort {
   readonly endPort?: number
 }
 
-/** The side of a connection that a policy restricts. */
+/** The direction of traffic that a policy restricts, seen from the selected Pod. */
 export type Direction = 'ingress' | 'egress'
 
-/** A rule of either direction. Empty lists match everything. */
+/** An ingress or egress rule in a common form. An empty list of peers or ports matches everything. */
 export interface PolicyRule {
-  /** Such as `spec.ingress[0]`. */
+  /** The rule's field path, such as `spec.ingress[0]`. */
   readonly path: string
   readonly peersField: 'from' | 'to'
   readonly peers: readonly PolicyPeer[]
@@ -59,12 +60,18 @@ export interface PolicyRule {
 /** One end of a connection. */
 export type Peer =
   | { readonly kind: 'pod'; readonly pod: KnownPod; readonly ip?: Ip | undefined }
-  /** Outside the Pod network. Without `ip`, some public address. `isMasquerade`: a node's, in place of the client's. */
+  /**
+   * An address outside the Pod network; without `ip`, an unspecified public address. `isMasquerade` marks a node's
+   * address that replaces the client's after SNAT.
+   */
   | { readonly kind: 'address'; readonly ip?: Ip | undefined; readonly isMasquerade?: boolean }
-  /** A Pod that is not in the input, such as an ingress controller. It is taken to be in another namespace. */
+  /**
+   * A Pod that is not in the input, such as an ingress controller. It is assumed to be in a different namespace from
+   * the policy.
+   */
   | { readonly kind: 'unseen'; readonly name: string; readonly ip?: Ip | undefined }
 
-/** A connection. `port` is the one that the destination gets; `protocol` is in upper case. */
+/** A connection. `port` is the destination port after DNAT, and `protocol` is in upper case. */
 export interface Flow {
   readonly from: Peer
   readonly to: Peer
@@ -72,20 +79,26 @@ export interface Flow {
   readonly protocol: string
 }
 
-/** True, false, or a sentence that says what would decide it. */
+/** The result of a match: true, false, or, if the input cannot decide it, a sentence that says what it depends on. */
 export type Match = boolean | string
 
-/** What policies depend on besides the two ends. */
+/** The information about the cluster that matching needs, besides the two ends of the connection. */
 export interface PolicyFacts {
-  /** `undefined` if the Namespace object is not known. */
+  /** Returns the labels of a Namespace, or undefined if they are not known. */
   namespaceLabels(name: string): Labels | undefined
-  /** Where the addresses of Pods may lie. */
+  /** The ranges that may contain Pod addresses. */
   readonly podNetworks: readonly Cidr[]
-  /** Set if the network plugin is known never to match Pods by `ipBlock`. */
+  /**
+   * A message that makes `ipBlock` matches of Pods undecided. Set if the network plugin (Cilium) does not match Pods by
+   * address by default.
+   */
   readonly ipBlockDoubt: string | undefined
 }
 
-/** The rules of a policy; `undefined` if it does not restrict this direction. */
+/**
+ * Returns a policy's rules for one direction, or undefined if the policy does not restrict that direction. An empty
+ * list allows nothing.
+ */
 export function rulesOf({ spec = {} }: NetworkPolicy, direction: Direction): readonly PolicyRule[] | undefined {
   const defaults = ['Ingress', ...(spec.egress?.length ? ['Egress'] : [])]
   const types = spec.policyTypes?.length ? spec.policyTypes : defaults
@@ -101,23 +114,25 @@ export function rulesOf({ spec = {} }: NetworkPolicy, direction: Direction): rea
 
 const requirementsOf = oncePer(selectorOf)
 
-/** Whether labels match a selector; an absent one matches everything, and an invalid one nothing. */
+/**
+ * Reports whether labels match a selector. An absent selector matches everything, and an invalid one matches nothing.
+ */
 export function selects(selector: LabelSelector | undefined, labels: Labels): boolean {
   const requirements = selector === undefined ? [] : requirementsOf(selector)
   return requirements !== undefined && matchesSelector(requirements, labels)
 }
 
-/** True if any is, else the first doubt, else false. */
+/** Three-valued OR: true if any match is true, else the first undecided match, else false. */
 function anyMatch(matches: readonly Match[]): Match {
   return matches.includes(true) || (matches.find((one) => one !== false) ?? false)
 }
 
-/** False if any is, else the first doubt, else true. */
+/** Three-valued AND: false if any match is false, else the first undecided match, else true. */
 export function allMatch(matches: readonly Match[]): Match {
   return !matches.includes(false) && (matches.find((one) => one !== true) ?? true)
 }
 
-/** Whether a rule's ports cover the flow. A named port is that of the destination Pod. */
+/** Matches a rule's ports against a connection. A named port is looked up in the destination Pod. */
 export function matchPorts({ ports }: PolicyRule, flow: Flow): Match {
   if (ports.length === 0) return true
   return anyMatch(
@@ -135,12 +150,15 @@ export function matchPorts({ ports }: PolicyRule, flow: Flow): Match {
   )
 }
 
-/** Whether a rule's peers cover the other end, for a policy of this namespace. */
+/** Matches a rule's peers against the other end of a connection. `namespace` is the policy's namespace. */
 export function matchPeers({ peers }: PolicyRule, other: Peer, namespace: string, facts: PolicyFacts): Match {
   return peers.length === 0 || anyMatch(peers.map((peer) => matchPeer(peer, other, namespace, facts)))
 }
 
-/** Whether a selector matches a namespace, of which only the name may be known. */
+/**
+ * Matches a selector against a namespace. Without the Namespace object, only requirements on
+ * `kubernetes.io/metadata.name` can be decided.
+ */
 export function matchNamespace(selector: LabelSelector, name: string, facts: PolicyFacts): Match {
   const labels = facts.namespaceLabels(name)
   const own = { ...labels, [nameLabel]: name }
@@ -178,7 +196,10 @@ function matchPeer(
   return match === true && pod.spec.hostNetwork ? hostNetworkDoubt(pod) : match
 }
 
-/** The API leaves open how policies treat such a Pod. */
+/**
+ * Returns the message for a match that is undecided because a Pod uses the host network. The API does not define how
+ * policies treat such Pods.
+ */
 export function hostNetworkDoubt({ namespace, name }: KnownPod): string {
   return `${namespace}/${name} uses the host network, which network plugins treat differently`
 }
@@ -211,12 +232,13 @@ const within = (inner: Cidr, outer: Cidr): boolean =>
   inner.family === outer.family && inner.first >= outer.first && inner.last <= outer.last
 const overlaps = (a: Cidr, b: Cidr): boolean => within(a, b) || within(b, a)
 
+/** Reports how much of `range` lies in an `ipBlock`, whose `except` ranges are `holes`. */
 function coverage(range: Cidr, block: Cidr, holes: readonly Cidr[]): 'all' | 'none' | 'some' {
   if (!overlaps(range, block) || holes.some((hole) => within(range, hole))) return 'none'
   return within(range, block) && !holes.some((hole) => overlaps(hole, range)) ? 'all' : 'some'
 }
 
-/** The ranges of RFC 1918 and RFC 4193. */
+/** The private address ranges of RFC 1918 and RFC 4193. */
 export const privateNetworks: readonly Cidr[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'].flatMap(
   (text) => parseCidrSloppy(text) ?? [],
 )
@@ -225,13 +247,14 @@ const notPublic = [
   ...['100.64.0.0/10', '169.254.0.0/16', '127.0.0.0/8', 'fe80::/10'].flatMap((text) => parseCidrSloppy(text) ?? []),
 ]
 
+/** Reports how much of the public address space lies in an `ipBlock`. */
 function publicCoverage(block: Cidr, holes: readonly Cidr[]): 'all' | 'none' | 'some' {
   const isPrivate = (range: Cidr): boolean => notPublic.some((one) => within(range, one))
   if (isPrivate(block)) return 'none'
   return block.text.endsWith('/0') && holes.every(isPrivate) ? 'all' : 'some'
 }
 
-/** The DNS Pods of most clusters, for inputs that lack them. */
+/** A typical CoreDNS Pod, which is assumed when the input has no DNS Pods. */
 export const usualDnsPod: KnownPod = {
   ref: { kind: 'Deployment', namespace: 'kube-system', name: 'coredns' },
   object: {},

@@ -1,10 +1,14 @@
-// Policies of network plugins, administrators and meshes. They are not evaluated: only ruled out where they cannot apply.
+// Recognizes the policies of other APIs: Cilium, Calico, Antrea, Istio and the admin network policies. Their rules are
+// not evaluated. This file only determines whether one could apply to a Pod, in which case policy-index.ts reports the
+// result as unknown.
 
 import type { KubeObject, LabelSelector } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import { type Direction, matchNamespace, type PolicyFacts, selects } from './network-policy.ts'
 
-/** The kinds, with what is needed to list them. */
+/**
+ * The recognized kinds, with the group and plural needed to list them. In the table, `*` marks a cluster-scoped kind.
+ */
 export const otherPolicyKinds: readonly { group: string; kind: string; plural: string; isNamespaced: boolean }[] =
   Object.entries({
     'cilium.io': 'CiliumNetworkPolicy *CiliumClusterwideNetworkPolicy',
@@ -25,7 +29,7 @@ const kindOf = ({ apiVersion = '', kind }: KubeObject): (typeof otherPolicyKinds
     ? otherPolicyKinds.find((one) => one.kind === kind && apiVersion.startsWith(`${one.group}/`))
     : undefined
 
-/** Whether an object is of one of these kinds. */
+/** Reports whether an object is of one of the `otherPolicyKinds`. */
 export function isOtherPolicy(object: KubeObject): boolean {
   return kindOf(object) !== undefined
 }
@@ -42,7 +46,7 @@ interface OtherSpec {
   readonly [field: string]: unknown
 }
 
-/** False only if the policy certainly has no say about this Pod and direction. */
+/** Reports whether a policy could affect this Pod and direction. Returns false only if it certainly cannot. */
 export function couldApply(policy: KubeObject, pod: KnownPod, direction: Direction, facts: PolicyFacts): boolean {
   const { group = '', isNamespaced } = kindOf(policy) ?? {}
   const { namespace } = policy.metadata ?? {}
@@ -52,14 +56,15 @@ export function couldApply(policy: KubeObject, pod: KnownPod, direction: Directi
   try {
     return [spec ?? [], specs ?? []].flat().some((one) => specApplies(group, one, pod, direction, facts))
   } catch {
-    // No schema has checked these objects.
+    // These objects are not validated against a schema. Assume that a malformed one applies.
     return true
   }
 }
 
 /**
- * Whether a policy, or any of a kind, can allow what NetworkPolicy denies. A mesh only gets what the network has let
- * through, and a baseline policy yields to every NetworkPolicy that selects the Pod.
+ * Reports whether a policy of this kind can allow traffic that NetworkPolicy denies. An Istio AuthorizationPolicy sees
+ * only traffic that the network has let through, and a BaselineAdminNetworkPolicy yields to every NetworkPolicy that
+ * selects the Pod.
  */
 export function mayOverrule(kind: string): boolean {
   return !/^(?:AuthorizationPolicy|BaselineAdminNetworkPolicy)\b/.test(kind)
@@ -99,7 +104,10 @@ function specApplies(group: string, spec: OtherSpec, pod: KnownPod, direction: D
 
 const ciliumNamespace = 'io.kubernetes.pod.namespace'
 
-/** The requirements about labels that the Pod itself has; Cilium derives the others. */
+/**
+ * Converts a Cilium endpoint selector to a plain label selector. Drops requirements on labels that Cilium derives and
+ * the Pod does not carry.
+ */
 function ciliumSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector): LabelSelector {
   const labels = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }))
   return {

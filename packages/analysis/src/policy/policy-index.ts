@@ -1,4 +1,5 @@
-// The policies of an input, and what they decide about one side of a connection.
+// Indexes the NetworkPolicies of an input, and decides whether they allow a connection in one direction. The result is
+// undecided if a policy that cannot be evaluated could change it. Used by `explain`, `diff` and `lint`.
 
 import {
   groupBy,
@@ -34,7 +35,7 @@ import {
 import { couldApply, isOtherPolicy, mayOverrule, otherPolicyKinds } from './other-policies.ts'
 import { unknownField } from './unknown-fields.ts'
 
-/** One rule against one connection. */
+/** The result of matching one rule against one connection. */
 export interface RuleResult {
   readonly policy: NetworkPolicy
   readonly rule: PolicyRule
@@ -42,26 +43,31 @@ export interface RuleResult {
   readonly ports: Match
 }
 
-/** What the policies say about one side of a connection. */
+/** Whether the policies allow a connection in one direction, with the policies and rules that were considered. */
 export interface PolicyDecision {
   readonly isAllowed: Match
   /** The NetworkPolicies that select the Pod for this direction. */
   readonly isolating: readonly NetworkPolicy[]
   readonly rules: readonly RuleResult[]
-  /** The object that the doubt is about, if there is one. */
+  /** The policy that makes the result undecided, if there is one. */
   readonly doubted?: KubeObject | undefined
 }
 
-/** The policies of an input. */
+/**
+ * The NetworkPolicies of an input. `decide` checks the client's egress or the destination's ingress for one connection.
+ */
 export interface PolicyIndex {
   readonly all: readonly NetworkPolicy[]
   readonly facts: PolicyFacts
-  /** The NetworkPolicies that select a Pod for a direction. */
+  /** Returns the NetworkPolicies that select a Pod and restrict the given direction. */
   isolating(pod: KnownPod, direction: Direction): readonly NetworkPolicy[]
   decide(flow: Flow, direction: Direction): PolicyDecision
 }
 
-/** The NetworkPolicies among some objects, each once. */
+/**
+ * Returns the networking.k8s.io NetworkPolicies among `objects`. Of several with the same namespace and name, the last
+ * wins.
+ */
 export const networkPolicies: (objects: readonly KubeObject[]) => readonly NetworkPolicy[] = oncePer((objects) => [
   ...new Map(
     objects
@@ -71,7 +77,12 @@ export const networkPolicies: (objects: readonly KubeObject[]) => readonly Netwo
   ).values(),
 ])
 
-/** @param isComplete - the files are the whole cluster, so a Namespace that they lack has no labels */
+/**
+ * Builds the index. Policies are grouped by namespace and first selector label, so that a lookup checks few of them.
+ *
+ * @param isComplete - True if the files are the whole cluster. A Namespace that they lack then has no labels, instead
+ * of unknown ones.
+ */
 export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const all = networkPolicies(input.objects)
   const byLabel = groupBy(all, ({ metadata, spec }) => {
@@ -88,10 +99,10 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
   const malformed = all.filter((policy) => unknownField(policy) !== undefined)
   const unrendered = (input.skipped ?? []).filter(({ policiesIn }) => policiesIn !== undefined)
-  // On a cluster, what they generate has been read.
+  // In a live cluster, the generated policies are already in the input.
   const generators = input.isCluster ? [] : policyGenerators(input.objects)
 
-  /** What is not evaluated, and could have a say about the Pod. */
+  /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
   const doubtsAbout = (pod: KnownPod, direction: Direction, isAllowed: Match): readonly Doubt[] => {
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
     const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, facts))
@@ -107,7 +118,10 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     ]
   }
 
-  /** NetworkPolicies that cannot be read. They only add to what the others allow. */
+  /**
+   * Returns a reason for each malformed, unrendered or generated NetworkPolicy that could select the Pod. Policies are
+   * additive, so these cannot deny what another rule allows.
+   */
   const unreadFor = ({ namespace, labels }: KnownPod, direction: Direction): readonly Doubt[] => [
     ...malformed
       .filter(({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels))
@@ -162,7 +176,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
 
 type Doubt = Pick<PolicyDecision, 'isAllowed' | 'doubted'>
 
-/** A Pod always accepts connections from its own node. */
+/** Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. */
 function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): Match {
   if (client.kind === 'pod' && client.pod.spec.hostNetwork) {
     const { nodeName } = client.pod
@@ -176,7 +190,7 @@ function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): Match {
   return node !== undefined && `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
 }
 
-/** The reference to a policy of another API, which may be cluster-scoped. */
+/** Returns the reference to a policy of another API, without a namespace if its kind is cluster-scoped. */
 export function otherRef(policy: KubeObject): ReturnType<typeof refOf> {
   const { kind, name } = refOf(policy)
   return otherPolicyKinds.some((one) => one.kind === kind && !one.isNamespaced) ? { kind, name } : refOf(policy)

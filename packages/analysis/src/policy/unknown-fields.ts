@@ -1,8 +1,9 @@
-// The fields of a NetworkPolicy. An absent field matches everything, so a misspelt one must not be taken for absent.
+// Detects unknown fields in a NetworkPolicy, for policy-index.ts. An absent field matches everything, so ignoring a
+// misspelt field would make a rule seem to allow more than intended.
 import type { KubeObject } from '@kubewire/kube-model'
 import { oncePer } from '../input/knows.ts'
 
-/** `true` for a value that is not looked into. The shape of a list is that of its items. */
+/** The known fields of a value. `true` accepts any value. A list is described by the shape of its items. */
 type Shape = true | { readonly [field: string]: Shape }
 
 const selector: Shape = { matchLabels: true, matchExpressions: { key: true, operator: true, values: true } }
@@ -16,7 +17,10 @@ const policy: Shape = {
   spec: { podSelector: selector, policyTypes: true, ingress: { from: peer, ports }, egress: { to: peer, ports } },
 }
 
-/** The path of the first field that networking.k8s.io/v1 NetworkPolicy does not have. */
+/**
+ * Returns the path of the first field that networking.k8s.io/v1 NetworkPolicy does not define, or undefined if there is
+ * none.
+ */
 export const unknownField: (object: KubeObject) => string | undefined = oncePer((object) =>
   strangers(object, policy, '')[0]?.slice(1),
 )

@@ -1,61 +1,68 @@
-// The commands of a probe, as argument lists. No shell reads them; `printCommand` quotes them for people.
+// Builds the kubectl and Node.js commands that `explain --probe` runs to test a connection in a live cluster. Commands
+// are argument lists that no shell parses; `printCommand` quotes them for display.
 
 import { escapeLine } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import { shellWord } from '../report/escape.ts'
 
-/** How long one connection may take. The scripts end by themselves, even if kubectl is stopped. */
+/** The timeout of one connection. The scripts enforce it themselves, so they end even if kubectl is killed. */
 export const checkSeconds = 6
 
-/** How much is read of one check's output; enough to tell that response headers exceed 32 KiB. */
+/** How much of one check's output is read. It is enough to detect response headers larger than 32 KiB. */
 export const mostOutputBytes = 36_000
 
-/** One lookup or connection. `host` is the Host header. */
+/** One DNS lookup, TCP connection or HTTP request to attempt. `host` is the Host header. */
 export interface Check {
   readonly kind: 'resolve' | 'tcp' | 'http' | 'https'
   readonly address: string
   readonly port: number
   readonly host: string
   readonly path: string
-  /** The name that TLS sends and verifies, if it is not that of `host`. An address is only verified. */
+  /**
+   * The TLS server name, if it differs from `host`. An IP address is checked against the certificate but not sent as
+   * SNI.
+   */
   readonly serverName?: string | undefined
 }
 
-/** What the caller chooses. */
+/** The options of `explain --probe`. */
 export interface ProbeOptions {
-  /** The constant programs for `sh -c` and `node -e`; see `probe/scripts.ts` of the command line. */
+  /** The fixed scripts that `sh -c` and `node -e` run. They are in `probe/scripts.ts` of the `kubewire` app. */
   readonly scripts: { readonly sh: string; readonly node: string }
-  /** Such as `--context=prod`. */
+  /** Flags for every kubectl command, such as `--context=prod`. */
   readonly kubectlFlags?: readonly string[]
-  /** The image for ephemeral containers. Without it, none is added. */
+  /** The image for ephemeral containers. Without an image, the probe adds no containers. */
   readonly image?: string
-  /** A certificate that the client does not accept is no fault. */
+  /** If true, a certificate that the client does not trust is not reported as a failure. */
   readonly isInsecure?: boolean
 }
 
-/** What all commands of one probe share. */
+/** The options, HTTP method and headers that all commands of one probe share. */
 export interface Settings extends ProbeOptions {
   readonly method: string
-  /** Each as `Name: value`; without Host. */
+  /** Request headers other than Host, each as `Name: value`. */
   readonly headers: readonly string[]
 }
 
-/** With both, `kubectl` is a port-forward, and `node` gets its local port. */
+/**
+ * The arguments for kubectl, Node.js or both. With both, `kubectl` is a port-forward, and `node` receives its local
+ * port.
+ */
 export interface Command {
   readonly kubectl?: readonly string[]
   node?(localPort?: string): readonly string[]
 }
 
-/** What a command has printed. */
+/** The output of a command. */
 export interface CommandResult {
   readonly stdout: string
-  /** kubectl's. */
+  /** The error output of kubectl. */
   readonly stderr: string
-  /** Why it did not run to its end. */
+  /** Why the command failed: kubectl is missing, time ran out, or the exit status was not 0. */
   readonly failure?: 'no-kubectl' | 'deadline' | 'exit'
 }
 
-/** Runs checks in a container. */
+/** Returns the `kubectl exec` command that runs checks in a Pod. */
 export function execCommand(settings: Settings, pod: KnownPod, checks: readonly Check[], container?: string): Command {
   const words = [
     'sh',
@@ -68,18 +75,24 @@ export function execCommand(settings: Settings, pod: KnownPod, checks: readonly 
   return exec(settings, pod, container, words)
 }
 
-/** Lists the listening sockets of a Pod, which all its containers share. */
+/**
+ * Returns the command that lists a Pod's listening sockets. Any container will do, because they share a network
+ * namespace.
+ */
 export function socketsCommand(settings: Settings, pod: KnownPod, container?: string): Command {
   const tables = ['tcp', 'tcp6', 'udp', 'udp6'].map((name) => `/proc/net/${name}`)
   return exec(settings, pod, container, ['grep', '-sH', '-e', 'local_address', '-e', ':0000 0[A7] ', ...tables])
 }
 
-/** Runs a check on this machine. */
+/** Returns the command that runs a check on this machine. */
 export function localCommand(settings: Settings, check: Check): Command {
   return { node: () => ['-e', settings.scripts.node, '--', ...requestWords(settings), ...checkWords(check)] }
 }
 
-/** Runs a check against the Pod's loopback address, which needs nothing in its image. */
+/**
+ * Returns the command that runs a check through `kubectl port-forward`. It reaches the Pod's loopback address, and
+ * needs no tools in the Pod's image.
+ */
 export function forwardCommand(settings: Settings, pod: KnownPod, check: Check): Command {
   return {
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
@@ -90,7 +103,7 @@ export function forwardCommand(settings: Settings, pod: KnownPod, check: Check):
   }
 }
 
-/** Adds an ephemeral container that ends after a minute, and waits until it runs. */
+/** Returns the commands that add an ephemeral container and wait until it runs. The container exits after a minute. */
 export function debugCommands(
   settings: Settings,
   pod: KnownPod,
@@ -115,12 +128,12 @@ const variablesOf = ({ scripts }: ProbeOptions): ReadonlyMap<string, string> =>
     [scripts.node, 'node_script'],
   ])
 
-/** The assignments that the lines of `printCommand` need. */
+/** Prints the shell assignments for the script variables that `printCommand` refers to. */
 export function printScripts(options: ProbeOptions): string {
   return [...variablesOf(options)].map(([script, name]) => `${name}=${shellWord(script)}\n`).join('')
 }
 
-/** A line for a shell. */
+/** Prints a command as a quoted shell line. */
 export function printCommand(options: ProbeOptions, { kubectl: args, node }: Command): string {
   const variables = variablesOf(options)
   const quote = (word: string): string =>
@@ -129,12 +142,15 @@ export function printCommand(options: ProbeOptions, { kubectl: args, node }: Com
   return programs.flatMap((words) => words?.map(quote).join(' ') ?? []).join(' & ')
 }
 
-/** A Host header without its port and brackets. */
+/** Returns the host of a Host header, without its port or IPv6 brackets. */
 export function hostNameOf(host: string): string {
   return host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 
-/** The containers of a service mesh, whose own connections bypass it. */
+/**
+ * The names of service mesh sidecars. Connections made from a sidecar bypass the mesh, so checks avoid these
+ * containers.
+ */
 export const meshContainers: readonly string[] = ['istio-proxy', 'linkerd-proxy', 'kuma-sidecar', 'consul-dataplane']
 
 function exec(settings: Settings, pod: KnownPod, container: string | undefined, words: readonly string[]): Command {
@@ -145,7 +161,10 @@ function exec(settings: Settings, pod: KnownPod, container: string | undefined, 
   return { kubectl: [...kubectl(settings, pod), 'exec', ...place, '--', ...words] }
 }
 
-/** Names are joined to a flag or to `pod/`, so that none can be read as a flag. */
+/**
+ * Returns the common kubectl flags. Object names are always attached to a flag or to `pod/`, so that kubectl cannot
+ * mistake one for a flag.
+ */
 function kubectl({ kubectlFlags = [] }: Settings, { namespace }: KnownPod): readonly string[] {
   return [...kubectlFlags, `--namespace=${namespace}`]
 }
@@ -158,7 +177,10 @@ function isUserAgent(line: string): boolean {
   return /^user-agent:/i.test(line)
 }
 
-/** A Host or path may come from an annotation or a redirect, and must stay one word of one request. */
+/**
+ * Returns the six script arguments of a check. The host and path may come from an annotation or a redirect, so they are
+ * sanitized to prevent request injection.
+ */
 function checkWords({ kind, address, port, host, path, serverName }: Check): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')

@@ -1,4 +1,5 @@
-// One backend: whether it listens, whether packets get to it, and what it makes of the request.
+// Interprets what `explain --probe` observed of one backend: whether it listens, whether packets reach it, and how it
+// answers the request. The result is a hop, one step of the connection's path.
 
 import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
@@ -10,26 +11,31 @@ import { type Backend, portField, type Way } from './plan-probe.ts'
 import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
 import { judgeReadiness } from './readiness.ts'
 
-/** What the prediction contributes to a cause. */
+/** Objects from the offline prediction that may be the cause of an observed failure. */
 export interface Suspects {
-  /** A policy that may apply and is not evaluated. */
+  /** A policy that may apply but is not evaluated. */
   readonly policy: ObjectRef | undefined
-  /** The Ingress or route. */
+  /** The Ingress or route that the request passes through. */
   readonly route: ObjectRef | undefined
 }
 
-/** Who answered a request. */
+/** The backend, Service or controller that answered a request. */
 export interface Responder {
   readonly stage: Hop['stage']
   readonly name: string
   readonly object: ObjectRef | undefined
-  /** The Ingress or route that has sent the request on. */
+  /** The Ingress or route that forwarded the request. */
   readonly route?: ObjectRef | undefined
+  /** The path that the client requested, before any rewrite. */
   readonly askedPath?: string | undefined
   readonly limits?: ResponseLimits | undefined
 }
 
-/** `undefined` if nothing was seen of it. */
+/**
+ * Returns the hop for one backend, or undefined if nothing about it was observed.
+ *
+ * @param direct - The result of connecting to the backend's address from the Pod that calls it.
+ */
 export function judgeBackend(
   way: Way,
   backend: Backend,
@@ -41,7 +47,8 @@ export function judgeBackend(
   const { sockets, forwarded } = seen
   const name = pod ? printRef(pod.ref) : `the endpoint ${joinHostPort(check.address, check.port)}`
   const objects = pod ? [pod.ref] : []
-  // A sidecar accepts connections for a process that does not listen, and then cannot answer them.
+  // Trust a real response over the socket list, but not a 5xx: a sidecar accepts connections even for a process that is
+  // not listening.
   const isAccepted = direct?.status !== undefined && direct.status < 500
   const unbound = sockets && !isAccepted ? socketFault(name, backend, sockets, direct) : undefined
   if (unbound !== undefined) return unbound
@@ -75,7 +82,7 @@ export function judgeBackend(
   return judgeReply(responder, check, reply, seen) ?? passes('backend', `${name} ${what}`, objects)
 }
 
-/** What is wrong with the reply of a peer that accepted the connection. */
+/** Explains a bad reply from a peer that accepted the connection. Returns undefined for a good reply. */
 export function judgeReply(responder: Responder, check: Check, reply: Reply, seen: BackendSeen = {}): Hop | undefined {
   if (isGood(reply)) return undefined
   const { stage, name, object, route, askedPath = check.path } = responder
@@ -170,7 +177,10 @@ export function judgeReply(responder: Responder, check: Check, reply: Reply, see
   })
 }
 
-/** It may hang, or only be slower than the probe waits. */
+/**
+ * Returns the hop for a peer that accepts the connection but does not respond. The verdict is `unknown`, because the
+ * peer may only be slower than the probe's timeout.
+ */
 function silence({ stage, name, object, limits }: Responder, check: Check, otherScheme: Reply | undefined): Hop {
   const isWebServer = otherScheme?.speaks !== undefined || otherScheme?.status !== undefined
   const waits = limits ? `; the controller waits ${limits.readSeconds} s for each attempt (proxy-read-timeout)` : ''
@@ -186,6 +196,7 @@ function silence({ stage, name, object, limits }: Responder, check: Check, other
   })
 }
 
+/** Returns a failing hop if the Pod does not listen on the endpoint's port and address. */
 function socketFault(
   name: string,
   backend: Backend,
@@ -197,7 +208,7 @@ function socketFault(
   if (own.length === 0) return notListening(name, backend, sockets)
   const isAny = (one: Socket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
   if (own.some((one) => one.ip.text === ip.text || isAny(one, ip.family))) return undefined
-  // The tables do not show IPV6_V6ONLY.
+  // A socket on `::` may accept IPv4 too; /proc/net does not show IPV6_V6ONLY.
   const mayBeDual = own.some((one) => isAny(one, 6))
   if (mayBeDual && direct?.outcome !== 'refused') return undefined
   const places = [...new Set(own.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
@@ -249,7 +260,7 @@ function notListening(name: string, backend: Backend, sockets: readonly Socket[]
   })
 }
 
-/** The caller could not connect. */
+/** Explains why the calling Pod could not connect to the backend. */
 function blocked(
   name: string,
   way: Way,

@@ -1,4 +1,5 @@
-// A 502 or 504 of a controller, for a backend that answers when it is asked directly.
+// Explains a controller's 502 or 504 when `explain --probe` finds that the backend answers direct requests: the
+// response exceeds `proxy-buffer-size` or `proxy-read-timeout`.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { fails, type Hop } from '../engine/hop.ts'
@@ -7,13 +8,13 @@ import type { ResponseLimits } from '../engine/plan.ts'
 import { checkSeconds } from './commands.ts'
 import type { Reply } from './read-output.ts'
 
-/** What a backend answers by itself, and what its controller accepts. */
+/** A backend's reply to a direct request, and its controller's limits on responses. */
 export interface OwnAnswer {
   readonly reply: Reply | undefined
   readonly limits: ResponseLimits | undefined
 }
 
-/** `undefined` unless a limit accounts for the controller's reply. */
+/** Returns a failing hop if one of the limits explains the controller's reply, and undefined otherwise. */
 export function judgeLimits(
   controller: string,
   route: ObjectRef | undefined,
@@ -35,7 +36,7 @@ export function judgeLimits(
       `the backend sends at least ${headerBytes} bytes of response headers, and proxy-buffer-size holds ${limits.headerBytes}`,
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
-  // nginx tries again after a timeout, so its 504 may come later than the probe waits.
+  // nginx retries after a timeout, so its 504 may arrive after the probe has stopped waiting.
   if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkSeconds)
     return exceeds(
       'proxy-read-timeout',

@@ -1,4 +1,4 @@
-// The name, as the client resolves it.
+// Interprets the DNS lookup that `explain --probe` ran on the client. Called from judge-way.ts.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
@@ -6,7 +6,7 @@ import type { Scene } from '../engine/scene.ts'
 import type { WaySeen } from './observe.ts'
 import { isConnected, isGood } from './read-output.ts'
 
-/** `undefined` if the destination is no name, or nothing was seen of its lookup. */
+/** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
 export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
   const { way, lookup, exchanges, clusterIp } = seen
   const name = way.lookup?.address
@@ -14,7 +14,8 @@ export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
   const reply = exchanges[0]?.reply
   if (lookup?.outcome === 'found') return judgeAddresses(name, lookup.addresses, seen)
   if (isConnected(reply) || reply?.outcome === 'refused') return passes('dns', `${name} resolves`)
-  // Some tools print the same for a lookup that times out as for a connection that does.
+  // Some tools report a lookup timeout like a connection timeout. If the cluster IP accepts connections, the lookup
+  // must have timed out.
   const isSilent = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
   if (!isSilent && lookup?.outcome !== 'missing' && reply?.outcome !== 'unresolved') return undefined
   if (way.client === 'here')
@@ -29,7 +30,7 @@ export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
     ? `the lookup of ${name} gets no answer from ${servers}`
     : `${name} does not resolve with ${servers}`
   const dnsIp = scene.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
-  // NodeLocal DNSCache has a link-local address.
+  // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
   const isForeign = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
   if (dnsIp !== undefined && isForeign && way.addresses.length > 0)
     return fails('dns', {
@@ -55,7 +56,7 @@ export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
   })
 }
 
-/** Whether a public name has none of the addresses that its controller publishes. */
+/** Reports whether a public name resolves to none of the addresses that its controller publishes. */
 export function leadsElsewhere({ way, lookup }: WaySeen): boolean {
   const published = way.front?.addresses ?? []
   const isComparable = way.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))
@@ -73,7 +74,8 @@ function judgeAddresses(name: string, found: readonly string[], seen: WaySeen): 
       object: way.client === 'here' ? undefined : way.client?.ref,
       fix: "check the client's /etc/hosts and search list, and the cluster's DNS",
     })
-  // A CDN or NAT may be in front of the controller, so another address is a fault only if it does not work.
+  // A CDN or NAT may be in front of the controller, so a different address is a failure only if the connection to it
+  // fails.
   if (leadsElsewhere(seen) && reply !== undefined && !isConnected(reply))
     return fails('dns', {
       what: `${what}, where nothing answers; ${way.front?.name} has ${way.front?.addresses.join(', ')}`,

@@ -1,4 +1,5 @@
-// The handshake of a client: the name that it sent, and the certificate that it got.
+// Interprets the TLS handshakes that `explain --probe` observed: the server name that the client sent, and the
+// certificate that it received.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { missingTlsSecret, otherServerName } from '../engine/handshake.ts'
@@ -7,7 +8,7 @@ import type { Scene } from '../engine/scene.ts'
 import { hostNameOf } from './commands.ts'
 import type { Exchange } from './observe.ts'
 
-/** `undefined` if the client accepted every certificate. */
+/** Returns a hop for the first certificate that the client rejected, or undefined if it accepted them all. */
 export function judgeCertificate(
   scene: Scene,
   exchanges: readonly Exchange[],
@@ -18,7 +19,8 @@ export function judgeCertificate(
   const host = hostNameOf(check.host)
   const stage = route ? 'route' : 'service'
   const what = `the client does not accept the certificate of ${check.serverName ?? host}: ${reply.certificate}`
-  // An application may bring its own CA, but none accepts another name or an expired certificate.
+  // An application may trust its own CA, so an unknown issuer is inconclusive. A wrong name or an expired certificate
+  // fails for every client.
   const hop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
   if (check.serverName !== undefined) {
     const other = otherServerName(check.serverName, host, check.port)
@@ -36,7 +38,10 @@ export function judgeCertificate(
   })
 }
 
-/** A server that chooses by the server name ends the handshake, or answers 421, if that is not the host's. */
+/**
+ * Returns a failing hop if the TLS server name differs from the Host header, and the server closed the connection or
+ * answered 421.
+ */
 export function judgeServerName({ check, reply }: Exchange): Hop | undefined {
   const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.speaks ?? 'tls') === 'tls')
   if (check.serverName === undefined || !isRejected) return undefined

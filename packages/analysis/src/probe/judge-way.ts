@@ -1,4 +1,5 @@
-// One client's connection: what it saw at the destination, and whether a backend accounts for that.
+// Interprets what `explain --probe` observed for one client: the lookup, the reply from the destination, and whether a
+// backend explains that reply. The results are hops, the steps of the connection's path. Called from judge.ts.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import { fails, type Hop, shared, unknown, verdictOf } from '../engine/hop.ts'
@@ -14,15 +15,15 @@ import { isMeshed, type ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
 
-/** The observed hops of a client. */
+/** The observed hops of one client's connection. */
 export interface Judged {
   readonly hops: readonly Hop[]
-  /** The connection was seen to work up to its end. */
+  /** True if the connection was observed to work end to end. */
   readonly works: boolean
   readonly notes: readonly string[]
 }
 
-/** In the order of the path: the name, the way to the destination, and the backends. */
+/** Returns the hops in path order: the DNS lookup, the connection to the destination, and the backends. */
 export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backends'], suspects: Suspects): Judged {
   const { way, exchanges, direct } = seen
   const last = exchanges.at(-1)
@@ -41,7 +42,8 @@ export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backend
     return { ...hop, verdict: isInDoubt ? 'unknown' : isBorneOut ? 'fails' : hop.verdict }
   })
   const isAllBad = each.length === way.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
-  // The request that the user asked about counts for more than an imitation of its last part, but not for more than itself.
+  // If the real request worked, ignore failures of checks that only imitate its last part. A direct check from the
+  // client itself is no imitation, and still counts.
   const isImitation = way.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
   const isOverruled = works && isAllBad && isImitation
   const unseen: Hop[][] = works ? Array.from({ length: way.backendCount - each.length }, () => []) : []
@@ -51,12 +53,14 @@ export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backend
         ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` }
         : hop,
   )
-  // Outside the cluster, a direct connection may well be what is not meant to work.
+  // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
+  // intended route.
   const proxy = way.service === undefined && way.backendCount === 0 ? judgeProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
   const name = judgeName(plan.scene, seen)
   const connection = judgeConnection(plan, seen, name, behind, backends, suspects)
-  // A dead kube-proxy or network also takes the cluster's DNS with it.
+  // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
+  // cluster DNS.
   const isNameSecond = name?.verdict === 'fails' && seen.clusterIp !== undefined && !isConnected(seen.clusterIp)
   const rest = [...connection, ...behind]
   return {
@@ -68,7 +72,7 @@ export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backend
   }
 }
 
-/** A check in a sentence. */
+/** Describes a check for a message, such as `a connection to 10.0.0.1:80`. */
 export function printCheck({ kind, address, port, host, path }: Check): string {
   const place = joinHostPort(address, port)
   if (kind === 'tcp') return `a connection to ${place}`
@@ -76,7 +80,10 @@ export function printCheck({ kind, address, port, host, path }: Check): string {
   return `a request for ${kind}://${host}${path}${isNamed ? '' : ` to ${place}`}`
 }
 
-/** A proxy accepts connections, and answers with redirects, whatever is behind it. */
+/**
+ * Reports whether a successful reply came from the final destination. A proxy can accept a connection or send a
+ * redirect regardless of its backends.
+ */
 function isEndToEnd(seen: WaySeen, { check, reply }: Exchange): boolean {
   const { client, front, backendCount } = seen.way
   if (leadsElsewhere(seen)) return false
@@ -104,7 +111,8 @@ function judgeConnection(
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
     const certificate = settings.isInsecure ? undefined : judgeCertificate(scene, exchanges, suspects.route)
     const hops = [answer(last) ?? judgeRedirect(exchanges, suspects), judgeProxy(seen)].flatMap((hop) => hop ?? [])
-    // A certificate that some clients accept must not hide a fault that all meet.
+    // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
+    // client.
     return certificate && verdictOf([...hops, ...behind]) === 'reaches' ? [certificate] : hops
   }
   const byAddress = way.clusterIp && seen.clusterIp && { check: way.clusterIp, reply: seen.clusterIp }
@@ -123,7 +131,10 @@ function judgeConnection(
   return [unconnected, check && seen.front && answer({ check, reply: seen.front })].flatMap((hop) => hop ?? [])
 }
 
-/** The destination did not accept the connection. */
+/**
+ * Explains why the destination did not accept the connection. Returns undefined if a backend's failure already explains
+ * it.
+ */
 function judgeUnconnected(
   scene: Scene,
   { way, direct, front, exchanges }: WaySeen,
@@ -163,7 +174,10 @@ function judgeUnconnected(
   })
 }
 
-/** A fault in the answer that no backend accounts for. `own` are the backends' answers. */
+/**
+ * Returns a hop for a bad reply that the backends' own hops do not explain. `own` has the backends' replies to direct
+ * requests.
+ */
 function judgeAnswer(
   { way }: WaySeen,
   { check, reply }: Exchange,
@@ -217,7 +231,10 @@ function judgeRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop
   })
 }
 
-/** The probe bypasses a proxy that the application may use. */
+/**
+ * Returns an `unknown` hop if the application may use an HTTP proxy for this destination, because the probe bypasses
+ * that proxy.
+ */
 function judgeProxy({ way, lookup }: WaySeen): Hop | undefined {
   const { client, destination } = way
   if (lookup?.unproxied === undefined || client === 'here' || destination === undefined || destination.kind === 'tcp')

@@ -1,4 +1,5 @@
-// The prediction and the observations as one diagnosis. Where they differ, the observation counts.
+// Merges the offline prediction of `explain` with the observations of `--probe` into one diagnosis. Where they
+// disagree, the observation wins.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import {
@@ -19,27 +20,30 @@ import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import type { Session } from './session.ts'
 
-/** A hop, and how it is known. */
+/** One step of the connection, marked as observed or only predicted. */
 export type ProbedHop = Hop & { readonly basis: 'observed' | 'predicted' }
 
-/** The answer of `explain --probe`. */
+/** The result of `explain --probe`. */
 export interface Probed extends Diagnosis {
   readonly hops: readonly ProbedHop[]
   readonly probe: {
-    /** The verdict without the probe. */
+    /** The verdict of the offline prediction. */
     readonly predicted: Diagnosis['verdict']
-    /** Whether the verdict rests on an observation. */
+    /** Whether the final verdict is based on an observation. */
     readonly basis: ProbedHop['basis']
-    /** What each client got from the destination. */
+    /** One line for each request or connection that a client attempted, with its result. */
     readonly connections: readonly string[]
-    /** What was not observed, and what would allow it. */
+    /** What could not be observed, and what would make it possible. */
     readonly gaps: readonly string[]
-    /** What was changed in the cluster. */
+    /** The changes that the probe made to the cluster, such as added ephemeral containers. */
     readonly changes: readonly string[]
   }
 }
 
-/** The verdict comes from the first hop that fails. It is `reaches` only for a connection that was seen to work. */
+/**
+ * Builds the final diagnosis. The first failing hop determines the verdict, which is `reaches` only if the connection
+ * was observed to work.
+ */
 export function judge(
   plan: ProbePlan,
   predicted: Diagnosis,
@@ -88,7 +92,7 @@ export function judge(
   }
 }
 
-/** As `printDiagnosis`, with the basis of each hop and what the probe did. */
+/** Formats the result like `printDiagnosis`, and adds the basis of each hop and what the probe did. */
 export function printProbed(probed: Probed, options: { readonly isVerbose?: boolean } = {}): string {
   const { connections, gaps, changes } = probed.probe
   const hops = probed.hops.map((hop) => ({ ...hop, what: `${hop.basis.padEnd(10)}${hop.what}` }))
@@ -122,7 +126,10 @@ function suspectsOf({ hops }: Diagnosis): Suspects {
   }
 }
 
-/** Adds to `notes` the predictions that are no longer hops. */
+/**
+ * Combines the predicted and observed hops into one path. Predictions that were refuted or became irrelevant are
+ * appended to `notes`.
+ */
 function merge(
   predicted: readonly Hop[],
   observed: readonly UntriedHop[],
@@ -140,7 +147,7 @@ function merge(
     const isReplaced = (stage === 'dns' || stage === 'backend') && has(stage)
     if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
     if (verdict === 'unknown' && (isReplaced || (cause?.object && blamed.includes(printRef(cause.object))))) return []
-    // One connection that works does not refute that some fail.
+    // One successful connection does not refute a prediction that only some connections fail.
     if (isPassed && verdict !== 'partly' && !hop.failsForSome) {
       const isPolicy = cause?.object?.kind === 'NetworkPolicy'
       if (verdict === 'fails')
@@ -160,13 +167,14 @@ function merge(
   const fault = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
   const isFirst = (hop: Hop): boolean =>
     hop.stage === 'dns' && (hop.verdict === 'reaches' || (!fault && hop === marked[0]))
-  // A predicted fault names the field to fix, and accounts for the failed connection. Other faults follow it.
+  // A predicted failure names the field to fix and explains the failed connection, so it comes first. Observed DNS and
+  // backend failures follow it.
   const isFurther = (hop: Hop): boolean =>
     hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && fault?.stage !== 'dns'))
   return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!fault || isFurther(hop)))]
 }
 
-/** Whether every client got past the hops of a stage, although the connection as a whole was not seen to work. */
+/** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
 function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { ways }: Seen): boolean {
   if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
   if (stage !== 'egress' && stage !== 'ingress') return false

@@ -1,4 +1,5 @@
-// The order of a probe: first the clients and the sockets, then a closer look at what did not work.
+// Runs the checks that `explain --probe` planned. It first connects from the clients and lists the backends' sockets,
+// and then investigates failures through port-forwards. The judge*.ts files interpret the results.
 
 import type { KnownPod } from '../input/pod-index.ts'
 import {
@@ -17,38 +18,38 @@ import { isGood, type Lookup, parseLookup, parseReply, type Reply, type Socket }
 import { isSameRequest, redirectOf } from './redirects.ts'
 import { isRestricted, type Session } from './session.ts'
 
-/** A request and what became of it. */
+/** A request or connection attempt, with its result. */
 export interface Exchange {
   readonly check: Check
   readonly reply: Reply
 }
 
-/** What one client, and its controller, saw. */
+/** The observations along one client's path. */
 export interface WaySeen {
   readonly way: Way
   readonly lookup: Lookup | undefined
-  /** The request to the destination, and one for each redirect that was followed. */
+  /** The request to the destination, followed by one for each redirect. */
   readonly exchanges: readonly Exchange[]
   readonly clusterIp: Reply | undefined
-  /** From the caller to each backend. */
+  /** The result of connecting to each backend from the Pod that calls it. */
   readonly direct: ReadonlyMap<Backend, Reply | undefined>
-  /** The controller's answer through a port-forward. */
+  /** The controller's reply through a port-forward, tried if the client got no HTTP response. */
   readonly front: Reply | undefined
 }
 
-/** What a backend shows by itself. The replies come through a port-forward. */
+/** The observations of one backend Pod. All replies here were obtained through a port-forward. */
 export interface BackendSeen {
   readonly sockets?: readonly Socket[] | undefined
   readonly forwarded?: Reply | undefined
-  /** With TLS if the request has none, and the reverse. */
+  /** The reply to the same request with HTTP and HTTPS swapped. */
   readonly otherScheme?: Reply | undefined
-  /** With `Host: localhost`. */
+  /** The reply to the same request with `Host: localhost`. */
   readonly otherHost?: Reply | undefined
-  /** To the request of a readiness probe that fails. */
+  /** The reply to the request of the Pod's failing readiness probe. */
   readonly readiness?: Reply | undefined
 }
 
-/** All that a probe saw. */
+/** All observations of one probe. */
 export interface Seen {
   readonly ways: readonly WaySeen[]
   readonly backends: ReadonlyMap<Backend, BackendSeen>
@@ -56,7 +57,7 @@ export interface Seen {
 
 const mostRedirects = 4
 
-/** Makes the observations of a plan. */
+/** Runs the checks of a plan, and any follow-up checks that their results call for. */
 export async function observe({ ways }: ProbePlan, session: Session): Promise<Seen> {
   const batches = batchesOf(ways)
   const running = new Map([...batches].map(([place, checks]) => [place, session.check(place, checks)]))
@@ -92,7 +93,7 @@ export async function observe({ ways }: ProbePlan, session: Session): Promise<Se
   return { ways: seen, backends: new Map(backends) }
 }
 
-/** The commands of a plan as a shell script, for `--dry-run`. */
+/** Prints the commands of a plan as a shell script, for `--dry-run`. */
 export function printProbe(plan: ProbePlan): string {
   const { settings, ways } = plan
   const batches = [...batchesOf(ways)]
@@ -144,7 +145,10 @@ export function printProbe(plan: ProbePlan): string {
   ].join('')
 }
 
-/** The checks of each place, which take one exec. The destination is first, since only the first may start Node. */
+/**
+ * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The destination comes first, because
+ * the script may start Node.js only for the first check.
+ */
 function batchesOf(ways: readonly Way[]): ReadonlyMap<KnownPod | 'here', readonly Check[]> {
   const batches = new Map<KnownPod | 'here', readonly Check[]>()
   const add = (place: Way['client'], checks: readonly (Check | undefined)[]): void => {
@@ -182,6 +186,10 @@ async function followRedirects(session: Session, way: Way, first: Reply | undefi
   return exchanges
 }
 
+/**
+ * Lists a backend's sockets. If they and the direct replies (`pending`) are inconclusive, sends the request and
+ * variants of it through a port-forward.
+ */
 async function observeBackend(
   session: Session,
   { pod, check, isLeftAlone, readiness }: Backend,

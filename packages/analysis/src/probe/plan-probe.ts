@@ -1,4 +1,5 @@
-// What a probe may contact: the destination as each client names it, and the backends that `explain` finds behind it.
+// Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends that the
+// offline `explain` finds behind it. Planning sends nothing.
 
 import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { followQuestion } from '../engine/diagnosis.ts'
@@ -16,66 +17,76 @@ import { type Check, meshContainers, type ProbeOptions, type Settings } from './
 import { isLoopback } from './read-output.ts'
 import { type Readiness, readinessOf } from './readiness.ts'
 
-/** An endpoint, with the request that it gets. */
+/** An endpoint to probe, with the request that it should receive. */
 export interface Backend {
   readonly pod: KnownPod | undefined
   readonly ip: Ip
   readonly protocol: string
   readonly check: Check
   readonly call: ServiceCall | undefined
-  /** The controller is not simulated, so it may send another path or protocol. */
+  /** True if the controller is not simulated, so that it may really send a different path or protocol. */
   readonly isGuess: boolean
-  /** It does not get the request, since it is not TCP, not ready, or the client's own loopback address. */
+  /**
+   * True if the request is not sent to this endpoint: the protocol is not TCP, the Pod is not ready, or the address is
+   * the client's own loopback.
+   */
   readonly isLeftAlone: boolean
-  /** Those of its controller, if that is simulated. */
+  /** The controller's limits on responses, if the controller is simulated. */
   readonly limits?: ResponseLimits | undefined
-  /** The probe that keeps it from being ready. */
+  /** The failing readiness probe, if the Pod is not ready. */
   readonly readiness?: Readiness | undefined
 }
 
-/** The ingress controller or Gateway of a way. */
+/** The ingress controller or Gateway on a client's path. */
 export interface Front {
   readonly name: string
   readonly pod: KnownPod | undefined
-  /** The client's request, to the port of that Pod. */
+  /** The client's request, addressed to the port of the controller's Pod. */
   readonly check: Check | undefined
   readonly addresses: readonly string[]
 }
 
-/** The way of one client. */
+/** The checks planned for one client's path. */
 export interface Way {
-  /** `here` is this machine. Absent if nothing can be run on the client. */
+  /** Where the checks run: a Pod, or `here` for this machine. Undefined if no command can be run on the client. */
   readonly client: KnownPod | 'here' | undefined
   readonly lookup: Check | undefined
-  /** What the name should resolve to; empty if that is not known. */
+  /** The addresses that the name should resolve to. Empty if they are not known. */
   readonly addresses: readonly string[]
   readonly destination: Check | undefined
-  /** The first Service on the way. */
+  /** The first Service on the path. */
   readonly service: Service | undefined
-  /** A connection to its cluster IP, which tells a fault of DNS from one of kube-proxy. */
+  /** A connection to that Service's cluster IP, which distinguishes a DNS failure from a kube-proxy failure. */
   readonly clusterIp: Check | undefined
   readonly front: Front | undefined
-  /** The Pod that connects to the backends, unless a mesh does that for it. */
+  /**
+   * The Pod that connects to the backends: the controller, or else the client. Undefined if it has a mesh sidecar,
+   * which connects on its behalf.
+   */
   readonly caller: KnownPod | undefined
   readonly backends: readonly Backend[]
-  /** With those beyond the limit. */
+  /** The total number of backends, including those beyond the limit that are not probed. */
   readonly backendCount: number
 }
 
-/** Everything that a probe may do. */
+/** The clients and backends that one probe may contact, with its settings. */
 export interface ProbePlan {
   readonly scene: Scene
   readonly asked: string
   readonly settings: Settings
   readonly ways: readonly Way[]
-  /** What cannot be observed, whatever the user's permissions. */
+  /** What cannot be observed, regardless of the user's permissions. */
   readonly gaps: readonly string[]
 }
 
 const mostClients = 3
 const mostBackends = 8
 
-/** @throws ArgumentError when a probe must not send this request */
+/**
+ * Checks that the request is safe to send: GET or HEAD, without a body, and with a well-formed host and headers.
+ *
+ * @throws ArgumentError if the probe must not send this request
+ */
 export function checkProbe(question: Question): void {
   const { method = 'GET', headers = [] } = question
   if (!/^(?:GET|HEAD)$/i.test(method)) throw new ArgumentError(`a probe sends only GET or HEAD, found ${method}`)
@@ -88,7 +99,12 @@ export function checkProbe(question: Question): void {
   if (host.startsWith('-')) throw new ArgumentError(`expected a host name, found ${quoteFound(host)}`)
 }
 
-/** @throws ArgumentError as `explain` and `checkProbe` do */
+/**
+ * Follows the connection offline, and derives the checks from the steps that it takes. Plans at most 3 clients and 8
+ * backends.
+ *
+ * @throws ArgumentError in the same cases as `explain` and `checkProbe`
+ */
 export async function planProbe(
   input: Input,
   question: Question,
@@ -104,7 +120,7 @@ export async function planProbe(
   const known = new Map<string, Backend>()
   const ways = [...clients].slice(0, mostClients).map(([from, own]) => {
     const way = wayOf(scene, target, from, own)
-    // Clients share one object for a backend, and one limit.
+    // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
     const backends = way.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
       if (!known.has(key) && known.size < mostBackends) known.set(key, backend)
@@ -128,13 +144,13 @@ export async function planProbe(
   }
 }
 
-/** Whether a sidecar accepts the Pod's connections, whatever their destination does. */
+/** Reports whether a Pod has a service mesh sidecar, which accepts its connections even if the destination is down. */
 export function isMeshed({ spec }: KnownPod): boolean {
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
   return containers.some(({ name = '' }) => meshContainers.includes(name))
 }
 
-/** The field that chooses a backend's port. */
+/** Returns the Service's `targetPort` field for a backend, or the Pod if no Service is involved. */
 export function portField({ call, pod }: Backend): { readonly object: ObjectRef | undefined; readonly field: string } {
   const at =
     call?.service.spec?.ports?.findIndex(
@@ -147,7 +163,7 @@ export function portField({ call, pod }: Backend): { readonly object: ObjectRef 
 
 type AnyLeg = { [Name in keyof Legs]: Leg<Name> }[keyof Legs]
 
-/** The legs of each client, without those of its DNS query. */
+/** Groups the steps of the offline prediction by client, omitting the steps of its DNS query. */
 function byClient(legs: readonly AnyLeg[]): ReadonlyMap<Peer, readonly AnyLeg[]> {
   const clients = new Map<Peer, AnyLeg[]>()
   let own: AnyLeg[] = []
@@ -209,7 +225,7 @@ function serviceAddress({ service, port }: ServiceCall): Place | undefined {
   return ip && { address: ip.text, port }
 }
 
-/** The load balancer or node port by which a client outside uses a Service. */
+/** Returns the load balancer address or node port through which an external client reaches a Service. */
 function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall): Place | undefined {
   const nodePort = service.spec?.ports?.find((one) => one.port === port)?.nodePort
   const nodes = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
@@ -237,7 +253,10 @@ function frontOf(scene: Scene, route: Legs['route'], request: Check, before: rea
   }
 }
 
-/** Also those that a policy is predicted to cut off, since the network plugin may not enforce it. */
+/**
+ * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
+ * plugin may not enforce it.
+ */
 function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): readonly Backend[] {
   const backends = new Map<string, Backend>()
   let route: Legs['route'] | undefined
@@ -246,7 +265,7 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
     if (leg.hop === 'route') route = leg.given
     if (leg.hop === 'address')
       loopback = isLoopback(leg.given.ip) && leg.given.from.kind === 'pod' ? leg.given.ip : undefined
-    // Egress alone is evaluated for DNS Pods and controllers.
+    // An egress-only policy step is not the final one: it concerns a DNS Pod or a controller.
     if (leg.hop !== 'policy' || leg.given.directions.join() === 'egress') continue
     const { flow, call } = leg.given
     const { to, port, protocol } = flow
@@ -275,7 +294,10 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
   return backends.size === 0 && call ? unreadyBackend(scene, request, call) : [...backends.values()]
 }
 
-/** One Pod of a Service that has no ready one. Its sockets, or its answer to the readiness probe, show why. */
+/**
+ * Picks one unready Pod of a Service that has no ready endpoint. Its sockets, or its reply to the readiness probe, show
+ * why it is not ready.
+ */
 function unreadyBackend(scene: Scene, request: Check, call: ServiceCall): readonly Backend[] {
   const { service, protocol } = call
   const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)

@@ -1,4 +1,5 @@
-// `explain --probe`: checks a prediction on the cluster. This directory decides what to run and what it means.
+// The entry point of `explain --probe`, which tests an offline prediction against a live cluster. This directory
+// decides which commands to run and interprets their output; the caller runs them.
 
 import type { Diagnosis } from '../engine/hop.ts'
 import { judge, type Probed } from './judge.ts'
@@ -6,7 +7,7 @@ import { observe } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { type Run, sessionOf } from './session.ts'
 
-/** Makes the observations of a plan through `run`, and compares them with the prediction. */
+/** Runs the checks of a plan through `run`, and merges the observations with the prediction. */
 export async function probe(plan: ProbePlan, predicted: Diagnosis, run: Run): Promise<Probed> {
   const session = sessionOf(plan, run)
   return judge(plan, predicted, await observe(plan, session), session)

@@ -1,31 +1,35 @@
-// What curl, bash, nc, openssl, getent and the Node script print, as values. A response body is matched, never kept.
+// Parses the output of the tools that `explain --probe` runs: curl, bash, nc, openssl, getent and the Node.js script.
+// Response bodies are only searched for known messages, and never kept.
 
 import { type Ip, ipOf, parseIp } from '@kubewire/kube-model'
 
-/** What became of one connection. */
+/** The result of one connection attempt. */
 export interface Reply {
-  /** `open`: connected, and nothing was sent. `silent` and `closed`: connected, but there was no HTTP response. */
+  /**
+   * `open` means that the connection succeeded and nothing was sent. `silent` (timeout) and `closed` mean that it
+   * succeeded but no HTTP response came.
+   */
   readonly outcome: 'unresolved' | 'refused' | 'unreachable' | 'dropped' | 'open' | 'silent' | 'closed' | 'answered'
   readonly status?: number
   readonly location?: string
-  /** The size of the status line and the headers, as far as they were read. */
+  /** The size of the status line and headers, as far as they were read. */
   readonly headerBytes?: number
-  /** What the peer revealed about its protocol. `mutual` is TLS with a client certificate. */
+  /** The protocol that the peer turned out to speak. `mutual` is TLS that requires a client certificate. */
   readonly speaks?: 'tls' | 'plain' | 'h2' | 'mutual'
-  /** Why the default trust store does not accept the certificate. */
+  /** Why the default trust store rejects the certificate. */
   readonly certificate?: string
-  /** The response says that the Host header is not allowed. */
+  /** True if the response says that the Host header is not allowed. */
   readonly rejectsHost?: boolean
 }
 
-/** What a client knows about a name. */
+/** The result of a DNS lookup on a client, with the client's resolver and proxy settings. */
 export interface Lookup {
-  /** Absent if it has no tool for that. */
+  /** Absent if the client has no lookup tool. */
   readonly outcome?: 'found' | 'missing' | 'silent'
   readonly addresses: readonly string[]
   readonly nameservers: readonly string[]
   readonly search: readonly string[]
-  /** The entries of NO_PROXY, if the container has a proxy. */
+  /** The entries of NO_PROXY. Present only if the container has an HTTP proxy configured. */
   readonly unproxied?: readonly string[]
 }
 
@@ -36,7 +40,7 @@ export interface Socket {
   readonly port: number
 }
 
-/** The output of one check of the shell script. */
+/** Extracts the output of one check. The shell script prefixes each line with the check's index. */
 export function outputOf(stdout: string, index: number): string {
   const lines = stdout.split('\n').filter((line) => line.startsWith(`${index} `))
   return lines.map((line) => line.slice(`${index} `.length)).join('\n')
@@ -63,13 +67,13 @@ const protocols = [
     /^TLS (?:alert|established)|alert (?:handshake|protocol|internal|no application|unrecognized)|unrecognized name/m,
   ],
 ] as const
-/** The 400 of nginx, Go, Tomcat and Apache. */
+/** Matches the 400 response that nginx, Go, Tomcat and Apache send for plain HTTP on a TLS port. */
 const plainToTls =
   /plain HTTP request was sent to HTTPS|HTTP request to an HTTPS server|requires TLS|plain HTTP to an SSL/
-/** webpack, Django, Rails, Vite, ASP.NET and Starlette. */
+/** Matches the errors with which webpack, Django, Rails, Vite, ASP.NET and Starlette reject a Host header. */
 const badHost = /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is not allowed|Invalid Hostname/i
 
-/** `undefined` if the output shows neither a connection nor a known error. */
+/** Parses the output of a connection check. Returns undefined if it shows neither a connection nor a known error. */
 export function parseReply(output: string, kind: string): Reply | undefined {
   const text = output.replaceAll('\r', '')
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
@@ -91,7 +95,7 @@ export function parseReply(output: string, kind: string): Reply | undefined {
       ...(status >= 400 && badHost.test(rest) && { rejectsHost: true }),
     }
   }
-  // The small nc of BusyBox says nothing on success, and begins each error with its name.
+  // BusyBox's minimal `nc` prints nothing on success, and prefixes each error with `nc:`.
   const isQuiet = /^errors only$/m.test(text) && /^(?:exit \d+|timed out)$/m.test(text) && !/^nc: /m.test(text)
   if (!isQuiet && !connected.test(text)) {
     const [outcome] = failures.find(([, pattern]) => pattern.test(text)) ?? []
@@ -102,17 +106,20 @@ export function parseReply(output: string, kind: string): Reply | undefined {
   return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(speaks && { speaks }) }
 }
 
-/** Whether the container has no program for a check. */
+/** Reports whether the script found no program in the container to run a check. */
 export function lacksTool(output: string): boolean {
   return /^no tool(?:\n|$)/.test(output)
 }
 
-/** curl marks the response with `< `, among lines of its own. Each line, and the empty last one, ends in CRLF. */
+/**
+ * Computes the size of a response's status line and headers on the wire, where each line and the final empty one end in
+ * CRLF. curl prefixes these lines with `< `, and mixes them with its own.
+ */
 function bytesOfHead(head: string): number {
   const mark = head.startsWith('< ') ? '< ' : ''
   const sizes = head.split(/\n(?!cut \d+$)/m).map((entry) => {
     const [line = '', cut] = entry.split('\ncut ')
-    // What was cut includes the CR.
+    // `cut N` counts the bytes that were truncated from a long line, including its CR.
     return line.startsWith(mark) ? line.length - mark.length + (cut ? Number(cut) + 1 : 2) : 0
   })
   return sizes.reduce((sum, size) => sum + size, 2)
@@ -124,7 +131,7 @@ function certificateFault(text: string): string | undefined {
   return faults.find((why) => /mismatch|expired/.test(why ?? '')) ?? faults[0]
 }
 
-/** resolv.conf, followed by the output of `getent ahosts`. */
+/** Parses the output of a lookup check: resolv.conf, followed by the output of `getent ahosts`. */
 export function parseLookup(text: string): Lookup {
   const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, word = '']) => word)
   const addresses = [...new Set(all(/^(\S+)\s+STREAM/gm).flatMap((word) => parseIp(word)?.text ?? []))]
@@ -143,7 +150,10 @@ export function parseLookup(text: string): Lookup {
   }
 }
 
-/** Lines of /proc/net/tcp and its siblings, each after its file name; `undefined` if the TCP table was not read. */
+/**
+ * Parses the listening sockets from /proc/net/{tcp,tcp6,udp,udp6}, with each line prefixed by its file name. Returns
+ * undefined if the TCP table is missing.
+ */
 export function parseSockets(text: string): readonly Socket[] | undefined {
   if (!/^\/proc\/net\/tcp:.*local_address/m.test(text)) return undefined
   const rows = text.matchAll(
@@ -152,7 +162,7 @@ export function parseSockets(text: string): readonly Socket[] | undefined {
   return [...rows]
     .filter(([, protocol, , , state]) => state === (protocol === 'tcp' ? '0A' : '07'))
     .map(([, protocol = '', words = '', port = '']) => {
-      // Each 32-bit word is printed in the byte order of the machine, here taken to be little-endian.
+      // The kernel prints each 32-bit word in host byte order, which is assumed to be little-endian.
       const value = BigInt(`0x${words.replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')}`)
       const isIpv4 = words.length === 8 || value >> 32n === 0xffffn
       const ip = isIpv4 ? ipOf(4, value & 0xffff_ffffn) : ipOf(6, value)
@@ -160,12 +170,12 @@ export function parseSockets(text: string): readonly Socket[] | undefined {
     })
 }
 
-/** Whether the peer accepted the connection. */
+/** Reports whether the peer accepted the connection. */
 export function isConnected(reply: Reply | undefined): boolean {
   return reply !== undefined && ['open', 'silent', 'closed', 'answered'].includes(reply.outcome)
 }
 
-/** Whether nothing was seen to go wrong. */
+/** Reports whether a check succeeded: the connection opened, or the HTTP status is below 400. */
 export function isGood(reply: Reply | undefined): boolean {
   return reply?.outcome === 'open' || (reply?.status !== undefined && reply.status < 400)
 }
@@ -180,12 +190,12 @@ const outcomes = {
   closed: 'connects, but gets no HTTP response',
 }
 
-/** The predicate of a sentence about a connection. */
+/** Describes a reply as a verb phrase, such as `is refused` or `gets 302 to /login`. */
 export function printReply({ outcome, status, location }: Reply): string {
   return outcome === 'answered' ? `gets ${status}${location ? ` to ${location}` : ''}` : outcomes[outcome]
 }
 
-/** Whether an address is in 127.0.0.0/8, or is ::1. */
+/** Reports whether an address is in 127.0.0.0/8 or is ::1. */
 export function isLoopback({ family, value }: Ip): boolean {
   return family === 4 ? value >> 24n === 127n : value === 1n
 }

@@ -1,4 +1,5 @@
-// Why a running Pod is not ready: the request of its readiness probe, and what the answer to it shows.
+// Lets `explain --probe` find out why a running Pod is not ready, by repeating the request of its readiness probe and
+// interpreting the reply.
 
 import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
@@ -6,11 +7,11 @@ import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { type Check, checkSeconds } from './commands.ts'
 import { isGood, printReply, type Reply, type Socket } from './read-output.ts'
 
-/** What the kubelet asks of a container that runs and is not ready. */
+/** The readiness probe of a container that is running but not ready. */
 export interface Readiness {
   readonly field: string
   readonly port: number
-  /** Absent unless it is a GET with no other header than Host. */
+  /** The request to repeat. Defined only for an `httpGet` probe that sets no header other than Host. */
   readonly check: Check | undefined
   readonly timeoutSeconds: number
   readonly cpuLimit: string | undefined
@@ -44,10 +45,13 @@ interface Status {
   }[]
 }
 
-/** `undefined` if no such container has a probe that connects to the Pod. */
+/**
+ * Returns the readiness probe of the Pod's first running but unready container. Returns undefined if there is none, or
+ * it does not connect to the Pod.
+ */
 export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   const { containerStatuses = [] } = (pod.object as { readonly status?: Status }).status ?? {}
-  // Until it has started, the startup probe decides.
+  // Skip containers that have not started, because their startup probe applies instead.
   const unready = containerStatuses.find(({ ready, started, state }) => !ready && started !== false && state?.running)
   const containers = (pod.spec.containers ?? []) as readonly Container[]
   const at = containers.findIndex(({ name }) => name === unready?.name)
@@ -68,7 +72,7 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   }
 }
 
-/** `reply` is the answer to the probe's request through a port-forward. */
+/** Explains why the readiness probe fails. `reply` is the result of its request through a port-forward. */
 export function judgeReadiness(
   pod: KnownPod,
   { field, port, check, timeoutSeconds, cpuLimit }: Readiness,

@@ -1,20 +1,23 @@
-// Which redirects a probe follows: only those that stay at the destination that the user named.
+// Decides which HTTP redirects `explain --probe` follows: only those that stay at the destination which the user named.
 
 import type { Check } from './commands.ts'
 
-/** Where a redirect leads. `away` is another host; `port`, this host on a port that was not named. */
+/**
+ * How to handle a redirect. Only `follow` is followed. `away` leads to another host, and `port` to another explicit
+ * port of this host. `unmapped` changes the scheme on a non-default port, so the new port is not known.
+ */
 export type Redirect =
   | { readonly kind: 'follow'; readonly check: Check }
   | { readonly kind: 'away' | 'port' | 'unmapped' }
 
-/** `unmapped` is the same site under another scheme, for which only the client knows the address. */
+/** Classifies the `Location` of a response to `check`. */
 export function redirectOf(check: Check, location: string): Redirect {
   const base = `${check.kind}://${check.host}${check.path}`
   if (!URL.canParse(base) || !URL.canParse(location, base)) return { kind: 'away' }
   const [from, to] = [new URL(base), new URL(location, base)]
   if (to.hostname !== from.hostname || !/^https?:$/.test(to.protocol)) return { kind: 'away' }
   const path = `${to.pathname}${to.search}`
-  // A whole URL replaces the one that the user named, and so the server name.
+  // An absolute URL replaces the user's URL, and with it the TLS server name.
   const followed = { ...check, path, serverName: URL.canParse(location) ? undefined : check.serverName }
   if (to.origin === from.origin) return { kind: 'follow', check: followed }
   if (to.port !== '') return { kind: 'port' }
@@ -23,7 +26,7 @@ export function redirectOf(check: Check, location: string): Redirect {
   return { kind: 'follow', check: { ...followed, kind, port: kind === 'https' ? 443 : 80, host: to.host } }
 }
 
-/** Whether two checks send the same request. */
+/** Reports whether two checks of the same host send the same request, which indicates a redirect loop. */
 export function isSameRequest(one: Check, other: Check): boolean {
   return (
     one.kind === other.kind && one.port === other.port && one.path === other.path && one.serverName === other.serverName

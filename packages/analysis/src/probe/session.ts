@@ -1,4 +1,5 @@
-// Runs the commands of one probe through a function that the caller supplies, and records what could not be run.
+// Runs the commands of one `explain --probe` through a function that the caller supplies. It adds ephemeral containers
+// to Pods that lack tools, and records what could not be run.
 
 import { printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -15,30 +16,33 @@ import {
 import type { ProbePlan } from './plan-probe.ts'
 import { lacksTool, outputOf, parseReply, parseSockets, type Reply, type Socket } from './read-output.ts'
 
-/** Runs a command. It never rejects, and ends by the deadline. */
+/** Runs a command. The promise must never reject, and must resolve by the probe's deadline. */
 export type Run = (command: Command) => Promise<CommandResult>
 
-/** The ways to observe. Each gives nothing where it cannot, and adds the reason to `gaps`. */
+/**
+ * The operations of a probe. An operation that cannot be performed returns an empty result and adds the reason to
+ * `gaps`.
+ */
 export interface Session {
-  /** The output of each check. */
+  /** Runs checks in a Pod or on this machine (`here`), and returns the output of each. */
   check(place: KnownPod | 'here', checks: readonly Check[]): Promise<readonly string[]>
   sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly Socket[] | undefined>
   forward(pod: KnownPod, check: Check): Promise<Reply | undefined>
   readonly gaps: ReadonlySet<string>
-  /** What was changed in the cluster. */
+  /** The changes that the probe made to the cluster. */
   readonly changes: readonly string[]
 }
 
 const mostContainers = 2
 const noProgram = /executable file .*not found|exec: .*no such file or directory/i
 
-/** Whether the Pod Security level of the Pod's namespace is `restricted`. */
+/** Reports whether the Pod's namespace enforces the Pod Security level `restricted`. */
 export function isRestricted({ scene }: ProbePlan, { namespace }: KnownPod): boolean {
   const { labels } = scene.snapshot.namespaces.get(namespace)?.metadata ?? {}
   return labels?.['pod-security.kubernetes.io/enforce'] === 'restricted'
 }
 
-/** Starts with the gaps of the plan. */
+/** Creates the session for a plan. Its `gaps` start with those of the plan. */
 export function sessionOf(plan: ProbePlan, run: Run): Session {
   const { settings } = plan
   const gaps = new Set(plan.gaps)
@@ -64,7 +68,10 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
     return undefined
   }
 
-  /** In the Pod's own container, and if that lacks a program, in an ephemeral one. */
+  /**
+   * Runs a command in the Pod's own container. If that lacks the program and `mayAdd` is set, runs it in an ephemeral
+   * container.
+   */
   async function exec(
     pod: KnownPod,
     command: (container?: string) => Command,
@@ -104,7 +111,7 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
     },
     async sockets(pod, mayAddContainer) {
       const result = await exec(pod, (container) => socketsCommand(settings, pod, container), mayAddContainer)
-      // grep exits with 2 on a kernel without IPv6.
+      // grep exits with 2 if the IPv6 tables are missing, as on a kernel without IPv6.
       const isWhole = result.failure === undefined || /exit code 2\b/.test(result.stderr)
       const sockets = isWhole ? parseSockets(result.stdout) : undefined
       const noGrep = lacking(pod, 'grep to list its sockets')
@@ -114,10 +121,10 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
     },
     async forward(pod, check) {
       const result = await run(forwardCommand(settings, pod, check))
-      // kubectl accepts the local connection before the Pod does.
+      // kubectl accepts the local connection before it connects to the Pod, so a refusal shows only on its stderr.
       if (/forwarding.*connection refused/is.test(result.stderr)) return { outcome: 'refused' }
       const reply = result.failure ? undefined : parseReply(result.stdout, check.kind)
-      // A runtime that cannot forward also closes the connection, which says nothing about the Pod.
+      // A container runtime that cannot forward ports also closes the connection, which says nothing about the Pod.
       const isError =
         /error (?:creating|forwarding)/.test(result.stderr) && !/reset by peer|broken pipe/.test(result.stderr)
       const isBroken = reply?.outcome === 'refused' || (isError && reply?.status === undefined)

@@ -1,11 +1,12 @@
-// Who may call whom, as text for a snapshot.
+// Prints which clients NetworkPolicy allows to reach each Service, as stable text for the snapshot tests of
+// `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
 import { type Access, accessOf, calleesOf, clientsOf } from '../engine/connections.ts'
 import { type ExplainOptions, peerOf, sceneOf } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 
-/** For each Service port, the cluster's DNS and the internet: the clients that NetworkPolicy does not deny. */
+/** Lists the clients that NetworkPolicy does not deny, for each Service port, the cluster DNS and the internet. */
 export function printConnections(input: Input, options: ExplainOptions = {}): string {
   const scene = sceneOf(input, options)
   const workloads = [...clientsOf(scene)]

@@ -1,5 +1,6 @@
-// Every way into a cluster, for any controller, as text for a snapshot. Whatever may route or guard traffic is printed
-// as it is written, so that no change of it can leave the text as it was. What is served comes from the controller's model.
+// Prints everything that lets traffic into a cluster, for any controller, as stable text for snapshot tests. Fields
+// that may route or protect traffic are printed as declared, so that any change to them changes the text. Which paths
+// are served comes from the controller's model.
 import {
   compareText,
   groupBy,
@@ -34,7 +35,10 @@ import { requestOf } from '../layers/ask-request.ts'
 
 type Section = readonly [title: string, lines: readonly string[]]
 
-/** A section for each Ingress, Gateway, route, exposed Service and networking object of another product. */
+/**
+ * Prints a section for each Ingress, Gateway, route, related ConfigMap, exposed Service, workload with host ports, and
+ * networking object of another product, sorted by title.
+ */
 export function printRoutes(input: Input, options: IngressOptions = {}): string {
   const { objects, skipped = [] } = input
   const snapshot: GatewaySnapshot = input.snapshot
@@ -110,7 +114,10 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     .join('')
 }
 
-/** Whether an invalid value denies the requests. What other files or a variable may cure leaves a snapshot as it is. */
+/**
+ * Reports whether an invalid annotation value makes the controller deny an Ingress's requests. Problems that other
+ * files or a variable substitution could resolve are ignored, so that they do not change the snapshot.
+ */
 function isDenied({ translation: { value: model, problems } }: Controller, [first]: readonly ServedPath[]): boolean {
   if (first === undefined || placeholder.test(JSON.stringify(first.ingress.metadata?.annotations ?? {}))) return false
   const own = problems.filter(
@@ -122,7 +129,7 @@ function isDenied({ translation: { value: model, problems } }: Controller, [firs
   return askIngresses(model, request, own).decision.kind === 'denied'
 }
 
-/** One line for each field that is set, and for each item of a list of objects. */
+/** Prints one line for each field that is set. A list of objects gets one line for each item. */
 function fields(value: object): readonly string[] {
   return Object.entries(withSortedKeys(value)).flatMap(([key, part]: [string, unknown]) => {
     const items = Array.isArray(part) && typeof part[0] === 'object' ? part : part === undefined ? [] : [part]

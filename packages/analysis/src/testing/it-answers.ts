@@ -1,4 +1,4 @@
-// Tables of objects, a question and the answer of `explain`.
+// Runs table-driven tests of `explain`. Each row has objects, a connection and the expected result.
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
 import { diagnosisOf, followQuestion, withUnread } from '../engine/diagnosis.ts'
@@ -11,31 +11,32 @@ import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { outcomeOf, runningCluster } from './outcome.ts'
 
-/** A question, and how the objects were read. */
+/** The connection to explain, the options, and how the objects were read. */
 interface Setting extends Partial<Question>, ExplainOptions, Pick<Input, 'skipped'> {
   readonly isCluster?: boolean
-  /** The objects are those of a cluster on which RBAC hides these kinds. */
+  /** Treats the objects as a live cluster in which RBAC hides these kinds. */
   readonly hidden?: readonly string[]
 }
 
-/** What else a case asserts. */
+/** Further expectations of a test case. */
 interface Details {
-  /** The line of the hop that decides, and then the message of its cause. */
+  /** Matches the text of the deciding hop, followed by the message of its cause. */
   readonly says?: RegExp
-  /** The fix that is offered, after it has been tried. */
+  /** Matches the fix that `explain` offers after simulating it. */
   readonly fix?: RegExp
   /** The stage and objects of each hop, such as `dns Service web > egress`. */
   readonly path?: string
-  /** The whole output of `explain -v`. */
+  /** Matches the whole output of `explain -v`. */
   readonly shows?: RegExp
   readonly notes?: RegExp
-  /** Such as `Deployment web:8080`. */
+  /** The expected backends, such as `Deployment web:8080`. */
   readonly backends?: readonly string[]
 }
 
 /**
- * `asked` is the destination, or what differs from the table's setting. `outcome` is `reaches` with the backends'
- * Services, or such as `fails at dns: Service web spec.ports`. Of two objects with one name, the later one counts.
+ * One row of a table. `asked` is the destination, or overrides of the table's settings. `outcome` is `reaches` followed
+ * by the backends' Services, or a failure such as `fails at dns: Service web spec.ports`. Of two objects with the same
+ * name, the later one wins.
  */
 type Case = readonly [
   title: string,
@@ -45,7 +46,7 @@ type Case = readonly [
   details?: Details,
 ]
 
-/** One test for each case. */
+/** Defines one test for each case. `common` and `base` are the objects and settings that all cases share. */
 export function itAnswers(common: readonly KubeObject[], base: Setting, cases: readonly Case[]): void {
   for (const [title, objects, asked, outcome, { says, fix, shows, notes, ...exact } = {}] of cases)
     it(title, async () => {
@@ -72,7 +73,7 @@ function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }:
   return { ...clusterInput(visible), partial: Object.fromEntries(hidden.map((kind) => [kind, []])) }
 }
 
-/** `explain` without trying fixes and without lint, which take most of its time. */
+/** Runs `explain` without simulating fixes and without lint, which take most of its time. */
 async function withoutTrying(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
   const scene = sceneOf(input, options)
   return diagnosisOf(scene, question.to, withUnread(input, await followQuestion(scene, question)))
@@ -94,7 +95,10 @@ function answerOf(diagnosis: Diagnosis): object {
   }
 }
 
-/** What every answer owes its reader: each hop says what happens, and one that does not pass has a cause and a fix. */
+/**
+ * Returns the texts of a diagnosis that are empty, badly spaced, or contain `undefined` or `NaN`. Every hop must have a
+ * description, and a hop that does not pass also needs a cause and a fix.
+ */
 function flawsOf({ hops, notes }: Diagnosis): readonly string[] {
   const texts = hops.flatMap(({ stage, verdict, what, objects, cause, fix }) => [
     stage,

@@ -1,5 +1,6 @@
-// Small files written for these tests, in the layout that ingress-nginx 1.8.5, 1.11.8 and 1.14.5 print: tabs before a
-// directive, spaces that align its value, and before 1.12 inline Lua with a field on each line. `minor` is 8, 11 or 14.
+// Builds small nginx.conf files for the tests of `ingress compare`. They imitate the layout of ingress-nginx 1.8.5,
+// 1.11.8 and 1.14.5: tab indentation, values aligned with spaces, and, before 1.12, inline Lua with one field on each
+// line. The `minor` parameter selects the version: 8, 11 or 14.
 
 const aligned = (list: string, prefix = ''): string =>
   list
@@ -25,7 +26,7 @@ const proxying = `connect_timeout 5s, send_timeout 60s, read_timeout 60s, buffer
   max_temp_file_size 1024m, request_buffering on, http_version 1.1, cookie_domain off, cookie_path off,
   next_upstream error timeout, next_upstream_timeout 0, next_upstream_tries 3, redirect off`
 
-/** A location that leads to a backend, such as `shop-tea-80`. `more` are further directives. */
+/** Builds a `location` that proxies to a backend such as `shop-tea-80`. `more` has additional directives. */
 export function upstreamLocation(match: string, backend: string, more = '', minor = 14): string {
   const flags = ['force_ssl_redirect', 'ssl_redirect', 'force_no_ssl_redirect', 'preserve_trailing_slash']
   const isOn = (name: string): boolean => name === 'ssl_redirect' && backend !== 'upstream-default-backend'
@@ -41,7 +42,7 @@ export function upstreamLocation(match: string, backend: string, more = '', mino
   return block(`location ${match}`, [...lines, more, 'proxy_pass http://upstream_balancer;'].join('\n'))
 }
 
-/** A server block. */
+/** Builds a `server` block that listens on ports 80 and 443. */
 export function upstreamServer(name: string, body: string, minor = 14): string {
   const options = name === '_' ? 'default_server reuseport backlog=4096' : ''
   const listen = (port: number, last: string): string =>
@@ -50,7 +51,7 @@ export function upstreamServer(name: string, body: string, minor = 14): string {
   return block('server', `server_name "${name}" ;\n${listen(80, '')}${secure}set $proxy_upstream_name "-";\n${body}`)
 }
 
-/** A whole file with these servers after the default one. */
+/** Builds a complete nginx.conf with the default server followed by `servers`. */
 export function upstreamConfig(servers: string, minor = 14): string {
   const fallback = upstreamServer('_', upstreamLocation('/', 'upstream-default-backend', '', minor), minor)
   const ajp = minor < 9 ? aligned('ajp_temp_path /tmp/nginx/ajp-temp') : ''

@@ -1,7 +1,7 @@
-// Short builders for this package's tests. A name is `NAME` or `NAMESPACE/NAME`.
+// Builders of Kubernetes objects for this package's tests. A `key` is `NAME` or `NAMESPACE/NAME`.
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** Any object; `type` is the apiVersion and the kind. */
+/** Builds any object. `type` is the apiVersion and kind, such as `v1 Service`. */
 export function object(type: string, key: string, spec?: object, metadata: object = {}, rest: object = {}): KubeObject {
   const [apiVersion = '', kind = ''] = type.split(' ')
   const [name = '', namespace = /^(?:Namespace|Node|\w+Class)$/.test(kind) ? undefined : 'default'] = key
@@ -18,7 +18,7 @@ export function object(type: string, key: string, spec?: object, metadata: objec
 
 const appOf = (key: string): { app: string } => ({ app: key.replace(/.*\//, '') })
 
-/** A Deployment with the label `app: NAME` and port 8080. */
+/** Builds a Deployment with the label `app: NAME` and container port 8080. */
 export function deployment(
   key: string,
   more: { labels?: object; container?: object; pod?: object; spec?: object } = {},
@@ -29,7 +29,7 @@ export function deployment(
   return object('apps/v1 Deployment', key, { selector: { matchLabels: labels }, template, ...spec })
 }
 
-/** A Service from port 80 to 8080 of `app: NAME`. */
+/** Builds a Service that selects `app: NAME` and maps port 80 to 8080. */
 export function service(key: string, spec: object = {}, metadata: object = {}, rest: object = {}): KubeObject {
   return object(
     'v1 Service',
@@ -40,10 +40,10 @@ export function service(key: string, spec: object = {}, metadata: object = {}, r
   )
 }
 
-/** A Deployment and its Service. */
+/** Builds a Deployment and its Service. */
 export const app = (key: string): readonly KubeObject[] => [deployment(key), service(key)]
 
-/** A NetworkPolicy for `app: SELECTED`, or for every Pod. */
+/** Builds a NetworkPolicy that selects `app: SELECTED`, or every Pod if `selected` is empty. */
 export function policy(key: string, selected: string, spec: object = {}): KubeObject {
   return object('networking.k8s.io/v1 NetworkPolicy', key, {
     podSelector: selected ? { matchLabels: appOf(selected) } : {},
@@ -51,14 +51,14 @@ export function policy(key: string, selected: string, spec: object = {}): KubeOb
   })
 }
 
-/** A peer of a policy. */
+/** Builds a NetworkPolicy peer that selects `app: NAME`. */
 export const peer = (name: string): object => ({ podSelector: { matchLabels: { app: name } } })
 
 /**
- * An Ingress of class nginx for `shop.test`.
+ * Builds an Ingress of class nginx for the host `shop.test`.
  *
- * @param paths - each `PATH TYPE SERVICE [PORT]`
- * @param annotations - a key without a prefix is ingress-nginx's
+ * @param paths - Each as `PATH TYPE SERVICE [PORT]`.
+ * @param annotations - Keys without a prefix get the prefix of ingress-nginx.
  */
 export function ingress(
   key: string,
@@ -88,7 +88,7 @@ export function ingress(
   )
 }
 
-/** A Gateway of another controller, with one HTTP listener. */
+/** Builds a Gateway with one HTTP listener, of a class that ingress-ts does not serve. */
 export function gateway(key: string, spec: object = {}, status?: object): KubeObject {
   const listeners = [{ name: 'http', protocol: 'HTTP', port: 80 }]
   return object(
@@ -100,7 +100,7 @@ export function gateway(key: string, spec: object = {}, status?: object): KubeOb
   )
 }
 
-/** An HTTPRoute for `shop.test` on the Gateway `edge`. */
+/** Builds an HTTPRoute for `shop.test` on the Gateway `edge`. */
 export function route(key: string, rules: readonly object[], spec: object = {}, rest: object = {}): KubeObject {
   return object(
     'gateway.networking.k8s.io/v1 HTTPRoute',
@@ -111,17 +111,17 @@ export function route(key: string, rules: readonly object[], spec: object = {}, 
   )
 }
 
-/** A rule of a route to port 80 of a Service. */
+/** Builds a route rule that forwards to port 80 of a Service. */
 export const to = (name: string, ...matches: readonly object[]): object => ({
   ...(matches.length > 0 && { matches }),
   backendRefs: [{ name, port: 80 }],
 })
 
-/** Objects as the text of a file. */
+/** Serializes objects as a multi-document manifest file. */
 export const textOf = (objects: readonly unknown[]): string =>
   objects.map((one) => `---\n${JSON.stringify(one)}\n`).join('')
 
-/** A ready Pod as a cluster has it, with the label `app: NAME` less a final number, and port 8080. */
+/** Builds a running, ready Pod with container port 8080. Its `app` label is its name without a numeric suffix. */
 export function pod(
   key: string,
   podIP: string,
@@ -133,7 +133,7 @@ export function pod(
   return object('v1 Pod', key, { containers, ...spec }, { labels, ...metadata }, { status })
 }
 
-/** A Node with an internal address. */
+/** Builds a Node with an InternalIP. */
 export function node(name: string, address: string, spec?: object): KubeObject {
   const addresses = [
     { type: 'Hostname', address: name },
@@ -142,7 +142,7 @@ export function node(name: string, address: string, spec?: object): KubeObject {
   return object('v1 Node', name, spec, {}, { status: { addresses } })
 }
 
-/** The EndpointSlice of a Service, for port 8080. An endpoint is an address, or the whole entry. */
+/** Builds the EndpointSlice of a Service, for port 8080. Each endpoint is an address or a complete entry. */
 export function slice(key: string, endpoints: readonly (string | object)[], rest: object = {}): KubeObject {
   return object(
     'discovery.k8s.io/v1 EndpointSlice',
@@ -158,42 +158,42 @@ export function slice(key: string, endpoints: readonly (string | object)[], rest
   )
 }
 
-/** A ConfigMap. */
 export const configMap = (key: string, data: object): KubeObject => object('v1 ConfigMap', key, undefined, {}, { data })
 
-/** An IngressClass. */
 export const ingressClass = (name: string, controller = 'k8s.io/ingress-nginx'): KubeObject =>
   object('networking.k8s.io/v1 IngressClass', name, { controller })
 
-/** A GatewayClass. */
 export const gatewayClass = (name: string, controllerName = 'x.test/x'): KubeObject =>
   object('gateway.networking.k8s.io/v1 GatewayClass', name, { controllerName })
 
-/** A TLSRoute, TCPRoute or UDPRoute on the Gateway `edge`, to port 80 of the Service of its name. */
+/**
+ * Builds a TLSRoute, TCPRoute or UDPRoute on the Gateway `edge` that forwards to port 80 of the Service with the same
+ * name.
+ */
 export function stream(kind: string, name: string, spec: object = {}, metadata: object = {}): KubeObject {
   const whole = { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec }
   return object(`gateway.networking.k8s.io/v1alpha2 ${kind}`, name, whole, metadata)
 }
 
-/** The Deployment `edge/NAME` of a controller, with the label that its chart sets, and no declared port. */
+/** Builds a controller's Deployment `edge/NAME`, with the label that its chart sets and no declared port. */
 export function controller(name: string, container: object = {}, spec: object = {}): KubeObject {
   const labels = { 'app.kubernetes.io/name': name }
   return deployment(`edge/${name}`, { labels, container: { ports: [], ...container }, spec })
 }
 
-/** The Service `edge/NAME` of that controller: a load balancer for ports 80 and 443. */
+/** Builds the controller's LoadBalancer Service `edge/NAME`, for ports 80 and 443. */
 export function front(name: string, spec: object = {}): KubeObject {
   const ports = [80, 443].map((port) => ({ name: `p${port}`, port }))
   return service(`edge/${name}`, { type: 'LoadBalancer', selector: { 'app.kubernetes.io/name': name }, ports, ...spec })
 }
 
-/** A Service or Ingress whose load balancer has an address or a host name. */
+/** Returns a Service or Ingress with an IP address or host name in its load balancer status. */
 export function balanced(one: KubeObject, address: string): KubeObject {
   const ingress = [/^[\d.]+$|:/.test(address) ? { ip: address } : { hostname: address }]
   return { ...one, status: { loadBalancer: { ingress } } } as KubeObject
 }
 
-/** An object with more metadata. */
+/** Returns an object with additional metadata. */
 export const withMetadata = (one: KubeObject, metadata: object): KubeObject => ({
   ...one,
   metadata: { ...one.metadata, ...metadata },

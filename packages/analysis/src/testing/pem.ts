@@ -1,6 +1,6 @@
-// A self-signed certificate for tea.example and *.tea.example with its key, for tests. It guards nothing.
+// A self-signed certificate and key for tea.example and *.tea.example. They are used only in tests, so the key is not
+// secret.
 
-/** PEM texts. */
 export const pem: { readonly certificate: string; readonly key: string } = {
   certificate: `-----BEGIN CERTIFICATE-----
 MIIBqzCCAVCgAwIBAgIUa3tWqYx9Q1FZVMBZ1lYBdz1x2BkwCgYIKoZIzj0EAwIw

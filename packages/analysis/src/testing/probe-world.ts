@@ -1,4 +1,4 @@
-// A cluster for the tests of the probe: its objects, and a stand-in for kubectl that answers from a description.
+// A fake cluster for the tests of `explain --probe`: its objects, and a fake kubectl that returns scripted output.
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Question } from '../engine/read-question.ts'
 import { explain } from '../explain/explain.ts'
@@ -10,22 +10,25 @@ import { probe } from '../probe/probe.ts'
 import { object, service } from './objects.ts'
 import { runningCluster } from './outcome.ts'
 
-/** What differs from a healthy cluster, in which `client` calls `http://api`. */
+/** A test's deviations from a healthy cluster in which the Pod `client` requests `http://api`. */
 export interface World extends Partial<Question>, Partial<ProbeOptions>, Pick<Input, 'partial'> {
   readonly objects?: readonly KubeObject[]
   readonly replicas?: number
-  /** The output of the checks whose `PLACE KIND ADDRESS PORT HOST PATH` matches; PLACE is a Pod, `here` or `forward`. A server name of its own follows, after `as`. */
+  /**
+   * The output of checks, keyed by a regular expression over `PLACE KIND ADDRESS PORT HOST PATH`. PLACE is a Pod's
+   * name, `here` or `forward`. If the TLS server name differs from the host, `as NAME` is appended.
+   */
   readonly outputs?: { readonly [pattern: string]: string }
-  /** As `tcp 00000000:1F90`. */
+  /** The listening sockets, each as a /proc/net table and address, such as `tcp 00000000:1F90`. */
   readonly sockets?: readonly string[]
-  /** The error of the kubectl commands that match. */
+  /** The error output of kubectl, keyed by a regular expression over its first arguments. */
   readonly errors?: { readonly [pattern: string]: string }
 }
 
-/** The stand-in for kubectl runs neither. */
+/** Placeholders for the scripts, which the fake kubectl never runs. */
 export const scripts: ProbeOptions['scripts'] = { sh: 'the shell script', node: 'the Node script' }
 
-/** A running Pod with the label `app`, which is its name without a number. */
+/** Builds a running Pod whose `app` label is its name without a numeric suffix. */
 export function pod(name: string, address: string, spec: object = {}, isReady = true): KubeObject {
   const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False' }]
   return object(
@@ -37,12 +40,12 @@ export function pod(name: string, address: string, spec: object = {}, isReady = 
   )
 }
 
-/** The output of a request that gets a response. */
+/** Returns the output of a check that receives an HTTP response. */
 export function answer(status: number, rest = ''): string {
   return `Connected\nHTTP/1.1 ${status} Text\n${rest}`
 }
 
-/** Plans and runs a probe. */
+/** Plans and runs a probe against the fake cluster, and returns the commands that it ran. */
 export async function probeIn(
   world: World,
 ): Promise<{ probed: Probed; plan: ProbePlan; commands: readonly Command[] }> {

@@ -1,5 +1,5 @@
-// One question of DNS as a person asks it: a name, a type, perhaps who asks, whose search list is then walked.
-// Pure: the command and the browser page ask alike.
+// Simulates one DNS lookup, applying the client Pod's search list if there is one. It does no I/O, so the command line
+// and the browser UI share it.
 
 import { explainQuery, type Listener, type Query, type QueryExplanation, queryOf, typeNumber } from '@kubewire/dns-core'
 import type { ClusterSnapshot, Explanation, KubeObject } from '@kubewire/kube-model'
@@ -8,25 +8,25 @@ import { podResolver, podSpecOf, usesClusterDns } from '../layers/pod-resolver.t
 import { parsePlace } from '../layers/proxy-place.ts'
 import { searchNames } from '../layers/search-list.ts'
 
-/** What is asked. */
+/** The name, record type and client of a lookup. */
 export interface NameQuestion {
   readonly name: string
-  /** `A`, `AAAA`, `SRV` … */
+  /** A record type such as `A`, `AAAA` or `SRV`. */
   readonly type: string
-  /** An address, `pod/NAMESPACE/NAME`, or empty. */
+  /** An IP address, `pod/NAMESPACE/NAME`, or an empty string for no particular client. */
   readonly client: string
 }
 
-/** Each name that was tried, in order; the last one is the answer. */
+/** The queries of a lookup, in order. The last one has the final answer. */
 export interface NameAnswer {
-  /** Whether a search list was walked, be it only to its first name. */
+  /** True if the search list produced several candidates, even if the first one was answered. */
   readonly isWalk: boolean
   readonly tried: readonly TriedName[]
-  /** What is special about the resolver of the pod that asks. */
+  /** Notes on non-default resolver settings of the client Pod. */
   readonly notes: readonly string[]
 }
 
-/** One name of the list. */
+/** One query of a lookup, with its explanation. */
 export interface TriedName {
   readonly name: string
   readonly query: Query
@@ -34,10 +34,11 @@ export interface TriedName {
 }
 
 /**
- * Asks the names of the search list one after the other until one has records; without a pod the name is absolute.
+ * Queries the candidates from the search list in turn, until one has records. Without a client Pod, the name is treated
+ * as fully qualified.
  *
- * @param objects - where the pod is looked up, or the workload that would make it
- * @throws ArgumentError when the type or the client means nothing, or the name is none
+ * @param objects - The objects in which to find the client Pod, or the workload that would create it.
+ * @throws ArgumentError if the record type, the client or the name is invalid
  */
 export async function askName(
   listener: Listener,
@@ -66,7 +67,7 @@ export async function askName(
   return { isWalk: names.length > 1, tried, notes: resolver?.notes ?? [] }
 }
 
-/** The answer as one tree: one name is explained as it is, several as the steps of a walk. */
+/** Returns the lookup as one explanation tree. If the search list applied, each query is a step under a common root. */
 export function explainNameAnswer({ isWalk, tried, notes }: NameAnswer): Explanation {
   const steps = tried.map(({ explanation }) => explanation)
   const special = notes.map((what): Explanation => ({ where: 'resolver', what }))
@@ -91,7 +92,7 @@ function clientOf(
   return namespace === undefined || name === undefined ? { address } : { address, pod: { namespace, name } }
 }
 
-// RFC 1035 section 2.3.4; dig refuses such names as well, no server ever sees them.
+// Enforces the limits of RFC 1035 section 2.3.4. dig rejects such names too, so they never reach a server.
 function checkName(name: string): void {
   const bare = name.replace(/\.$/, '')
   const labels = bare.split('.')
@@ -105,7 +106,7 @@ function checkName(name: string): void {
     throw new ArgumentError(`expected no empty label, found ${JSON.stringify(name)}`)
 }
 
-// Names on a command line are absolute, with or without the dot.
+// Adds the trailing dot if it is missing.
 function absolute(name: string): string {
   return name.endsWith('.') ? name : `${name}.`
 }

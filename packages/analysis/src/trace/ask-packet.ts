@@ -1,4 +1,5 @@
-// One packet as a person asks for it: from a place to a place. Pure: the command and the browser page ask alike.
+// Turns the `--from` and `--to` of `proxy explain` into a packet, and picks the node whose rules apply. It does no I/O,
+// so the command line and the browser UI share it.
 
 import type { Packet } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains, type Ip, type Node, parseCidr, sortedObjects } from '@kubewire/kube-model'
@@ -6,18 +7,20 @@ import { ArgumentError } from '../errors.ts'
 import { localAddresses, nodeNetworks } from '../input/proxy-input.ts'
 import { parsePlace } from '../layers/proxy-place.ts'
 
-/** What is asked; places as `parsePlace` reads them. */
+/** The source and destination of a packet, in the syntax of `parsePlace`, such as `pod/shop/tea` or `10.0.0.1:80`. */
 export interface PacketQuestion {
   readonly from: string
   readonly to: string
-  /** Empty: that of the Service port, else tcp. */
+  /** If empty, the protocol of the Service port, or else `tcp`. */
   readonly protocol: string
 }
 
 /**
- * The packet, as the rules of `node` meet it first.
+ * Builds the packet as it enters the rules of `node`. A packet from one of the node's own addresses counts as locally
+ * generated.
  *
- * @throws ArgumentError when a place is none, or the two have no family in common
+ * @throws ArgumentError if the source, destination or protocol is invalid, or the two addresses are of different IP
+ * families
  */
 export function packetOf(question: PacketQuestion, snapshot: ClusterSnapshot, node: Node | undefined): Packet {
   if (question.from.startsWith('service/')) {
@@ -46,8 +49,9 @@ export function packetOf(question: PacketQuestion, snapshot: ClusterSnapshot, no
 }
 
 /**
- * Whose rules decide about a packet, as far as its ends say: the node that it goes to, else the node that it comes from or
- * on which the pod runs, or whose address or pod network it comes from; empty when they do not say.
+ * Returns the name of the node whose rules apply to a packet, or an empty string if that cannot be determined. In order
+ * of preference: a node named as the destination or source, the source Pod's node, or the node that owns the source
+ * address.
  */
 export function nodeAsked({ from, to }: PacketQuestion, snapshot: ClusterSnapshot): string {
   const { nodes, pods } = snapshot
@@ -61,7 +65,7 @@ export function nodeAsked({ from, to }: PacketQuestion, snapshot: ClusterSnapsho
   return owner?.metadata?.name ?? ''
 }
 
-/** Whether an address is the node's own, or one that it gives to pods. */
+/** Reports whether an address belongs to the node or to its Pod CIDRs. */
 function isOnNode(ip: Ip, node: Node): boolean {
   const { podCIDR, podCIDRs = podCIDR === undefined ? [] : [podCIDR] } = node.spec ?? {}
   const networks = podCIDRs.map(parseCidr).filter((cidr) => cidr !== undefined)

@@ -1,4 +1,5 @@
-// One DNS lookup over manifests.
+// The public `explainDns` function, behind `kubewire dns explain`. It simulates one lookup against manifests, and adds
+// hints on why a name does not resolve.
 
 import { sceneOf } from '../engine/scene.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
@@ -13,17 +14,21 @@ import { resolvePlace } from './resolve-place.ts'
 /** The DNS lookup that `explainDns` traces. */
 export interface DnsLookup {
   readonly name: string
-  /** Default `A`. */
+  /** The record type. Defaults to `A`. */
   readonly type?: string
-  /** An address, or a Pod or workload (`deploy/tea`), whose `dnsPolicy` and `dnsConfig` then apply. */
+  /**
+   * The client: an IP address, or a Pod or workload such as `deploy/tea`, whose `dnsPolicy` and `dnsConfig` then apply.
+   */
   readonly client?: string
-  /** Of a client that names none. */
+  /** The namespace of `client`, if that does not specify one. */
   readonly namespace?: string
-  /** Default: ConfigMap `kube-system/coredns` of the input, else kubeadm's. */
+  /** Defaults to the ConfigMap `kube-system/coredns` of the input, or else to kubeadm's Corefile. */
   readonly corefile?: Corefile | undefined
 }
 
-/** Resolves a name as the cluster DNS would. Nothing is sent to a network. */
+/**
+ * Resolves a name as the cluster DNS would, and explains each query and plugin step. Nothing is sent over the network.
+ */
 export async function explainDns(source: Source, lookup: DnsLookup): Promise<Explained> {
   const input = toInput(source)
   const { name, type = 'A' } = lookup

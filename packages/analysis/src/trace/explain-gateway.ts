@@ -1,4 +1,5 @@
-// A request to a Gateway in words, and why a route does not get it.
+// Turns the simulation of a request to a Gateway into the explanation that `ingress explain` prints, and explains why
+// other routes for the host do not get the request.
 
 import {
   type ClusterSnapshot,
@@ -22,7 +23,7 @@ import { isPassedThrough } from '@kubewire/nginx-gen/internal'
 import { unhandledParents } from '../input/gateway-input.ts'
 import { explainAnswer } from '../layers/ask-request.ts'
 
-/** Listener, rule and what becomes of each share. */
+/** Describes the listener, the matching rules, and the outcome for each weighted backend. */
 export function explainGateway(
   model: Model,
   request: SimulatedRequest,
@@ -87,7 +88,7 @@ export function explainGateway(
   }
 }
 
-/** The conditions of a match in one line. */
+/** Prints the conditions of a route match on one line, such as `PathPrefix /api, method GET`. */
 export function printMatch({ exact, prefix, pattern, suffix, method, headers = [], query = [] }: MatchEntry): string {
   const values = (label: string, list: typeof headers): readonly string[] =>
     list.map((one) => `${label} ${one.name} ${one.pattern === undefined ? `= ${one.value}` : `~ ${one.pattern}`}`)
@@ -124,7 +125,8 @@ function branchSteps(
   if (target === undefined) return []
   const failure = model.gateway?.denied ?? target.failure
   if (failure !== undefined) return [{ where: 'why', what: failure }]
-  // The rule stands for the router's own steps: server, location and class.
+  // Skip the steps in which nginx selects the server and the settings class (a named location shared by routes with
+  // equal settings). The rule shown above summarizes them.
   const inClass = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
   const { steps = [] } = explainAnswer(
     { ...request, scheme: 'http' },
@@ -177,7 +179,7 @@ function extensionKeys({ gateway }: Model, key: string): readonly string[] {
   return Object.keys(configMap?.data ?? {}).sort()
 }
 
-/** Why routes for the request's host do not get it. */
+/** Explains why routes that match the request's host do not receive it. Returns at most 10 steps. */
 export function routeHints(
   snapshot: ClusterSnapshot,
   model: Model,

@@ -1,4 +1,5 @@
-// One HTTP request through the nginx configuration of manifests.
+// The public `explainIngress` function, behind `kubewire ingress explain`. It simulates one HTTP request against the
+// nginx configuration generated from manifests, and adds hints on why the request fails.
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { askController } from '@kubewire/nginx-gen/internal'
@@ -20,19 +21,25 @@ import { resolvePlace } from './resolve-place.ts'
 /** The HTTP request that `explainIngress` traces. */
 export interface HttpRequest {
   readonly url: string
-  /** Default `GET`. */
+  /** The HTTP method. Defaults to `GET`. */
   readonly method?: string
-  /** Each as `Name: value`. */
+  /** Request headers, each as `Name: value`. */
   readonly headers?: readonly string[]
-  /** The client: an address, a Pod, a workload or a Node; default 192.0.2.99. */
+  /** The client: an IP address, a Pod, a workload or a Node. Defaults to 192.0.2.99. */
   readonly from?: string
-  /** Of a client that names none. */
+  /** The namespace of `from`, if that does not specify one. */
   readonly namespace?: string
-  /** `namespace/name` of the Gateway whose address the client uses; default: chosen by the host. */
+  /** The `namespace/name` of the Gateway that the client connects to. By default, the host selects the Gateway. */
   readonly gateway?: string
 }
 
-/** Traces the request. With weighted backends, `trace` is that of the first. */
+/**
+ * Simulates a request against the ingress controller, and explains which rule, checks and backend apply. With weighted
+ * backends, `trace` covers only the first.
+ *
+ * @param options - The controller's flags. They default to those of its workload in the input.
+ * @throws ArgumentError if the request is malformed, or the named Gateway has no valid listener for it
+ */
 export function explainIngress(
   source: Source,
   asked: HttpRequest,

@@ -1,4 +1,5 @@
-// The first packet of one connection, through the rules of manifests or through rules that are installed.
+// The public `explainProxy` function, behind `kubewire proxy explain`. It simulates the first packet of a connection
+// against rules generated from manifests, or against rules saved from a node.
 
 import { buildNftTable, buildRuleset, isNftRuleset, type Packet, type Trace } from '@kubewire/iptables-gen'
 import { readInstalledRules } from '../input/installed-rules.ts'
@@ -14,19 +15,22 @@ import { resolvePlace } from './resolve-place.ts'
 import { traceNftOnNode } from './trace-nft-on-node.ts'
 import { type NodeDetails, traceOnNode } from './trace-on-node.ts'
 
-/** A connection, and the node whose rules it meets. */
+/** The connection that `explainProxy` traces, and the node whose rules apply to it. */
 export interface Connection extends ProxySettings, NodeDetails {
-  /** An address, `pod/NAME`, `deploy/NAME` or `node/NAME`; a name may be `NAMESPACE/NAME`. */
+  /** The source: an IP address, `pod/NAME`, `deploy/NAME` or `node/NAME`. A name may be `NAMESPACE/NAME`. */
   readonly from: string
-  /** `ADDRESS:PORT`, `svc/NAME[:PORT]` or `node/NAME:PORT`. */
+  /** The destination: `ADDRESS:PORT`, `svc/NAME[:PORT]` or `node/NAME:PORT`. */
   readonly to: string
-  /** Default: that of the Service port, else `tcp`. */
+  /** Defaults to the protocol of the Service port, or else to `tcp`. */
   readonly protocol?: string
-  /** Of ends that name none. */
+  /** The namespace of `from` and `to`, if they do not specify one. */
   readonly namespace?: string
 }
 
-/** Traces the first packet of a connection through kube-proxy's rules on one node. */
+/**
+ * Traces the first packet of a connection through kube-proxy's rules on one node. The explanation also says why a
+ * packet does not reach an endpoint, and whether a NetworkPolicy denies it.
+ */
 export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
   const input = toInput(source)
   const { protocol = '', rules } = connection

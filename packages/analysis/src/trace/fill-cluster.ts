@@ -1,5 +1,6 @@
-// The cluster of a scenario: objects of its manifests, with what a cluster would add to them, and its own objects in
-// front of those of the same name. Words such as `{{service/shop/tea}}` become addresses of that cluster.
+// Builds the cluster for a `kubewire test` scenario. It combines the manifests with the scenario's own objects, which
+// replace those of the same name, and infers what a live cluster would add. Placeholders such as `{{service/shop/tea}}`
+// become addresses in that cluster.
 
 import { type ClusterSnapshot, joinHostPort, type KubeObject, printRef, refOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile } from '@kubewire/kube-model/cases'
@@ -8,9 +9,9 @@ import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { parsePlace } from '../layers/proxy-place.ts'
 
 /**
- * The data of a scenario over manifests.
+ * Returns the scenario's data with the complete `cluster`, and with all placeholders replaced.
  *
- * @throws ArgumentError when a word names an object that is not there
+ * @throws ArgumentError if a placeholder names an object that does not exist
  */
 export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
   const own = (data['cluster'] ?? []) as readonly KubeObject[]
@@ -36,7 +37,7 @@ function fillWords(value: unknown, snapshot: ClusterSnapshot): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fillWords(inner, snapshot)]))
 }
 
-// A word for several endpoints stands for as many elements of its list.
+// Expands one list element. An `{{endpoints/…}}` placeholder becomes one element for each ready endpoint.
 function fillElement(item: unknown, snapshot: ClusterSnapshot): readonly unknown[] {
   const [, namespace, name = '', port] = (typeof item === 'string' ? endpointsWord.exec(item) : null) ?? []
   return namespace === undefined ? [fillWords(item, snapshot)] : endpointsOf(snapshot, namespace, name, port)

@@ -1,11 +1,16 @@
-// kubectl's ways to name an object, resolved against an input.
+// Resolves kubectl-style names such as `deploy/tea` or `svc/shop/tea` against an input, for `dns explain`, `proxy
+// explain` and `ingress explain`.
 
 import { type ResolvedPlace, resolvePlace as resolve } from '@kubewire/kube-model/internal'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Input } from '../input/input.ts'
 import { asArgument } from '../layers/proxy-place.ts'
 
-/** @throws ArgumentError when a name is ambiguous, or a workload is not in the input */
+/**
+ * Resolves the source or destination of a connection. `preferred` is the namespace for a name that has none.
+ *
+ * @throws ArgumentError if the name is ambiguous, or the workload is not in the input
+ */
 export function resolvePlace(
   text: string,
   { objects, snapshot }: Pick<Input, 'objects' | 'snapshot'>,

@@ -1,11 +1,12 @@
-// Traces a packet through the table of nftables mode, and states what is not known about the node.
+// Simulates a packet against kube-proxy's nftables table for `explainProxy`, and states the assumptions made about the
+// node.
 
 import { type NftTrace, type Packet, type ParsedNftRuleset, traceNftPacket } from '@kubewire/iptables-gen'
 import type { Node } from '@kubewire/kube-model'
 import { hostPrefix, placeOnNode } from '../layers/place-on-node.ts'
 import type { NodeDetails } from './trace-on-node.ts'
 
-/** The trace, and its explanation with the assumptions in the first line. */
+/** Returns the trace and its explanation, whose summary line lists the assumptions. */
 export function traceNftOnNode(
   { table, assumptions }: ParsedNftRuleset,
   asked: Packet,

@@ -1,4 +1,5 @@
-// Traces a packet with what the user knows about the node, and states what is not known.
+// Simulates a packet against an iptables ruleset for `explainProxy`. It uses the details that the user gave about the
+// node, and states the assumptions made for the rest.
 
 import {
   explainPacket,
@@ -14,19 +15,22 @@ import {
 import type { Explanation, Node, WithProblems } from '@kubewire/kube-model'
 import { hostPrefix, placeOnNode } from '../layers/place-on-node.ts'
 
-/** What manifests do not say about a node. */
+/** Details of a node that manifests do not contain. */
 export interface NodeDetails {
-  /** Output of iptables-save, `iptables -S` or `nft list ruleset`, traced instead of the rules of the manifests. */
+  /**
+   * The output of `iptables-save`, `iptables -S` or `nft list ruleset`. If given, it is traced instead of the rules
+   * generated from the manifests.
+   */
   readonly rules?: { readonly text: string; readonly fileName: string } | undefined
   /** The node's own addresses, in addition to those of its Node object. */
   readonly nodeAddresses?: readonly string[]
   readonly inInterface?: string
   readonly outInterface?: string
-  /** Output of `ipset save`. */
+  /** The output of `ipset save`. */
   readonly ipSets?: string
 }
 
-/** The trace, and its explanation with the assumptions in the first line. */
+/** Returns the trace and its explanation. For saved rules, the summary line lists the assumptions. */
 export function traceOnNode(
   { value: ruleset, problems }: WithProblems<Ruleset>,
   asked: Packet,
@@ -48,7 +52,7 @@ export function traceOnNode(
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }
-  // A presumption is stated only if the verdict depends on it.
+  // Mention an assumption only if the result changes without it.
   const without = (name?: string): string =>
     explainPacket(
       simulatePacket(ruleset, packet, {

@@ -1,4 +1,5 @@
-// Which changes of ingress-nginx matter for some objects. A setting that accepts more is tried, not guessed at.
+// Selects the ingress-nginx version changes that affect an input, for `audit` and `ingress compare`. For a setting that
+// makes the controller accept more, it translates the Ingresses with and without the setting to see which need it.
 
 import { type ConfigMap, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
@@ -9,7 +10,10 @@ import type { Input } from '../input/input.ts'
 import { changesSince, type RunningVersion } from './running-version.ts'
 import type { VersionChange } from './version-changes.ts'
 
-/** Each change with the Ingresses that need its setting. A key or flag that is set, to any value, is left alone. */
+/**
+ * Returns the relevant changes, each with the Ingresses that need its setting. Skips a change whose ConfigMap key or
+ * flag is already set, whatever the value.
+ */
 export function ingressChanges(
   input: Input,
   controller: Controller,
@@ -44,7 +48,10 @@ export function ingressChanges(
   return new Map(found.filter(([change, objects]) => !tried.includes(change) || objects.length > 0))
 }
 
-/** The controller with the settings of these changes as its defaults. */
+/**
+ * Returns the controller as it would be with the settings of these changes. Keys and flags that are already set keep
+ * their values.
+ */
 export function withSettings(input: Input, { options }: Controller, changes: readonly VersionChange[]): Controller {
   const { configMap = 'ingress-nginx/ingress-nginx-controller' } = options
   const [namespace = '', name = ''] = configMap.split('/')

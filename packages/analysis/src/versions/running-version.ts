@@ -1,21 +1,25 @@
-// Which version of a program runs, and what the table of changes says about it.
+// Detects the running version of ingress-nginx, CoreDNS or kube-proxy, and selects and formats the entries of
+// `versionChanges` that apply to it. Used by `audit`, the `compare` commands and `explain`.
 
 import { type KubeObject, type ObjectRef, printRef, quoteFound, refOf } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { ArgumentError } from '../errors.ts'
 import { type Program, type VersionChange, versionChanges } from './version-changes.ts'
 
-/** A version such as `1.11.8`, and where it was found. */
+/** A version such as `1.11.8`, and the object, file or flag that it came from. */
 export interface RunningVersion {
   readonly number: string
   readonly source: ObjectRef
 }
 
-/** A change in words, with the objects that it affects; none if it affects the whole program. */
+/**
+ * A version change and its fix, as text. `objects` lists the affected objects, and is empty if the change affects the
+ * whole program.
+ */
 export interface Advice {
   readonly change: string
   readonly fix: string
-  /** The key or flag that `fix` sets. */
+  /** The ConfigMap key or flag that `fix` sets. */
   readonly setting?: string
   readonly objects: readonly string[]
 }
@@ -27,9 +31,9 @@ const images: { readonly [P in Program]: RegExp } = {
 }
 
 /**
- * The given version, or else those of the program's images, the oldest first.
+ * Returns the `given` version, or else the versions in the program's image tags, oldest first.
  *
- * @throws ArgumentError when the given text is not a version
+ * @throws ArgumentError if `given` is neither empty nor a version
  */
 export function runningVersions(
   program: Program,
@@ -51,7 +55,7 @@ function compareVersions(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true })
 }
 
-/** Whether a version is `since` or later, and before `until`. */
+/** Reports whether a version is at least `since` and lower than `until`. */
 export function isWithin(
   { number }: RunningVersion,
   { since = '0', until }: Pick<VersionChange, 'since' | 'until'>,
@@ -59,7 +63,10 @@ export function isWithin(
   return compareVersions(number, since) >= 0 && (until === undefined || compareVersions(number, until) < 0)
 }
 
-/** The changes that matter for a configuration. If the version is not known, any may. */
+/**
+ * Returns the changes that apply to a version and whose `uses` pattern matches the configuration. If the version is
+ * unknown, only the configuration is checked.
+ */
 export function changesSince(
   program: Program,
   version: RunningVersion | undefined,
@@ -70,14 +77,14 @@ export function changesSince(
   )
 }
 
-/** `CoreDNS 1.11.4, according to Pod kube-system/coredns-0` */
+/** Prints a version with its source, for example `CoreDNS 1.11.4, according to Pod kube-system/coredns-0`. */
 export function printVersion(program: Program, version: RunningVersion | undefined): string {
   return version === undefined
     ? `the version of ${program} is not known; pass --running-version to see what has changed since`
     : `${program} ${version.number}, according to ${printRef(version.source)}`
 }
 
-/** Puts a row of the table into words. */
+/** Turns an entry of `versionChanges` into a description and a fix. */
 export function adviceOf(
   { since, until, was, setting, risk, fix = '' }: VersionChange,
   objects: readonly string[] = [],
@@ -89,7 +96,7 @@ export function adviceOf(
   return { change, fix: `${step} (risk: ${risk})`, setting: name, objects }
 }
 
-/** One line. */
+/** Prints the change, the affected objects and the fix on one line. */
 export function printAdvice({ change, fix, objects }: Advice): string {
   return `${change}${objects.length > 0 ? ` (${objects.join(', ')})` : ''}. To do: ${fix}`
 }

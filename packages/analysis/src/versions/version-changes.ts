@@ -1,30 +1,34 @@
-// What changed upstream since ingress-nginx 1.8, CoreDNS 1.10 and kube-proxy 1.28. Kubewire has the newest behaviour.
+// The table of upstream behaviour changes since ingress-nginx 1.8, CoreDNS 1.10 and kube-proxy 1.28. Kubewire has the
+// newest behaviour, so `audit` and the `compare` commands warn users of older versions about them.
 // Source: the defaults, flags, templates, metrics and release notes at each project's release tags.
 
 /** A program that Kubewire replaces. */
 export type Program = 'ingress-nginx' | 'CoreDNS' | 'kube-proxy'
 
-/** One way in which some versions differ from Kubewire. */
+/** A behaviour in which a range of upstream versions differs from Kubewire. */
 export interface VersionChange {
-  /** The first version that differs, unless all older ones do. */
+  /** The first version that differs. Absent if all older versions differ too. */
   readonly since?: string
   /** The first version that no longer differs, if there is one. */
   readonly until?: string
-  /** What those versions do. */
+  /** How those versions behave. */
   readonly was: string
-  /** The ConfigMap key or `--flag` that keeps it so, with its value. */
+  /** The ConfigMap key or `--flag`, with its value, that keeps the old behaviour. */
   readonly setting?: readonly [name: string, value: string]
-  /** What the setting gives up in safety. */
+  /** The security risk of using `setting`. */
   readonly risk?: string
-  /** What to do where no setting exists. */
+  /** What to do if no setting keeps the old behaviour. */
   readonly fix?: string
-  /** It matters only where this matches the Corefile, the proxy mode, or the `name: value` lines of annotations and keys. */
+  /**
+   * Limits the change to configurations that match. It is tested against the Corefile, the proxy mode, or the
+   * annotations and ConfigMap keys as `name: value` lines.
+   */
   readonly uses?: RegExp
-  /** The names under which `compare` sees it. */
+  /** Matches the names of the differences (directives or symptoms) that this change explains in a `compare` command. */
   readonly shows?: RegExp
 }
 
-/** The changes of each program, the oldest first. */
+/** The changes of each program, oldest first. */
 // biome-ignore format: a table
 export const versionChanges: { readonly [P in Program]: readonly VersionChange[] } = {
   'ingress-nginx': [

@@ -1,5 +1,6 @@
-// Several server blocks hold a name, and only the one with the longest zone is asked: what another would have answered.
-// Pure: nothing is asked but the plugins over the same objects.
+// Hints for `dns explain` when several server blocks of the Corefile match a name. Only the block with the longest zone
+// handles the query, so the hints show what the others would have answered. The other blocks are simulated too; nothing
+// is sent.
 
 import {
   blockName,
@@ -15,7 +16,7 @@ import {
 } from '@kubewire/dns-core'
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 
-/** One step for each block with a shorter zone that would answer with records of its own, or ask for another name. */
+/** Returns a hint for each block with a shorter zone that would answer with records or rewrite the query. */
 export async function blockHints(
   listener: Listener,
   snapshot: ClusterSnapshot,
@@ -41,7 +42,7 @@ export async function blockHints(
   return hints
 }
 
-/** The longest zone of a block on this listener that holds the name. */
+/** Returns the block's longest zone on this listener that contains the query name. */
 function zoneOf({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Query): string | undefined {
   const zones = plan.facts.keys.filter((key) => key.scheme === scheme && key.port === port).map(({ zone }) => zone)
   const holding = zones.filter((zone) => isUnder(zone, foldName(name)))
@@ -61,7 +62,7 @@ async function askAlone(
   return would
 }
 
-/** `query A a. → A b.`, where a plugin asks for another name. */
+/** Finds the step in which a plugin rewrote the query, and returns its text, such as `query A a. → A b.` */
 function changedQuestion(step: Explanation): string | undefined {
   if (step.changed?.startsWith('query ') === true) return step.changed
   for (const inner of step.steps ?? []) {

@@ -1,4 +1,4 @@
-// A name that has no answer: why its Service has no records, or the names that could have been meant.
+// Hints for `dns explain` when a name does not resolve: why its Service has no records, or which similar names exist.
 
 import type { QueryExplanation } from '@kubewire/dns-core'
 import type { Explanation } from '@kubewire/kube-model'
@@ -17,17 +17,20 @@ const zoneHint: Explanation = {
   what: 'the NS addresses come from Service kube-system/kube-dns, which is not in the input',
 }
 
-/** One step that says why the Service of this very name has no records, or names to try, or none. */
+/**
+ * Returns at most one hint. If the name belongs to an existing Service, the hint says why it has no records; otherwise
+ * it suggests similar Services.
+ */
 export async function nameHints(
   scene: Scene,
   name: string,
   explanation: Pick<QueryExplanation, 'outcome' | 'zone'> | undefined,
 ): Promise<readonly Explanation[]> {
   const { outcome, zone = '.' } = explanation ?? {}
-  // A block for a zone of its own: whoever asks there means no Service.
+  // If a server block for some other zone handled the query, the name was not meant as a Service.
   if (outcome === 'records' || (zone !== '.' && !zone.endsWith(clusterZone))) return []
   const bare = name.toLowerCase().replace(/\.$/, '')
-  // The name exists, and only has no record of this type.
+  // The name exists, but has no record of this type.
   if (outcome === 'no records') return `${bare}.` === clusterZone ? [zoneHint] : []
 
   const [, service = '', ofService] = /^(?:[a-z0-9-]+\.)?([^.]+)\.([^.]+)\.svc\.cluster\.local$/.exec(bare) ?? []
@@ -45,12 +48,12 @@ async function whyNoAddress(scene: Scene, name: string): Promise<readonly Explan
   const from = { kind: 'unseen', name: 'a Pod', ip: undefined } as const
   const lookup = await lookUp(scene, from, name, 'default')
   if (lookup.addresses.length > 0) return []
-  // The path ends before its port matters.
+  // Any port will do, because the path fails before the port is used.
   const target = readTarget({ to: `${name}:1` })
   return why(follow(scene, [next('name', { from, target, lookup })]), 'dns', 'backend')
 }
 
-/** An answer that ends in an alias: the addresses behind it are asked for elsewhere. */
+/** Returns a hint if the answer ends in a CNAME outside the cluster, whose addresses only an upstream server knows. */
 export function aliasHints(explanation: QueryExplanation | undefined): readonly Explanation[] {
   const { openAlias } = explanation ?? {}
   if (openAlias === undefined || openAlias.endsWith('.cluster.local.')) return []

@@ -1,4 +1,5 @@
-// A request that nginx answers with 503: because its location is denied, or its backend has no endpoints, and why.
+// The hint of `ingress explain` for a request that nginx answers with 503, because its location is denied or its
+// backend has no endpoints.
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { Decision } from '@kubewire/nginx-gen/internal'
@@ -7,7 +8,7 @@ import { next } from '../../engine/plan.ts'
 import type { Scene } from '../../engine/scene.ts'
 import { why } from './why.ts'
 
-/** One step that says what is missing, or none. */
+/** Returns one step with the reason, or none if the request does not fail in one of these two cases. */
 export function noEndpointReason(scene: Scene, { kind, location, targets }: Decision): readonly Explanation[] {
   const { ingress, serviceName = '' } = location?.route ?? {}
   if (kind === 'denied' && ingress !== undefined && location?.denied !== undefined)

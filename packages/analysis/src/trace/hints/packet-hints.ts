@@ -1,4 +1,5 @@
-// A packet for a Service that does not arrive: why, and on which other nodes it would.
+// Hints for `proxy explain` when a packet to a Service does not reach an endpoint: why, and on which other nodes it
+// would.
 
 import { buildRuleset, explainPacket, type Packet, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type Explanation, sortedObjects } from '@kubewire/kube-model'
@@ -10,10 +11,10 @@ import type { Input } from '../../input/input.ts'
 import { localAddresses, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { why } from './why.ts'
 
-// Each node's rules are built anew.
+// Only a few other nodes are tried, because each needs its own ruleset.
 const mostNodes = 3
 
-/** Steps to add to the explanation of a packet; none when no Service is concerned. */
+/** Returns the steps to append to the packet's explanation. Empty if the packet is not addressed to a Service. */
 export function packetHints(input: Input, settings: ProxySettings, packet: Packet): readonly Explanation[] {
   const scene = sceneOf(input, { proxy: settings })
   const node = nodeOf(input.snapshot, settings)?.metadata?.name ?? settings.node ?? ''
@@ -35,7 +36,10 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
   ]
 }
 
-/** The Service whose address or node port the packet is for. Several may share an external address. */
+/**
+ * Finds the Service whose address or node port the packet is sent to. Services can share an external address, so one
+ * with the matching port is preferred.
+ */
 function callOf(
   scene: Scene,
   { source, destination: ip, destinationPort: port = 0, ...packet }: Packet,

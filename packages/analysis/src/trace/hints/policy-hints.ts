@@ -1,4 +1,4 @@
-// What NetworkPolicy does to a packet that the Service rules let through.
+// The hint of `proxy explain` for a packet that kube-proxy's rules accept but a NetworkPolicy may deny.
 
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
@@ -8,7 +8,11 @@ import { toEndpoint } from '../../engine/plan.ts'
 import { peerAt, sceneOf, servicesAt } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 
-/** One step if a policy denies the packet or may do so, else none. */
+/**
+ * Returns one step if a policy denies the packet or might, and none otherwise.
+ *
+ * @param arrived - The packet after NAT, for each outcome that the rules accept.
+ */
 export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {
   if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []
   const scene = sceneOf(input, {})

@@ -1,4 +1,4 @@
-// Where a running controller may answer differently from the simulation.
+// Warnings for `ingress explain` where a running controller may answer differently from the simulation.
 
 import { type Explanation, refOf } from '@kubewire/kube-model'
 import type { Condition, GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -12,7 +12,10 @@ interface ListenerOwner {
   }
 }
 
-/** One step for each doubt. */
+/**
+ * Returns a step for each of these that applies: ModSecurity rules, a snippet that nginx may reject, and a listener
+ * that the cluster reports as not programmed.
+ */
 export function runtimeDoubts(
   snapshot: GatewaySnapshot,
   model: Model,

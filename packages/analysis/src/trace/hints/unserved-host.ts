@@ -1,4 +1,4 @@
-// A host that an Ingress names and nobody serves: why that Ingress does not count. Pure.
+// Hints for `ingress explain` when an Ingress defines the request's host but the controller ignores that Ingress.
 
 import {
   type ClusterSnapshot,
@@ -13,7 +13,10 @@ import {
 import type { Translation } from '@kubewire/nginx-gen'
 import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
 
-/** One step for each Ingress that lost the host to another namespace, or that is left out where none that counts names it. */
+/**
+ * Returns a step for each Ingress that lost the host to another namespace. If no accepted Ingress serves the host, also
+ * returns one for each ignored Ingress that defines it.
+ */
 export function unservedHost(
   snapshot: ClusterSnapshot,
   { value: model, accepted, problems }: Pick<Translation, 'value' | 'accepted' | 'problems'>,
@@ -21,7 +24,7 @@ export function unservedHost(
 ): readonly Explanation[] {
   const host = requestHost.replace(/:[0-9]+$/, '').toLowerCase()
   const counted = new Set(accepted.map(printRef))
-  // A rejected Ingress with access rules has a server too, which denies.
+  // A `server` for the host is not enough: a rejected Ingress with access rules gets one too, which denies requests.
   const isServed = model.servers
     .filter((server) => server.host === host || server.aliases.includes(host))
     .some(({ locations }) => locations.some(({ route }) => route.ingress && counted.has(printRef(route.ingress))))
@@ -35,7 +38,9 @@ export function unservedHost(
   })
 }
 
-/** The problem of an Ingress whose claim to this host has no effect, because the name belongs to another namespace. */
+/**
+ * Returns the problem that says the Ingress cannot use this host because another namespace owns it, if there is one.
+ */
 function lostClaim(ingress: Ingress, host: string, prefix: string, problems: readonly Problem[]): Problem | undefined {
   const key = printRef(refOf(ingress, 'Ingress'))
   const paths = claimsOf(ingress, prefix)

@@ -1,9 +1,10 @@
-// The one-layer commands have no reasons of their own. They ask a hop of `explain`, and print its cause.
+// Lets `dns explain`, `proxy explain` and `ingress explain` reuse the diagnoses of the full `explain` engine. They run
+// part of that engine, and print the cause of its failing hop (step of the connection).
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { Hop } from '../../engine/hop.ts'
 
-/** One step for the first hop of these stages that does not pass, or none. */
+/** Converts the first hop of the given stages that does not pass into an explanation step. Empty if all pass. */
 export function why(hops: readonly Hop[], ...stages: readonly Hop['stage'][]): readonly Explanation[] {
   const hop = hops.find(({ verdict, stage }) => verdict !== 'reaches' && stages.includes(stage))
   if (hop === undefined) return []
