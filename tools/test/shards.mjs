@@ -48,6 +48,7 @@ export const shards = new Map([
       'test/demo',
       'test/e2e/',
       'test/explain-docs',
+      'test/generated-output/',
       'test/libraries/',
       'test/packages/',
       'test/policy/',

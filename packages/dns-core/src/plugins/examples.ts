@@ -49,11 +49,12 @@ export const pluginExamples: Readonly<Record<string, PluginExample>> = {
   loadbalance: { lines: `loadbalance round_robin\n${cluster}`, answers: teaAddress },
   rewrite: {
     syntax: `rewrite name [exact|prefix|suffix|substring|regex] FROM TO [answer auto | answer name|value REGEX TO]
+rewrite name regex FROM TO metadata   # TO may contain metadata labels, such as {kubernetes/client-namespace}
 rewrite type|class FROM TO
 rewrite ttl [exact|prefix|suffix|substring|regex] NAME SECONDS|MIN-MAX
 rewrite rcode [exact|prefix|suffix|substring|regex] NAME FROM TO
 rewrite cname [exact|prefix|suffix|substring|regex] FROM TO
-rewrite edns0 local|nsid|subnet set|append|replace|unset [ARGUMENTS...]`,
+rewrite edns0 local|nsid|subnet set|append|replace|unset [ARGUMENTS...] [revert]`,
     lines: `rewrite name tea.example.org ${tea}\n${cluster}`,
     answers: ['tea.example.org A', '10.96.4.4'],
   },

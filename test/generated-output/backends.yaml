@@ -1,0 +1,36 @@
+# The objects that every input in stock-nginx/ and controller/ is combined with.
+apiVersion: networking.k8s.io/v1
+kind: IngressClass
+metadata: { name: nginx }
+spec: { controller: k8s.io/ingress-nginx }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: tea, namespace: shop }
+spec:
+  clusterIP: 10.96.4.4
+  ports: [{ port: 80, targetPort: 8080 }]
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: { name: tea-1, namespace: shop, labels: { kubernetes.io/service-name: tea } }
+addressType: IPv4
+ports: [{ port: 8080, protocol: TCP }]
+endpoints:
+  - { addresses: [10.244.1.5], nodeName: node-1, conditions: { ready: true } }
+  - { addresses: [10.244.2.5], nodeName: node-2, conditions: { ready: true } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: coffee, namespace: shop }
+spec:
+  clusterIP: 10.96.4.5
+  ports: [{ port: 80, targetPort: 8080 }]
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: { name: coffee-1, namespace: shop, labels: { kubernetes.io/service-name: coffee } }
+addressType: IPv4
+ports: [{ port: 8080, protocol: TCP }]
+endpoints:
+  - { addresses: [10.244.1.6], nodeName: node-1, conditions: { ready: true } }

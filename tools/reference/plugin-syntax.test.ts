@@ -1,0 +1,36 @@
+// hosts, acl and rewrite parse their own lines, so their syntax in the reference is written by hand. This test compares it
+// with the keywords that their parsers test for.
+
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { pluginExamples } from '../../packages/dns-core/src/plugins/examples.ts'
+import { pluginRegistry } from '../../packages/dns-core/src/plugins/registry.ts'
+
+/** The files that parse each plugin's directive, and the strings compared there that are not keywords. */
+const parsers = {
+  hosts: { files: ['hosts/hosts.ts'], otherStrings: ['next'] },
+  acl: { files: ['acl.ts'], otherStrings: [] },
+  rewrite: { files: ['rewrite/rewrite-config.ts', 'rewrite/rewrite-edns.ts'], otherStrings: ['owner', 'udp'] },
+}
+
+/** The lower-case words in `case` labels, in comparisons and in lists of strings. */
+function comparedWords(source) {
+  const comparisons = source.match(/(?:case|[!=]==) '\w+'|\['\w+'(?:, '\w+')+\]/g) ?? []
+  return comparisons.flatMap((text) => text.match(/(?<=')[a-z][a-z0-9_]*(?=')/g) ?? [])
+}
+
+const documentedWords = (syntax) => syntax.replace(/#.*/g, '').match(/\b[a-z][a-z0-9_]*\b/g) ?? []
+const sortedSet = (words, except) => [...new Set(words)].filter((word) => !except.includes(word)).sort()
+
+it('checks every plugin that has no table of properties', () => {
+  const selfParsed = pluginRegistry.filter(({ properties }) => properties === undefined).map(({ name }) => name)
+  expect(selfParsed.sort()).toEqual(Object.keys(parsers).sort())
+})
+
+it.each(Object.entries(parsers))('the syntax of %s has exactly the keywords of its parser', (name, parser) => {
+  const read = (file) => readFileSync(new URL(`../../packages/dns-core/src/plugins/${file}`, import.meta.url), 'utf8')
+  const { syntax } = pluginRegistry.find((plugin) => plugin.name === name)
+  expect(sortedSet(documentedWords(`${syntax}\n${pluginExamples[name].syntax}`), [name])).toEqual(
+    sortedSet(parser.files.map(read).flatMap(comparedWords), parser.otherStrings),
+  )
+})
