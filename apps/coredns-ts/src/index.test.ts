@@ -1,4 +1,4 @@
-// The server inside another program, with an API server that only takes notes.
+// Tests `startDnsServer` against a stub API server that records its requests.
 
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { startDnsServer } from './index.ts'
 
-// Below the ephemeral range.
+// Use ports below the ephemeral range, so that the kernel does not assign them to other sockets.
 const [port, http] = [0, 1].map((at) => 27_000 + (process.pid % 500) * 2 + at)
 const until = (condition) => vi.waitUntil(condition, { timeout: 60_000, interval: 10 })
 const kubernetes = (lines) => `kubernetes cluster.local {\n${lines}\n}`
@@ -25,7 +25,7 @@ async function start(lines, options = {}) {
   return server
 }
 
-/** Its requests wait until the test answers them. */
+/** Starts a stub API server whose requests stay open until the test answers them. */
 async function startApi() {
   const open = new Set()
   const server = createServer((_, response) => open.add(response.on('close', () => open.delete(response))))
@@ -34,7 +34,7 @@ async function startApi() {
   return { open, server: `http://127.0.0.1:${server.address().port}` }
 }
 
-it('takes no queries before the first lists, and ends its watches with itself', async () => {
+it('does not listen for queries before the initial lists, and closes its watches on close', async () => {
   const { open, server } = await startApi()
   const starting = start(`${kubernetes('startup_timeout 10m')}\nhealth 127.0.0.1:${http}`, { cluster: { server } })
   await until(() => open.size > 0 && isListening(http))
@@ -55,8 +55,8 @@ it('takes no queries before the first lists, and ends its watches with itself', 
 })
 
 it.each([
-  ['the context that it is given', false],
-  ["the Corefile's endpoint before that", true],
+  ['the kubeconfig context of the cluster option', false],
+  ["the Corefile's endpoint in preference to the cluster option", true],
 ])('watches %s', async (_, hasEndpoint) => {
   const apis = { current: await startApi(), given: await startApi(), endpoint: await startApi() }
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-embedded-'))
@@ -78,7 +78,7 @@ it.each([
   ])
 })
 
-it('does not share its port, and leaves nothing open when it is taken', async () => {
+it('rejects with EADDRINUSE if its port is in use, and leaves no socket or watch open', async () => {
   const { open, server } = await startApi()
   await start('whoami')
   await expect(
@@ -88,7 +88,7 @@ it('does not share its port, and leaves nothing open when it is taken', async ()
   await until(() => open.size === 0)
 })
 
-it('closes when it forwards to itself', async () => {
+it('logs FATAL and closes when it detects a forwarding loop', async () => {
   const log = vi.fn()
   const { isReady } = await start(`loop\nforward . 127.0.0.1:${port} {\nmax_concurrent 10\n}`, { log })
   await until(() => !isReady())

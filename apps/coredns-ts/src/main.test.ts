@@ -1,4 +1,4 @@
-// The program from its command line to its exit status, with scripted signals and messages.
+// Tests the daemon from its command line to its exit status, with simulated signals and IPC messages.
 
 import cluster from 'node:cluster'
 import { EventEmitter, once } from 'node:events'
@@ -10,11 +10,11 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import v8 from 'node:v8'
 import { expect, it, onTestFinished, vi } from 'vitest'
-// Compiled here, so that no test waits for it.
+// Imported here so that its compile time does not count against a test.
 import './serve.ts'
 import { workerNumberVariable } from './workers/run-workers.ts'
 
-// Below the ephemeral range.
+// Use ports below the ephemeral range, so that the kernel does not assign them to other sockets.
 const [port, http] = [0, 1].map((at) => 26_000 + (process.pid % 500) * 2 + at)
 const eventually = (read) => expect.poll(read, { timeout: 60_000, interval: 10 })
 const page = (path) =>
@@ -67,7 +67,7 @@ it.each([
   [['argument'], '', 1],
   [['-workers', '0'], '', 1],
   [[], 'nonsense', 1],
-])('with %j and "%s" in the Corefile exits with %i', async (flags, lines, status) => {
+])('with the arguments %j and "%s" in the Corefile, exits with status %i', async (flags, lines, status) => {
   const { run, exit, pidFile } = createProcess(lines)
   exit.mockImplementation((code) => {
     throw new Error(`exit ${code}`)
@@ -76,7 +76,7 @@ it.each([
   expect(existsSync(pidFile)).toBe(false)
 })
 
-it('outlives stray exceptions and a reload that fails, counts them, and cleans up at SIGTERM', async () => {
+it('survives and counts uncaught exceptions and a failed reload, and removes its pid file on SIGTERM', async () => {
   const { run, write, events, pidFile, statuses } = createProcess()
   await run()
   expect([await page('/ready'), readFileSync(pidFile, 'utf8')]).toEqual(['OK', `${process.pid}\n`])
@@ -90,7 +90,7 @@ it('outlives stray exceptions and a reload that fails, counts them, and cleans u
   expect([await page('/ready'), existsSync(pidFile)]).toEqual(['ECONNREFUSED', false])
 })
 
-it('as a worker is ready only with the others, tells how a reload went, and ends when it is told to', async () => {
+it('as a worker, is ready only if the others are, reports the result of a reload, and exits on request', async () => {
   const { run, write, events, send, statuses } = createProcess('', { [workerNumberVariable]: '1' })
   const ask = (message) =>
     new Promise((resolve) => {
@@ -122,7 +122,7 @@ it('as a worker is ready only with the others, tells how a reload went, and ends
 it.each([
   [0, 1],
   [9, 9],
-])('ends the others when a worker exits with %i, and exits with %i', async (code, status) => {
+])('stops the other workers when one exits with %i, and exits with %i', async (code, status) => {
   const { run, statuses } = createProcess()
   const fork = vi.spyOn(cluster, 'fork').mockImplementation(() => {
     const worker = Object.assign(new EventEmitter(), {

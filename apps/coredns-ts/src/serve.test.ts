@@ -1,4 +1,4 @@
-// The server on loopback through a rollout: start, a reload that fails, its repair, and the shutdown.
+// Tests the server on loopback through its life cycle: startup, a failed reload, a corrected reload and shutdown.
 
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
@@ -10,7 +10,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createDaemonLog } from './process/daemon-log.ts'
 import { serve } from './serve.ts'
 
-// Below the ephemeral range, so that no other test gets one while it is closed.
+// Use ports below the ephemeral range, so that no other test is assigned one while it is closed.
 const [port, http, added, health] = [0, 1, 2, 3].map((at) => 12_000 + (process.pid % 500) * 4 + at)
 const block = (key, lines) => `${key} {\nbind 127.0.0.1\n${lines}\n}\n`
 const hosts = (last) => `hosts /dev/null {\n192.0.2.${last} a.test\n}`
@@ -30,7 +30,7 @@ function status(port, path) {
   )
 }
 
-/** A port that is taken, by a server that never answers. */
+/** Occupies a port with a server that never responds, and returns the port. */
 async function silentPort() {
   const server = createServer(() => {})
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -52,14 +52,14 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
 
   it.each([
     ['an unknown directive', () => block('b.test', 'nonsense')],
-    ['a DNS port that is taken', (taken) => block(`.:${taken}`, 'whoami')],
-    ['an HTTP port that is taken', (taken) => block('b.test', `prometheus 127.0.0.1:${taken}`)],
+    ['a DNS port that is in use', (taken) => block(`.:${taken}`, 'whoami')],
+    ['an HTTP port that is in use', (taken) => block('b.test', `prometheus 127.0.0.1:${taken}`)],
     ['an unknown interface', () => 'b.test {\nbind nowhere0\n}'],
     ['a missing certificate', () => block('b.test', 'tls /none /none')],
-    ['a missing CA of an upstream', () => block('b.test', 'forward . tls://127.0.0.1:1 {\ntls /none\n}')],
+    ['a missing CA file for an upstream', () => block('b.test', 'forward . tls://127.0.0.1:1 {\ntls /none\n}')],
     ['a plugin that cannot start', () => block('b.test', 'autopath /none')],
-    ['a cluster that does not answer', (taken) => block('cluster.local', unsynced(taken))],
-  ])('changes nothing at a reload with %s, and takes the repaired one', async (_name, broken) => {
+    ['an unresponsive API server', (taken) => block('cluster.local', unsynced(taken))],
+  ])('keeps the old configuration after a reload with %s, and loads the corrected one', async (_name, broken) => {
     const { own, reload } = await start(hosts(1))
     const taken = await silentPort()
     const next = own(`${hosts(2)}\nhealth 127.0.0.1:${health}`) + block(`.:${added}`, hosts(3))
@@ -79,7 +79,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     ])
   })
 
-  it('goes on watching the Corefile after a reload, whether that failed or not', async () => {
+  it('keeps polling the Corefile after both failed and successful reloads', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     onTestFinished(() => void vi.useRealTimers())
     const { conf, own, reload } = await start(`reload\n${hosts(1)}`)
@@ -90,7 +90,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     }
   })
 
-  it('keeps a TCP connection over a reload, unless the listener then admits other clients', async () => {
+  it('keeps a TCP connection open across a reload, but closes it when the listener switches to TLS', async () => {
     const { own, reload } = await start(hosts(1))
     const socket = connect(port, '127.0.0.1')
     const query = encodeQuery(queryOf('a.test.', rrType.A))
@@ -104,7 +104,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     expect(await Promise.race([lastByte().catch(() => 'closed'), closed.then(() => 'closed')])).toBe('closed')
   })
 
-  it('is healthy but not ready without its cluster, and serves only the paths that are configured', async () => {
+  it('is healthy but not ready without the API server, and returns 404 for paths that are not configured', async () => {
     const { own, reload } = await start(`health HTTP\n${unsynced(await silentPort())}`)
     const statuses = () => Promise.all(['/health', '/ready', '/metrics'].map((path) => status(http, path)))
     expect(await statuses()).toEqual([200, 503, 404])
@@ -112,7 +112,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     expect(await statuses()).toEqual([404, 200, 200])
   })
 
-  it('is not ready during the shutdown, and answers the query in flight before it closes', async () => {
+  it('is not ready during shutdown, and answers a query in flight before it closes', async () => {
     const waiting = []
     const slow = definePlugin({
       name: 'slow',
@@ -129,7 +129,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     expect([await resolve(port), await status(http, '/ready')]).toEqual(['ECONNREFUSED', 'ECONNREFUSED'])
   })
 
-  it('serves through the lameduck time', async () => {
+  it('keeps answering queries during the lameduck period', async () => {
     const { shutDown } = await start(`health HTTP {\nlameduck 30ms\n}\n${hosts(1)}`)
     vi.useFakeTimers({ toFake: ['setTimeout'] })
     const ended = shutDown()
@@ -141,7 +141,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
   })
 })
 
-it("gives each cache its part of one worker's memory", async () => {
+it("divides a worker's cache memory equally among the cache plugins", async () => {
   const limit = vi.spyOn(process, 'constrainedMemory').mockReturnValue(4e7)
   onTestFinished(() => limit.mockRestore())
   const create = vi.fn(() => ({}))

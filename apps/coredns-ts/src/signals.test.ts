@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 
-it('listens from its first moment to the signals that would end it or open the debugger', async () => {
+it('installs handlers on import for the signals that would end the process or start the debugger', async () => {
   const on = vi.spyOn(process, 'on').mockReturnThis()
   onTestFinished(() => on.mockRestore())
   const fresh = './signals.ts?again'

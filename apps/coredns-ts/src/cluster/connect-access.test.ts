@@ -22,13 +22,15 @@ it.each([
     { server: 'https://a:6443', tlsFiles: tls },
   ],
   [{ endpoint: 'a:8080' }, { server: 'http://a:8080', tlsFiles: {} }],
-])('in a Pod, %j signs in with %j', (access, expected) => expect(chooseLogin(access, pod)).toEqual(expected))
+])('in a Pod, turns the access settings %j into the client options %j', (access, expected) =>
+  expect(chooseLogin(access, pod)).toEqual(expected),
+)
 
-it.each(Object.keys(pod))("does not take the user's kubeconfig where %s is missing", (name) => {
+it.each(Object.keys(pod))("throws instead of using the user's kubeconfig when %s is unset", (name) => {
   expect(() => chooseLogin({}, { ...pod, [name]: undefined })).toThrow('in-cluster configuration')
 })
 
-it('names a missing kubeconfig as CoreDNS does', async () => {
+it("rejects a missing kubeconfig file with CoreDNS's error message", async () => {
   await expect(connectAccess({ kubeconfig: { file: '/does/not/exist' } })).rejects.toThrow('stat /does/not/exist')
 })
 
@@ -40,15 +42,15 @@ const plansOf = (blocks) =>
   ).value
 
 it.each([
-  ['the service account', ['k8s_gateway'], undefined],
+  ['the service account when no kubeconfig is given', ['k8s_gateway'], undefined],
   ['its own kubeconfig', [using('kubernetes', '/a') + using('k8s_gateway', '/b')], '/b'],
-  ["another block's cluster", [using('kubernetes', '/a'), 'k8s_gateway'], '/a'],
+  ["the kubeconfig of another block's kubernetes plugin", [using('kubernetes', '/a'), 'k8s_gateway'], '/a'],
   [
-    "its own block's cluster first",
+    "the kubeconfig of its own block's kubernetes plugin rather than another block's",
     [`${using('kubernetes', '/a')}k8s_gateway`, `${using('kubernetes', '/b')}k8s_gateway`],
     '/b',
   ],
-])('a plugin reads with %s', async (_name, blocks, file) => {
+])('k8s_gateway connects with %s', async (_name, blocks, file) => {
   const [plans, connected] = [plansOf(blocks), []]
   const ports = await connectPlugins(plans, {
     connect: async (access) => connected.push(access),
@@ -58,7 +60,7 @@ it.each([
   expect([access.kubeconfig?.file, access.maxInflight, connected.includes(access)]).toEqual([file, 0, true])
 })
 
-it('connects only plugins that read the cluster, and names one that cannot', async () => {
+it('connects only plugins that read the cluster, and names the plugin in a connection error', async () => {
   const clusters = { connect: () => Promise.reject(new Error('no token')) }
   await connectPlugins(plansOf(['whoami']), clusters)
   await expect(connectPlugins(plansOf(['kubernetes']), clusters)).rejects.toThrow('plugin/kubernetes: no token')

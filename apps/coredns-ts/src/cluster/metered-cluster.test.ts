@@ -1,4 +1,4 @@
-// Limits and numbers of requests to the API server, over a cluster whose answers the test holds.
+// Tests the rate limits and metrics of API requests, against a fake cluster whose responses the test releases.
 
 import { type MetricDefinition, metricDefinitions } from '@kubewire/dns-core'
 import type { Cluster, ListPage, ResourceSource } from '@kubewire/informer'
@@ -35,7 +35,7 @@ describe('requests to the API server', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
-  it('are never more at one time than the limit', async () => {
+  it('run one at a time with maxInflight 1', async () => {
     const held = heldCluster()
     const metrics = createMetricStore(metricDefinitions)
     const limits = { qps: 100, burst: 100, maxInflight: 1 }
@@ -50,7 +50,7 @@ describe('requests to the API server', () => {
     await both
   })
 
-  it('wait for their turn when there are more than the burst', async () => {
+  it('are delayed by the rate limit once the burst is used up', async () => {
     const held = heldCluster()
     const metrics = createMetricStore(metricDefinitions)
     const limits = { qps: 2, burst: 1, maxInflight: 0 }
@@ -63,7 +63,7 @@ describe('requests to the API server', () => {
     expect(held.started).toBe(2)
   })
 
-  it('are counted by how they ended', async () => {
+  it('are counted by status code, with <error> for a failure without one', async () => {
     const held = heldCluster()
     const metrics = createMetricStore(metricDefinitions)
     const limits = { qps: 0, burst: 0, maxInflight: 0 }

@@ -23,7 +23,7 @@ function daemon() {
   return { open, load }
 }
 
-it('hands the data to the next configuration, and tells only that one of changes', async () => {
+it('keeps the index across a reload, and notifies only the new configuration of changes', async () => {
   const { open, load } = daemon()
   const before = await load()
   before.index.apply({ kind: 'Namespace', namespace: '', name: 'shop', object: {} }, 0)
@@ -47,7 +47,7 @@ it('hands the data to the next configuration, and tells only that one of changes
 it.each([
   ['other kinds', { ...request, kinds: { Service: everything, Pod: everything } }, false, 1],
   ['a selector', { ...request, kinds: { Service: { ...everything, labelSelector: 'a=b' } } }, false, 1],
-  ['zonal names', request, true, 1],
+  ['zonal names enabled', request, true, 1],
   ['another API server', { ...request, access: { endpoint: 'http://192.0.2.2' } }, false, 2],
 ])('does not share an index with a configuration that has %s', async (_name, other, keepsZones, connections) => {
   const { open, load } = daemon()
@@ -56,8 +56,8 @@ it.each([
   expect(open).toEqual({ connections, watches: 2 })
 })
 
-it.each(['kubeconfig', 'client.crt', 'client.key', 'ca.crt'])(
-  'connects again after %s has changed',
+it.each(['unused', 'client.crt', 'client.key', 'ca.crt'])(
+  'reconnects on reload after the file %s has changed',
   async (changed) => {
     const directory = mkdtempSync(join(tmpdir(), 'kwtest-shared-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -77,7 +77,7 @@ it.each(['kubeconfig', 'client.crt', 'client.key', 'ca.crt'])(
   },
 )
 
-it('connects again after a file of the tls property has changed', async () => {
+it('reconnects on reload after the CA file of the tls option has changed', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-shared-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const [{ open, load }, ca] = [daemon(), join(directory, 'ca')]
@@ -88,7 +88,7 @@ it('connects again after a file of the tls property has changed', async () => {
   expect(open.connections).toBe(2)
 })
 
-it('shares the watch of a resource among plugins, and ends it with the last', async () => {
+it('shares the watch of a resource among plugins, and closes it when the last one unsubscribes', async () => {
   const [sinks, close] = [new Set(), vi.fn()]
   const watchObjects = vi.fn(() => ({
     sinks,

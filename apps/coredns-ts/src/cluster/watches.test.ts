@@ -1,4 +1,4 @@
-// The watches that feed the zone index and the plugins.
+// Tests the watches that feed the zone index and the other plugins.
 
 import { scriptedSource } from '@kubewire/informer/testing'
 import { service } from '@kubewire/kube-model/testing'
@@ -40,7 +40,7 @@ describe.each([
   ['the index', forIndex],
   ['a plugin', forPlugin],
 ])('the watch for %s', (_name, start) => {
-  it('follows changes, keeps its objects through an outage, and then drops what was deleted', async () => {
+  it('applies changes, keeps its objects after a 410 error, and drops deleted ones after the relist', async () => {
     const [source, sink] = [scriptedSource(['a', 'b', 'c'].map((name) => service(`shop/${name}`))), recorder()]
     const watch = start(() => source, sink)
     expect(await sink.after(0)).toBe('synced a b c')
@@ -57,7 +57,7 @@ describe.each([
   })
 })
 
-it('marks the index as synced only with every kind, each in its own scope', async () => {
+it("marks the index as synced only after every kind is listed, and uses each kind's selectors", async () => {
   const sources = { Service: scriptedSource([service('shop/a')]), Pod: scriptedSource() }
   const [sink, source] = [recorder(), vi.fn(({ kind }) => sources[kind])]
   const kinds = { Service: { labelSelector: 'a=b' }, Pod: { fieldSelector: 'c=d' } }
@@ -71,21 +71,24 @@ it.each([
   [[403, undefined], 'failed'],
   [[404, 404], 'synced'],
   [[404, undefined], 'synced a'],
-])('with the versions of a kind answered %j, a plugin and its successor see: %s', async (codes, expected) => {
-  const source = ({ version }) => {
-    const scripted = scriptedSource([service('shop/a')])
-    for (const verb of codes[version] ? ['list', 'watch'] : []) scripted.refuse(verb, { code: codes[version] })
-    return scripted
-  }
-  const [sink, successor] = [recorder(), recorder()]
-  const watch = forPlugin(source, sink, { versions: [0, 1] })
-  expect(await sink.after(0)).toBe(expected)
-  watch.subscribe(successor)
-  watch.unsubscribe()
-  expect([await successor.after(0), watch.sinks.size]).toEqual([expected, 1])
-})
+])(
+  'when the API versions of a kind return the errors %j, current and later subscribers see: %s',
+  async (codes, expected) => {
+    const source = ({ version }) => {
+      const scripted = scriptedSource([service('shop/a')])
+      for (const verb of codes[version] ? ['list', 'watch'] : []) scripted.refuse(verb, { code: codes[version] })
+      return scripted
+    }
+    const [sink, successor] = [recorder(), recorder()]
+    const watch = forPlugin(source, sink, { versions: [0, 1] })
+    expect(await sink.after(0)).toBe(expected)
+    watch.subscribe(successor)
+    watch.unsubscribe()
+    expect([await successor.after(0), watch.sinks.size]).toEqual([expected, 1])
+  },
+)
 
-it('asks for no more than a plugin selects', () => {
+it("passes a plugin's namespace, label selector and transform to the source", () => {
   const [source, trim, scope] = [
     vi.fn(() => scriptedSource()),
     { apply() {} },

@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { processSurroundings, readCorefile } from './corefile-files.ts'
 
-describe('files of a Corefile', () => {
+describe('reading a Corefile and its imports', () => {
   const dir = mkdtempSync(join(tmpdir(), 'corefile-'))
   afterAll(() => rmSync(dir, { recursive: true, force: true }))
   mkdirSync(join(dir, 'custom'))
   for (const name of ['b.server', 'a.server', '.hidden.server', 'c.override'])
     writeFileSync(join(dir, 'custom', name), name)
 
-  it('are found by globs beside the importing file, in order of names, hidden ones too', () => {
+  it('expands globs relative to the importing file, sorted by name and including hidden files', () => {
     const read = (pattern: string): string[] =>
       processSurroundings.files.read(pattern, join(dir, 'Corefile')).map(({ text }) => text)
     expect(read('custom/*.server')).toEqual(['.hidden.server', 'a.server', 'b.server'])
@@ -21,14 +21,14 @@ describe('files of a Corefile', () => {
     expect(read('custom/none')).toEqual([])
   })
 
-  it('fail an import if they cannot be read, unlike a directory or a pattern without a match', () => {
+  it('throws for an unreadable import, but not for a matched directory or a glob without matches', () => {
     const read = (pattern) => processSurroundings.files.read(pattern, join(dir, 'Corefile'))
     symlinkSync('loop', join(dir, 'loop'))
     for (const pattern of ['loop', 'lo*', 'loop/*']) expect(() => read(pattern)).toThrow(join(dir, 'loop'))
     expect([read('cust*'), read('none/*')]).toEqual([[], []])
   })
 
-  it('are named in the words of the original when they are missing', () => {
+  it("reports a missing Corefile with CoreDNS's error message", () => {
     expect(() => readCorefile(join(dir, 'nope'), 53)).toThrow(
       `loading Caddyfile via flag: open ${join(dir, 'nope')}: no such file or directory`,
     )

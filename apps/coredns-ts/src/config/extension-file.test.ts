@@ -27,11 +27,11 @@ it.each([
   `export const other = import.meta.url\nexport default ${plugin}`,
   `hoisted.length\nexport default function hoisted(dns) { return (${plugin})(dns) }`,
   `const text = \`\nexport default 1\`\nconst made = text.length === 17 && (${plugin})\nexport { made as default }`,
-])('loads %j', async (text) => {
+])('loads the plugin from the module %j', async (text) => {
   expect((await load(text)).plugins).toMatchObject([{ name: 'own' }])
 })
 
-it('names the line that throws', async () => {
+it('reports the line number of an exception in the module', async () => {
   await expect(load(`\n\nnull.x\nexport default ${plugin}`)).rejects.toThrow('line 3: Cannot read')
 })
 
@@ -39,11 +39,11 @@ it.each([
   ['await new Promise(() => {})', 'did not finish loading'],
   ["import 'node:os'\nawait new Promise(() => {})", 'did not finish loading'],
   ['for (;;);', 'timed out'],
-])('gives up on %j', async (text, message) => {
+])('rejects the module %j at the deadline', async (text, message) => {
   await expect(load(`${text}\nexport default ${plugin}`, 200)).rejects.toThrow(message)
 })
 
-it('runs an unchanged version once, and stops its timers with its last user', async () => {
+it('evaluates an unchanged file once, and cancels its timers when its last user closes', async () => {
   vi.useFakeTimers()
   const text = `setInterval(() => {}, 1000)\nexport default ${plugin}`
   const [first, second] = [await load(text), await load(text)]
@@ -53,7 +53,7 @@ it('runs an unchanged version once, and stops its timers with its last user', as
   expect(vi.getTimerCount()).toBe(0)
 })
 
-it('frees a version that is no longer used', async () => {
+it('lets a module be garbage-collected after it is closed', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc')
   const text = `const list = []\nglobalThis.listOfExtension = new WeakRef(list)\nexport default (dns) => (list.length, (${plugin})(dns))`

@@ -19,7 +19,7 @@ it.each(
     [name, 'unreadable'],
     [name, 'missing'],
   ]),
-)('%s with a file that is %s for a while', async (name, fault) => {
+)('%s serves the new contents of a file that was temporarily %s', async (name, fault) => {
   const root = mkdtempSync(join(tmpdir(), 'files-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const [[line, text], data, polls, add] = [plugins[name], join(root, 'data'), [], vi.fn()]
@@ -38,9 +38,9 @@ it.each(
     return (await plugin.handle(queryOf('a.test.', rrType.A), {})).reply?.answer[0].data.address
   }
   renameSync(data, `${data}.away`)
-  // Not even root can read through a link to itself.
+  // A symlink to itself is unreadable even for root.
   if (fault === 'unreadable') symlinkSync(data, data)
-  // Removing its file is how a zone of auto is deleted.
+  // With `auto`, removing a file deletes its zone. The other plugins keep the last contents.
   const kept =
     name === 'auto' && fault === 'missing' ? [undefined, undefined] : ['192.0.2.1', 'coredns_reload_failed_total']
   expect([await address(), add.mock.lastCall?.[0]]).toEqual(kept)

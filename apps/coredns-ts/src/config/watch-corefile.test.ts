@@ -1,4 +1,4 @@
-// Which changes of a Corefile are told, on a clock of the test's own.
+// Tests which changes to a Corefile trigger a reload, using fake timers.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -46,14 +46,14 @@ describe('a watched Corefile', () => {
   const started = block('reload 2s 0')
 
   it.each([
-    ['with other comments is the same', `# other\n${started}`, 0],
-    ['with another plugin is tried', block('reload 2s 0\nlog'), 1],
-    ['that cannot be served is tried once', block('reload 2s 0\nnosuch'), 1],
+    ['is not reloaded when only a comment changes', `# other\n${started}`, 0],
+    ['is reloaded when a plugin is added', block('reload 2s 0\nlog'), 1],
+    ['is tried only once when it names an unknown plugin', block('reload 2s 0\nnosuch'), 1],
   ])('%s', (_name, content, count) => {
     expect(setUp(started).after(content)).toBe(count)
   })
 
-  it('that could not be served is tried again when it changes again', () => {
+  it('is tried again when an invalid version is edited', () => {
     const { after } = setUp(started)
     after(block('reload 2s 0\nnosuch'))
     expect(after(block('reload 2s 0\nlog'))).toBe(2)
@@ -62,17 +62,17 @@ describe('a watched Corefile', () => {
   it.each([
     ['log', 2],
     ['nosuch', 1],
-  ])('with %s, whose reload has failed, is tried %i times in 20 s', (line, count) => {
+  ])('with the line %s, whose reload fails, is tried %i times in 20 s', (line, count) => {
     const { after } = setUp(started)
     after(block(line))
     expect(after(block(line))).toBe(count)
   })
 
-  it('is not looked at without the plugin reload', () => {
+  it('is not polled without the reload plugin', () => {
     expect(setUp(block('')).after(block('log'))).toBe(0)
   })
 
-  it('is named by its hash in the log', () => {
+  it('has its SHA-512 logged when it is loaded', () => {
     const { log, lines } = setUp(started)
     log.flush()
     expect(lines.join('')).toMatch(/^\[INFO\] plugin\/reload: Running configuration SHA512 = [0-9a-f]{128}\n$/)
@@ -80,7 +80,7 @@ describe('a watched Corefile', () => {
 })
 
 it.each([true, false])(
-  'only the first worker (%s) reports a changed extension, and a missing file is no change',
+  'a changed extension is reported only by the first worker (isFirst: %s), and a missing one by none',
   (isFirst) => {
     const [conf, extension] = [{ text: block('reload 2s 0'), fileName: 'Corefile' }, join(directory, 'own.mjs')]
     const [group, changed] = [{ isFirst, reportChange: vi.fn() }, vi.fn()]

@@ -3,7 +3,7 @@ import { httpRoutes } from './http-routes.ts'
 
 const serverWith = (plugin) => ({ blocks: [{ plan: { plugins: [] }, plugins: [{ name: 'kubernetes', plugin }] }] })
 
-it('is ready only while it listens, and asks the plugins of a new configuration again', async () => {
+it('/ready returns 503 until the server listens, and again when a plugin is not ready after a reload', async () => {
   const plugin = { isReady: () => true }
   const state = { server: serverWith(plugin), isListening: false, isShuttingDown: false }
   const { answer } = httpRoutes(state).find(({ path }) => path === '/ready')
@@ -17,13 +17,13 @@ it('is ready only while it listens, and asks the plugins of a new configuration 
 
 it.each([
   ['another worker is not ready', { waiting: async () => ['kubernetes', 'own', 'own'] }, 'kubernetes,own'],
-  ['it is shutting down', { isShuttingDown: true }, 'Shutting down'],
-])('is healthy but not ready while %s', async (_name, more, body) => {
+  ['the server is shutting down', { isShuttingDown: true }, 'Shutting down'],
+])('/health returns OK and /ready returns 503 while %s', async (_name, more, body) => {
   const [health, ready] = httpRoutes({ server: serverWith({}), isListening: true, ...more })
   expect([await health.answer(), await ready.answer()]).toEqual([{ body: 'OK' }, { status: 503, body }])
 })
 
-it('becomes unready again with monitor continuously', async () => {
+it('/ready returns 503 again with monitor continuously when a plugin stops being ready', async () => {
   const answers = [true, false]
   const server = serverWith({ isReady: () => answers.shift() })
   server.blocks[0].plan.plugins.push(

@@ -3,7 +3,7 @@ import { get } from 'node:http'
 import { expect, it, onTestFinished } from 'vitest'
 import { createHttpServers } from './http-servers.ts'
 
-// Below the ephemeral range.
+// Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
 const port = 18_000 + (process.pid % 500)
 
 const readyAt = (host) => ({
@@ -20,7 +20,7 @@ const status = () =>
 it.each([
   ['127.0.0.1', ''],
   ['', '127.0.0.1'],
-])('reopens the socket on %j that made way for %j in a reload that failed', async (before, after) => {
+])('reopens the socket on %j after a failed reload had closed it to listen on %j', async (before, after) => {
   const servers = createHttpServers({ server: readyAt(before), isListening: true }, console, {})
   onTestFinished(servers.close)
   await servers.switchTo(readyAt(before))

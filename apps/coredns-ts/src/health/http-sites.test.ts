@@ -8,7 +8,7 @@ it.each([
   [['ready [2001:DB8:0::1]:80'], '[2001:db8::1]:80 ready@2001:db8::1'],
   [['prometheus :80 web.yml', 'prometheus :80'], ':80 web.yml prometheus'],
   [['health :80', 'prometheus :80 web.yml'], 'plugin/prometheus: :80 is already in use with other TLS settings'],
-])('%j gives %s', async (lines, expected) => {
+])('maps the directives %j to the sockets or error: %s', async (lines, expected) => {
   const plugins = lines
     .map((line) => line.split(' '))
     .map(([name, address, tlsConfig]) => ({ definition: { name }, config: { address, tlsConfig } }))

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { createMetricStore } from '../metrics/metric-store.ts'
 import { probeHealth } from './probe-health.ts'
 
-it('reports a process that was blocked', () => {
+it('counts a failure and logs a warning when the event loop was blocked for 4 s', () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const metrics = createMetricStore(metricDefinitions)

@@ -4,7 +4,7 @@ import { createBasicAuth } from './basic-auth.ts'
 
 const users = { ann: 'a:1', bob: '' }
 
-/** A hash is its password, and takes 100 ms. */
+/** Uses a fake bcrypt in which a hash equals its password, and each comparison takes 100 ms. */
 function start() {
   const clock = { ms: 0 }
   const compare = vi.fn(async (password, hash) => {
@@ -16,14 +16,14 @@ function start() {
 }
 
 it.each([undefined, 'Basic ???', `Bearer ${btoa('ann:a:1')}`, `Basic ${btoa('bob')}`, `Basic ${btoa('constructor:')}`])(
-  'rejects %j without hashing',
+  'rejects the Authorization header %j without running bcrypt',
   async (header) => {
     const { check, compare } = start()
     expect([await check(header), compare.mock.calls]).toEqual(['rejected', []])
   },
 )
 
-it('hashes one password of a user at a time, and then rests', async () => {
+it('checks one password per user at a time, and answers busy during the pause that follows', async () => {
   const { login, clock, compare } = start()
   expect(await Promise.all(['ann:x', 'ann:x', 'ann:y'].map(login))).toEqual(['rejected', 'rejected', 'busy'])
   clock.ms = 1999
@@ -33,7 +33,7 @@ it('hashes one password of a user at a time, and then rests', async () => {
   expect(compare).toHaveBeenCalledTimes(2)
 })
 
-it('serves a known scraper and other users while someone guesses', async () => {
+it('accepts a cached password and other users while wrong passwords are being tried', async () => {
   const { login, clock } = start()
   await login('ann:a:1')
   clock.ms = 2000
@@ -45,7 +45,7 @@ it('serves a known scraper and other users while someone guesses', async () => {
   ])
 })
 
-it('decides like a check that keeps nothing', async () => {
+it('gives the same results as an uncached check for any sequence of attempts', async () => {
   const attempts = fc.array(fc.tuple(fc.constantFrom('ann', 'bob', 'eve'), fc.constantFrom('a:1', 'a', '')))
   const property = fc.asyncProperty(attempts, async (history) => {
     const { login, clock } = start()

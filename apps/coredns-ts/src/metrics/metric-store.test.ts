@@ -4,8 +4,8 @@ import { createMetricStore } from './metric-store.ts'
 
 const linesOf = (text: string, name: string): string[] => text.split('\n').filter((line) => line.startsWith(name))
 
-describe('the metrics of the daemon', () => {
-  it('count, set and print under their names and labels', () => {
+describe('the metric store', () => {
+  it('prints counters and gauges with their escaped labels', () => {
     const store = createMetricStore(metricDefinitions)
     store.add('coredns_cache_misses_total', ['dns://:53', '.', ''])
     store.add('coredns_cache_misses_total', ['dns://:53', '.', ''], 2)
@@ -17,7 +17,7 @@ describe('the metrics of the daemon', () => {
     expect(linesOf(text, 'coredns_hosts_entries')).toEqual(['coredns_hosts_entries{hostsfile="/etc/\\"hosts\\""} 7'])
   })
 
-  it('print counters without labels from the start and histograms as sums of buckets', () => {
+  it('prints unlabelled counters from the start, and histogram buckets cumulatively', () => {
     const store = createMetricStore(metricDefinitions)
     for (const seconds of [0.0001, 0.0003, 5000])
       store.observe('coredns_dns_request_duration_seconds', ['s', 'z', ''], seconds)
@@ -30,7 +30,7 @@ describe('the metrics of the daemon', () => {
     expect(buckets.slice(-1)).toEqual(['"+Inf"} 3'])
   })
 
-  it('refuse a name that is not defined', () => {
+  it('throws for an undefined metric name', () => {
     expect(() => createMetricStore(metricDefinitions).add('coredns_nonsense_total', [])).toThrow(
       'coredns_nonsense_total',
     )

@@ -1,4 +1,4 @@
-// The file of `prometheus { tls FILE }`, on a server on loopback.
+// Tests the web configuration file of `prometheus { tls FILE }` against a server on loopback.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
@@ -15,7 +15,7 @@ import { readWebConfig } from './web-config.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
-// Below the ephemeral range.
+// Use ports below the ephemeral range, so that the kernel does not assign them to other sockets.
 const [dnsPort, port] = [0, 1].map((at) => 17_000 + (process.pid % 500) * 2 + at)
 let directory = ''
 const at = (name) => join(directory, name)
@@ -69,7 +69,7 @@ it.each([
   ['tls_server_config.curve_preferences', tls('curve_preferences: [other]'), https],
   ['http_server_config.headers.X-Frame-Options', 'http_server_config: {headers: {X-Frame-Options: "a\\nb"}}', http],
   ['rate_limit.interval, rate_limit.burst', 'rate_limit: {interval: soon, burst: few}', http],
-])('denies scrapes, says so and serves DNS if it cannot apply %s', async (key, text, client) => {
+])('denies scrapes, logs an error and still serves DNS if it cannot apply %s', async (key, text, client) => {
   const { error } = await startWith(text)
   const resolver = new Resolver()
   resolver.setServers([`127.0.0.1:${dnsPort}`])
@@ -87,7 +87,7 @@ it.each([
   ['cipher_suites: [TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]', tls13, tls12()],
   ['cipher_suites: [TLS_AES_128_GCM_SHA256]', tls13, tls12()],
   ['curve_preferences: [CurveP384]', { ecdhCurve: 'P-384' }, { ecdhCurve: 'X25519' }],
-])('applies %s, at the start and after a change', async (line, admitted, refused) => {
+])('enforces %s at startup and after a reload', async (line, admitted, refused) => {
   const { reload } = await startWith(tls(line))
   const statuses = async () => [await status(admitted), await status(refused)]
   expect(await statuses()).toEqual([200, 'no handshake'])
@@ -97,7 +97,7 @@ it.each([
   expect([await reload(), await statuses()]).toEqual([true, [200, 'no handshake']])
 })
 
-it('serves with an inline key pair, headers, and settings that restrict nothing', async () => {
+it('serves scrapes with an inline key pair, response headers and empty settings', async () => {
   await startWith(
     JSON.stringify({
       tls_server_config: { cert: read('a'), key: read('a.key'), client_auth_type: 'NoClientCert', client_ca_file: '' },
@@ -109,8 +109,8 @@ it('serves with an inline key pair, headers, and settings that restrict nothing'
   expect([statusCode, headers['x-frame-options']]).toEqual([200, 'deny'])
 })
 
-it('asks for a password, and forgets it when its hash changes', async () => {
-  // From crypt(3).
+it('requires basic authentication, and rejects a cached password after its hash changes', async () => {
+  // These hashes were generated with crypt(3).
   const tea = '$2y$04$abcdefghijklmnopqrstuuPHboQSso93A9LgX56mhJlsAVxcpLvtq'
   const milk = '$2b$04$abcdefghijklmnopqrstuuMAvqy8bQDqijQ5kH1lf2yD6nlRQxXZC'
   const { reload } = await startWith(`${tls()}basic_auth_users: {alice: ${tea}, bob: ${tea}}`)
@@ -121,13 +121,13 @@ it('asks for a password, and forgets it when its hash changes', async () => {
   expect([await status({ auth: 'alice:tea' }), await status({ auth: 'bob:milk' })]).toEqual([401, 200])
 })
 
-it('answers 429 for a password that it has not checked', async () => {
+it('answers 429 to a second password while the first is being checked', async () => {
   const config = readWebConfig(write(`basic_auth_users: {alice: $2b$04$${'.'.repeat(53)}}`))
   const replies = ['a', 'b'].map((guess) => config.guard(async () => ({}), `Basic ${btoa(`alice:${guess}`)}`))
   expect(await Promise.all(replies)).toMatchObject([{ status: 401 }, { status: 429 }])
 })
 
-it('notices new users without a reload', async () => {
+it('applies a changed basic_auth_users without a reload', async () => {
   await startWith(tls())
   expect(await status()).toBe(200)
   write(tls() + users)
@@ -141,16 +141,16 @@ it.each([
   [tls('', 'a', 'b'), 'mismatch'],
   [tls('', '/dev/null', 'a'), 'is empty'],
   ['text', 'expected a mapping'],
-])('rejects %j', (text, message) => expect(() => readWebConfig(write(text))).toThrow(message))
+])('throws for the file %j', (text, message) => expect(() => readWebConfig(write(text))).toThrow(message))
 
 const statusFrom = async (config) => (await config.guard(async () => ({ status: 200, body: '' }))).status
 
 it.each([
-  ['gets users during half a renewal', tls(), tls('', 'b', 'a') + users],
-  ['is damaged', tls(), `${users}}`],
+  ['gains users while its certificate and key do not match', tls(), tls('', 'b', 'a') + users],
+  ['is not valid YAML', tls(), `${users}}`],
   ['is emptied', tls(), ''],
-  ['asks for TLS on a plain socket', '{}', tls()],
-])('denies while the file %s, and logs that once', async (_name, good, bad) => {
+  ['enables TLS on a plain HTTP socket', '{}', tls()],
+])('denies scrapes while the file %s, and logs that once', async (_name, good, bad) => {
   const config = readWebConfig(write(good))
   const log = { warn() {}, error: vi.fn() }
   const statuses = []
@@ -163,7 +163,7 @@ it.each([
   expect(log.error.mock.calls).toEqual([[expect.not.stringContaining('secret-hash')]])
 })
 
-it('keeps its certificate through half a renewal, which is logged once', async () => {
+it('keeps the old certificate and warns once while only half of the key pair is renewed', async () => {
   const config = readWebConfig(write(tls()))
   const [use, warn] = [vi.fn(), vi.fn()]
   for (const [cert, key] of ['aa', 'ba', 'ba', 'bb', 'bb']) {
@@ -175,7 +175,7 @@ it('keeps its certificate through half a renewal, which is logged once', async (
   expect(warn).toHaveBeenCalledOnce()
 })
 
-it('limits the rate of scrapes', async () => {
+it('answers 429 to scrapes above rate_limit', async () => {
   let nowMs = 0
   const config = readWebConfig(write('rate_limit: {interval: 1s, burst: 2}'), () => nowMs)
   const statuses = []
@@ -188,7 +188,7 @@ it.each([
   [['health'], 'plugin/health'],
   [['prometheus'], 'plugin/prometheus'],
   [['ready', 'health'], 'plugin/ready, plugin/health'],
-])('names %j if the port is taken', async (plugins, named) => {
+])('names the plugins %j in the error if their port is in use', async (plugins, named) => {
   const other = http.createServer()
   await once(other.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void other.close())

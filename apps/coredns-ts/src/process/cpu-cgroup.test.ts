@@ -14,11 +14,11 @@ describe.each([
   const reader = (files) => (path) =>
     path === '/proc/self/cgroup' ? membership : (files[normalize(path).replace(`${directory}/`, '')] ?? '')
 
-  test('has its throttled periods read', () => {
+  test('reads nr_throttled from cpu.stat', () => {
     expect(throttledPeriods(reader({ 'cpu.stat': 'nr_periods 900\nnr_throttled 7\n' }))).toBe(7)
   })
 
-  test('has a limit only if it has a quota', () => {
+  test('returns a CPU limit only if a quota is set', () => {
     expect(cpuLimitMillicores(reader(quotaFiles(5000)))).toBe(100)
     expect(cpuLimitMillicores(reader(quotaFiles()))).toBeUndefined()
     expect(cpuLimitMillicores(reader({}))).toBeUndefined()

@@ -12,15 +12,15 @@ function warningsAfter(counts) {
   return warn.mock.calls.flat()
 }
 
-test('warns once, with the remedy, of throttling that goes on', () => {
+test('warns once, naming resources.limits.cpu, when throttling continues for minutes', () => {
   expect(warningsAfter([41, 42, 43, 44, 45, 46, 47])).toEqual([expect.stringContaining('resources.limits.cpu')])
 })
 
-test('is silent about the start, single bursts, and counts that it cannot read', () => {
+test('does not warn for throttling at startup, short bursts or unreadable counts', () => {
   expect(warningsAfter([90, 90, 91, 92, 92, 93, undefined, 94, 95])).toEqual([])
 })
 
-test('starts no timer where there is no cgroup', () => {
+test('starts no timer if the throttling count cannot be read', () => {
   watchThrottling(() => undefined, { warn: vi.fn() })
   expect(vi.getTimerCount()).toBe(0)
 })

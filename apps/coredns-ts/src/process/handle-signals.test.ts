@@ -10,7 +10,7 @@ it.each([
   ['SIGTERM', 'flush, exit 0'],
   ['started SIGUSR1', 'reload'],
   ['SIGUSR1 SIGUSR1 started', 'reload'],
-])('%s leads to: %s', async (script, expected) => {
+])('the events "%s" cause: %s', async (script, expected) => {
   const done = []
   const process = Object.assign(new EventEmitter(), { exit: (code) => done.push(`exit ${code}`) })
   const onRunning = handleSignals(process, { info() {}, flush: () => done.push('flush') }, () => done.push('finish'))

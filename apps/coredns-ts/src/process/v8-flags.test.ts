@@ -8,12 +8,12 @@ test.each([
   [250, true],
   [251, false],
   [undefined, false],
-])('under a limit of %s millicores, avoids long optimizations: %s', (cpuLimitMillicores, isAvoided) => {
+])('with a CPU limit of %s millicores, disables TurboFan and Maglev inlining: %s', (cpuLimitMillicores, isAvoided) => {
   const flags = choose({ cpuLimitMillicores })
   expect([flags.includes('--no-turbofan'), flags.includes('--no-maglev-inlining')]).toEqual([isAvoided, isAvoided])
 })
 
-test.each([20, 22])('leaves Node %i its only optimizing compiler', (nodeMajor) => {
+test.each([20, 22])('sets no compiler flags on Node %i', (nodeMajor) => {
   expect(choose({ nodeMajor })).toEqual(['--heap-growing-percent=40'])
 })
 
@@ -23,7 +23,7 @@ test.each([
   ['--max-opt=3', '--no-turbofan'],
   ['--maglev_inlining', '--no-maglev-inlining'],
   ['--heap-growing-percent=100', '--heap-growing-percent=40'],
-])("lets the user's %s win, and keeps the other flags", (own, replaced) => {
+])('omits only the conflicting flag when the user passes %s', (own, replaced) => {
   const kept = choose({ ownFlags: [own] })
   expect(choose({}).filter((flag) => !kept.includes(flag))).toEqual([replaced])
 })

@@ -1,4 +1,4 @@
-// What plugins get of the process: its memory, its log, and a way to ask the server itself.
+// Tests what the daemon provides to plugins: memory limits, logging and the loop probe.
 
 import { pluginRegistry } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -12,24 +12,24 @@ it.each([
   [2 ** 27, 2 ** 25],
   [0, undefined],
   [2 ** 64, undefined],
-])('of a limit of %d bytes, each of four workers gets %s', (limit, share) => {
+])('with a memory limit of %d bytes, each of four workers gets %s', (limit, share) => {
   const spy = vi.spyOn(process, 'constrainedMemory').mockReturnValue(limit)
   onTestFinished(() => spy.mockRestore())
   expect(memoryLimitBytes(4)).toBe(share)
 })
 
-it('hands on the limits, and the means to give up a query', () => {
+it('passes the memory limits and abandonExchange to plugins', () => {
   const [limits, upstreams] = [{ pendingQueries: { total: 5 } }, { abandonExchange() {} }]
   expect(portsOf({ cacheBytes: 7, limits, upstreams })).toMatchObject({ cacheBytes: 7, ...limits, ...upstreams })
 })
 
-it.each([true, false])('writes debug lines with the debug plugin: %s', (isDebugging) => {
+it.each([true, false])('writes debug lines only if the debug plugin is enabled (%s)', (isDebugging) => {
   const debug = vi.fn()
   portsOf({ log: { debug }, isDebugging }).log('debug', 'a query')
   expect(debug).toHaveBeenCalledTimes(Number(isDebugging))
 })
 
-it('drops log lines that nobody reads, and outlives the reader', () => {
+it('drops log lines once 2 MiB are unread, and handles errors on standard output', () => {
   const stdout = { on: vi.fn(), write: vi.fn(), writableLength: 2 ** 21 }
   const spy = vi.spyOn(process, 'stdout', 'get').mockReturnValue(stdout)
   onTestFinished(() => spy.mockRestore())
@@ -47,7 +47,7 @@ it('drops log lines that nobody reads, and outlives the reader', () => {
 it.each([
   ['is answered', 'reply', 2, 1],
   ['is stopped', 'error', 3, 0],
-])('probes for a loop every second until it %s', async (_, kind, probes, answers) => {
+])('sends the loop probe every second until it %s', async (_, kind, probes, answers) => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [exchange, answered] = [vi.fn().mockResolvedValueOnce({ kind: 'error' }).mockResolvedValue({ kind }), vi.fn()]
@@ -58,7 +58,7 @@ it.each([
   expect([exchange, answered].map(({ mock }) => mock.calls.length)).toEqual([probes, answers])
 })
 
-it('names the loop probe without Math.random', () => {
+it('generates different loop probe names even if Math.random is constant', () => {
   const random = vi.spyOn(Math, 'random').mockReturnValue(0.5)
   onTestFinished(() => random.mockRestore())
   const probeLoop = vi.fn(() => () => {})

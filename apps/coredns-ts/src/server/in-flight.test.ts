@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { InFlight } from './in-flight.ts'
 
-it('admits one transfer of any size, and more while they fit', () => {
+it('admits one zone transfer of any size, and further ones only within the memory budget', () => {
   const onShed = vi.fn()
   const inFlight = new InFlight(2000, onShed)
   expect([50, 1].map((records) => inFlight.startTransfer(records))).toEqual([true, false])
@@ -10,11 +10,11 @@ it('admits one transfer of any size, and more while they fit', () => {
   expect(onShed).toHaveBeenCalledTimes(3)
 })
 
-it('stops waiting for a query at the limit', async () => {
+it('stops draining at the time limit even if a query is pending', async () => {
   await expect(Object.assign(new InFlight(), { queries: 1 }).drain(1)).resolves.toBeUndefined()
 })
 
-it('waits for a query until it is answered', async () => {
+it('drains until no query is pending', async () => {
   const inFlight = new InFlight()
   let looks = 5
   vi.spyOn(inFlight, 'queries', 'get').mockImplementation(() => --looks)

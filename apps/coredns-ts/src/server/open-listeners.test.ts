@@ -1,4 +1,4 @@
-// The sockets of a Corefile on loopback: whom they admit, how many, and for how long.
+// Tests the listening sockets of a Corefile on loopback: client admission, connection limits and timeouts.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
@@ -31,7 +31,7 @@ import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
-// Below the ephemeral range.
+// Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
 const port = 24_000 + (process.pid % 500)
 const host = '127.0.0.1'
 let directory = ''
@@ -70,7 +70,9 @@ async function listen(text, limits = {}, backend = 'auto') {
   return { reload, metrics, close: listeners.close }
 }
 
-/** Returns a function that asks over the socket, and resolves to the last byte of the address. */
+/**
+ * Returns a function that sends a query over the socket, and resolves to the last byte of the answer, or to `closed`.
+ */
 function asking(socket) {
   const closed = new Promise((resolve) => socket.on('error', () => {}).on('close', () => resolve('closed')))
   return () => {
@@ -93,7 +95,7 @@ const dialTls = () => connectTls({ host, port, rejectUnauthorized: false, ALPNPr
 
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
 describe.runIf(process.platform === 'linux').each(['auto', 'dgram'])('with the backend %s', (backend) => {
-  it('answers on each address from its own block, and on no other', async () => {
+  it('answers on each bound address from its own server block, and not on unbound addresses', async () => {
     const own = block('dns', '', 2, 'bind 127.0.0.2')
     const { reload } = await listen(own, {}, backend)
     const answers = () => Promise.all([host, '127.0.0.2'].flatMap((to) => [askUdp(to), asking(connect(port, to))()]))
@@ -105,13 +107,13 @@ describe.runIf(process.platform === 'linux').each(['auto', 'dgram'])('with the b
     expect(await answers()).toEqual(['ECONNREFUSED', 'closed', 2, 2])
   })
 
-  it("applies acl to each datagram's own sender", async () => {
+  it('applies acl to the sender of each datagram separately', async () => {
     await listen(block('dns', 'acl {\nblock net 127.0.0.3\n}'), {}, backend)
     for (let round = 0; round < 4; round++)
       expect(await Promise.all([askUdp(host), askUdp(host, '127.0.0.3')])).toEqual([1, 'EREFUSED'])
   })
 
-  it('has one limit for TCP and another for TLS, and ends its connections with itself', async () => {
+  it('applies separate connection limits to TCP and TLS, and closes connections on close', async () => {
     const { reload, metrics, close } = await listen(block('dns'), { clientConnections: 2, tlsConnections: 1 }, backend)
     const first = asking(connect(port, host))
     const another = () => asking(connect(port, host))()
@@ -126,7 +128,7 @@ describe.runIf(process.platform === 'linux').each(['auto', 'dgram'])('with the b
   })
 })
 
-it('closes a TLS connection without a certificate once one is required', async () => {
+it('closes a TLS connection without a client certificate when a reload starts to require one', async () => {
   const { reload } = await listen(block('tls', tls(`keylog ${directory}/keys`)))
   const socket = dialTls()
   const ask = asking(socket)
@@ -138,7 +140,7 @@ it('closes a TLS connection without a certificate once one is required', async (
   expect([await ask(), await asking(dialTls())()]).toEqual(['closed', 'closed'])
 })
 
-it('finds an address that the machine lacks before a reload touches a socket', async () => {
+it('rejects a bind address that the machine does not have with EADDRNOTAVAIL', async () => {
   await expect(checkAddresses(serverOf(block('dns', '', 1, 'bind 198.51.100.77')))).rejects.toThrow('EADDRNOTAVAIL')
 })
 
@@ -155,20 +157,20 @@ describe('DNS over HTTP', () => {
   const inUrl = `/dns-query?dns=${query.toString('base64url')}`
 
   it.each([
-    ['a GET', '', { method: 'GET', path: inUrl }, 'max-age=7'],
-    ['the largest message', padded(65_535), {}, 'max-age=7'],
-    ['a larger one', padded(65_536), {}, expect.toBeOneOf([400, 'closed'])],
-    ['two queries', '', { method: 'GET', path: `${inUrl}&dns=a` }, 400],
-    ['another path', query, { path: '/' }, 404],
-    ['another method', query, { method: 'PUT' }, 400],
-    ['another content type', query, { headers: {} }, 400],
-    ['no message', 'text', {}, 400],
+    ['a GET request with a reply', '', { method: 'GET', path: inUrl }, 'max-age=7'],
+    ['a message of 65,535 bytes with a reply', padded(65_535), {}, 'max-age=7'],
+    ['a message of 65,536 bytes with 400 or by closing', padded(65_536), {}, expect.toBeOneOf([400, 'closed'])],
+    ['two dns parameters with 400', '', { method: 'GET', path: `${inUrl}&dns=a` }, 400],
+    ['a path other than /dns-query with 404', query, { path: '/' }, 404],
+    ['a PUT request with 400', query, { method: 'PUT' }, 400],
+    ['a POST without a content type with 400', query, { headers: {} }, 400],
+    ['a body that is not a DNS message with 400', 'text', {}, 400],
   ])('answers %s', async (_, body, options, expected) => {
     await listen(block('https'))
     expect(await send(body, options)).toEqual(expected)
   })
 
-  it('sheds a body that does not fit, and gives back the memory of each', async () => {
+  it('closes the connection if a body exceeds the memory budget, and releases the memory of each body', async () => {
     const { metrics } = await listen(block('https'), { streamBuffers: new ByteBudget(100) })
     expect([await send(padded(100)), await send(padded(101)), await send(padded(100))]).toEqual([
       'max-age=7',
@@ -187,13 +189,13 @@ describe('DNS over HTTP', () => {
   it.each([
     ['', 250],
     ['max_streams 3', 3],
-  ])('limits its connections, and with "%s" their streams to %i', async (line, streams) => {
+  ])('enforces max_connections, and with "%s" limits streams to %i', async (line, streams) => {
     await listen(block('https', `${tls()}https {\nmax_connections 1\n${line}\n}`))
     expect((await openSession()).remoteSettings.maxConcurrentStreams).toBe(streams)
     await expect(openSession()).rejects.toThrow()
   })
 
-  it('keeps a connection over a reload and while it is used, and closes it when it is idle', async () => {
+  it('keeps an active connection open across a reload, and closes it after the idle timeout', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     onTestFinished(() => void vi.useRealTimers())
     const { reload } = await listen(block('https', tls()))

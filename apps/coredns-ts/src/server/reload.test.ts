@@ -26,10 +26,10 @@ function serving(first) {
 }
 
 it.each([
-  ['both have cluster data', true, true, true],
-  ['only the running one has cluster data', true, false, false],
-  ['neither has cluster data', false, false, true],
-])('when %s', async (_name, wasSynced, isSynced, switches) => {
+  ['switches when both configurations have synced', true, true, true],
+  ['does not switch when only the running configuration has synced', true, false, false],
+  ['switches when neither configuration has synced', false, false, true],
+])('a reload %s', async (_name, wasSynced, isSynced, switches) => {
   const [before, next] = [configuration(wasSynced), configuration(isSynced)]
   const { state, steps, reloadTo } = serving(before)
   expect(await reloadTo(next)).toBe(switches)
@@ -45,7 +45,7 @@ it('closes only the new configuration when the switch fails', async () => {
   expect([before, next].map(({ close }) => close.mock.calls.length)).toEqual([0, 1])
 })
 
-it('keeps the watches of a configuration that has not synced, and retries once when it has', async () => {
+it('keeps an unsynced configuration open, and requests one retry when it has synced', async () => {
   const { steps, reloadTo } = serving(configuration())
   const next = configuration(false)
   await reloadTo(next)
@@ -56,7 +56,7 @@ it('keeps the watches of a configuration that has not synced, and retries once w
   expect(steps.retry).toHaveBeenCalledOnce()
 })
 
-it('drops a configuration that waits for data at the next reload, even one that fails', async () => {
+it('closes an unsynced configuration at the next reload, even if that reload fails', async () => {
   const { steps, reloadTo } = serving(configuration())
   const next = configuration(false)
   await reloadTo(next)
@@ -66,7 +66,7 @@ it('drops a configuration that waits for data at the next reload, even one that 
   expect([steps.retry, next.close].map(({ mock }) => mock.calls.length)).toEqual([0, 1])
 })
 
-it('waits for the first lists of one reload before it begins the next', async () => {
+it('waits for the initial lists of one reload before it starts the next', async () => {
   const { state, reloadTo } = serving(configuration())
   const [slow, last] = [configuration(false), configuration()]
   slow.waitForClusters = () =>

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { DescriptorSocket } from './descriptor-socket.ts'
 import { linux } from './libc.ts'
 
-/** A socket over a kernel that has room for `room` bytes, and then fails with `errno`. */
+/** Creates a socket over a fake kernel that accepts `room` bytes, and then fails with `errno`. */
 function start() {
   const kernel = { room: 0, errno: linux.EAGAIN, received: [], watched: 0, log: [] }
   const libc = {
@@ -25,7 +25,7 @@ function start() {
   return { kernel, socket }
 }
 
-it('keeps what does not fit, sends it in order, and only then ends', () => {
+it('buffers unsent bytes, sends them in order, and sends FIN only afterwards', () => {
   const { kernel, socket } = start()
   kernel.room = 2
   for (const text of ['abc', 'de']) socket.write(Buffer.from(text))
@@ -53,7 +53,10 @@ it('still answers a client that has closed its sending side', () => {
 it.each([
   ['a read', ({ kernel }) => kernel.wake(linux.EPOLLIN)],
   ['a write', ({ socket }) => socket.write(Buffer.from('a'))],
-  ['a pause', ({ kernel, socket }) => [socket.pause(), kernel.received.push('unread'), kernel.wake(linux.EPOLLHUP)]],
+  [
+    'the time that reading is paused',
+    ({ kernel, socket }) => [socket.pause(), kernel.received.push('unread'), kernel.wake(linux.EPOLLHUP)],
+  ],
 ])('closes its descriptor once after a reset during %s', (_name, act) => {
   const { kernel, socket } = start()
   kernel.errno = linux.ECONNABORTED
@@ -63,7 +66,7 @@ it.each([
   expect(kernel.log).toEqual(['closed'])
 })
 
-it('times out when nothing was read or written for a while, but not after its end', () => {
+it('emits timeout after a period without reads or writes, but not after destroy', () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [{ kernel, socket }, onTimeout] = [start(), vi.fn()]

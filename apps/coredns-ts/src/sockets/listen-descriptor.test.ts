@@ -1,4 +1,4 @@
-// Listening descriptors over a scripted C library.
+// Tests listening descriptors against a mock libc.
 
 import { constants } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -22,7 +22,7 @@ function createLibc() {
 it.each([
   ['TCP', bindStreams, { IPV6_V6ONLY: 0, SO_REUSEADDR: 1, TCP_NODELAY: 1 }],
   ['UDP', bindDatagrams, { IPV6_V6ONLY: 1, IPV6_RECVPKTINFO: 1, SO_RCVBUF: 2 ** 22, SO_SNDBUF: 2 ** 22 }],
-])('a %s socket shares its port with the next Pod, never blocks, and reaches no child process', (_, bind, options) => {
+])('creates a %s socket with SO_REUSEPORT, SOCK_NONBLOCK and SOCK_CLOEXEC', (_, bind, options) => {
   const libc = createLibc()
   bind(libc, where, true)
   const set = new Map(libc.setsockopt.mock.calls.map(([, , name, [value]]) => [name, value]))
@@ -38,7 +38,7 @@ it.each(['setsockopt', 'bind', 'listen'])('closes the descriptor if %s fails', a
   expect(libc.close.mock.calls).toEqual([[7]])
 })
 
-it('accepts 32 connections in a turn, and pauses while there are no descriptors', async () => {
+it('accepts at most 32 connections per turn, and pauses for 100 ms after EMFILE', async () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [libc, onConnection, onError] = [createLibc(), vi.fn(), vi.fn()]

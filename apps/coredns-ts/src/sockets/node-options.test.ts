@@ -1,4 +1,4 @@
-// Options of Node's sockets whose effect shows only with IPv6, with several processes, or under load.
+// Tests the options of Node's sockets whose effect is visible only with IPv6, with several processes or under load.
 
 import dgram from 'node:dgram'
 import { EventEmitter } from 'node:events'
@@ -19,7 +19,7 @@ afterEach(() => {
   syncBuiltinESMExports()
 })
 
-/** Has a function of Node return a socket that opens nothing. Its binds fail with `errors`, and then succeed. */
+/** Mocks a Node function to return a fake socket. Its binds fail with each of `errors` in turn, and then succeed. */
 function stub(module, name, errors = []) {
   const socket = new EventEmitter()
   const emitSoon = (...event) => {
@@ -45,7 +45,7 @@ it.each([
   ['::', 6, true],
   ['::1', 6, false],
 ])(
-  'a UDP listener on %s takes one family, has a large buffer, and survives errors',
+  'a UDP listener on %s uses one IP family, has a 4 MiB receive buffer, and ignores socket errors',
   async (address, family, isShared) => {
     const socket = stub(dgram, 'createSocket')
     await dgramBackend.open({ address, port: 53, family, isShared }, {})
@@ -66,7 +66,7 @@ it('a UDP listener that cannot be bound is closed', async () => {
   expect(socket.close).toHaveBeenCalledOnce()
 })
 
-it('a TCP listener takes both families, sends at once, and shares its port where Node can', async () => {
+it('a wildcard TCP listener binds ::, sets noDelay, and uses reusePort where Node supports it', async () => {
   const server = stub(net, 'createServer')
   await listenBounded({ address: '', port: 53 }, boundsOf(1), () => {}, {}, server.create)
   const [{ backlog, ...where }] = server.listen.mock.lastCall
@@ -80,7 +80,7 @@ it('a TCP listener takes both families, sends at once, and shares its port where
 it.each([
   ['127.0.0.1', 'udp4'],
   ['::1', 'udp6'],
-])('a UDP socket to the upstream %s has a random port that no other worker shares', (address, type) => {
+])('a UDP socket to the upstream %s binds a random port exclusively', (address, type) => {
   const bind = vi.spyOn(dgram.Socket.prototype, 'bind').mockReturnThis()
   dgramBackend.dial({ address, port: 53 }, address, { onMessage() {} }).close()
   expect([bind.mock.contexts[0].type, bind.mock.lastCall]).toEqual([type, [{ address, port: 0, exclusive: true }]])
@@ -89,7 +89,7 @@ it.each([
 it.each([
   ['127.0.0.1', 'udp4'],
   ['::1', 'udp6'],
-])('checks %s with sockets that no other worker shares, and closes them', async (address, type) => {
+])('checks the address %s with exclusive binds, and closes the sockets', async (address, type) => {
   const [tcp, udp] = [stub(net, 'createServer'), stub(dgram, 'createSocket')]
   const server = { listeners: [{ bind: [address], port: 53, scheme: 'dns' }] }
   await onUnusedPorts(server, async () => {})
@@ -105,13 +105,13 @@ it.each([
 it.each([
   [19, 53],
   [20, 'EADDRINUSE'],
-])('after %i ports that are taken for UDP, the search for a free one gives %s', async (count, expected) => {
+])('when the first %i ports are in use for UDP, freePort gives %s', async (count, expected) => {
   stub(net, 'createServer')
   stub(dgram, 'createSocket', new Array(count).fill(new Error('EADDRINUSE')))
   expect(await freePort().catch(({ message }) => message)).toBe(expected)
 })
 
-it('TLS to an upstream trusts a listed intermediate, offers no ALPN, and resumes until a handshake fails', () => {
+it('TLS to an upstream trusts a listed intermediate CA, offers no ALPN, and resumes its session until a handshake fails', () => {
   const [context, socket] = [stub(tls, 'createSecureContext'), stub(tls, 'connect')]
   const [state, upstream] = [new UpstreamTls(), { transport: 'tls', address: '127.0.0.1', port: 0 }]
   const dial = () => dialStream(state, upstream, {}, { onError() {} }) && socket.create.mock.lastCall[0]

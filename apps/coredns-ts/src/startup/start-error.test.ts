@@ -5,6 +5,6 @@ it.each([
   ['bind', 'EACCES', /^failed: .*NET_BIND_SERVICE/],
   ['open', 'EACCES', /^failed$/],
   ['bind', 'EMFILE', /^failed$/],
-])('describes %s failing with %s as %s', (syscall, code, expected) => {
+])('when %s fails with %s, the message matches %s', (syscall, code, expected) => {
   expect(describeStartError(Object.assign(new Error('failed'), { syscall, code }))).toMatch(expected)
 })

@@ -1,4 +1,4 @@
-// Start lines of listeners, as an operator reads them.
+// Tests the lines that are printed at startup.
 
 import { createDnsServer, plainPorts } from '@kubewire/dns-core'
 import { noSurroundings, serverPlans } from '@kubewire/dns-core/corefile'
@@ -9,19 +9,19 @@ import { startLines } from './start-lines.ts'
 it.each([
   ['a zone and its port', '.:53 {\nwhoami\n}', ['.:53']],
   ['zones in alphabetical order', 'b.example a.example {\nwhoami\n}', ['a.example.:53', 'b.example.:53']],
-  ['the scheme when it is not the usual one', 'tls://.:853 {\nwhoami\n}', ['tls://.:853']],
+  ['the scheme of a tls:// listener', 'tls://.:853 {\nwhoami\n}', ['tls://.:853']],
   [
-    'every address that is bound',
+    'one line for each bind address',
     'example.org:1053 {\nbind 192.0.2.53 2001:db8::53\nwhoami\n}',
     ['example.org.:1053 on 192.0.2.53', 'example.org.:1053 on 2001:db8::53'],
   ],
   [
-    'a zone that is no host name, with a warning',
+    'a warning for a zone that is not a valid hostname',
     '_x.example {\nwhoami\n}',
     ['Warning: Domain "_x.example." does not follow RFC1035 preferred syntax', '_x.example.:53'],
   ],
-  ['a network without one', '10.0.0.0/8 {\nwhoami\n}', ['10.in-addr.arpa.:53']],
-])('tell %s', (_name, corefile, lines) => {
+  ['the reverse zone of a CIDR, without a warning', '10.0.0.0/8 {\nwhoami\n}', ['10.in-addr.arpa.:53']],
+])('prints %s', (_name, corefile, lines) => {
   const options = { fileName: 'Corefile', root: '.', defaultPort: 53, surroundings: noSurroundings }
   const server = createDnsServer(serverPlans(corefile, options).value, plainPorts({ snapshot: snapshotOf([]) }))
   expect(startLines(server).trimEnd().split('\n')).toEqual(lines)

@@ -1,4 +1,4 @@
-// Over real sockets of the loopback.
+// Tests the connection limits with real sockets on loopback.
 
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { type BoundedServer, boundsOf, listenBounded, type RefusalReason } from './listen-bounded.ts'
 
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
-describe.runIf(process.platform === 'linux')('a bounded server', () => {
+describe.runIf(process.platform === 'linux')('a listener with connection limits', () => {
   const sockets: Socket[] = []
   const refused: RefusalReason[] = []
   let server: BoundedServer | undefined
@@ -21,7 +21,7 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
       onRefused: (reason) => void refused.push(reason),
     })
   }
-  /** What the server says, or `closed`. */
+  /** Connects, and resolves to the first data from the server, or to `closed`. */
   const dial = async (localAddress: string): Promise<string> => {
     const socket = connect({ port: server?.port ?? 0, host: '127.0.0.1', localAddress })
     sockets.push(socket)
@@ -30,12 +30,12 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
     return Promise.race([first, once(socket, 'close').then(() => 'closed')])
   }
 
-  it('names clients of both families by their plain address', async () => {
+  it('reports an IPv4 client of a dual-stack socket by its plain IPv4 address', async () => {
     await start(4, 4)
     expect(await dial('127.0.0.1')).toBe('127.0.0.1')
   })
 
-  it('closes what is over the bound of one client, and only that', async () => {
+  it('closes a connection above the per-client limit, and still accepts other clients', async () => {
     await start(8, 2)
     const seen = [await dial('127.0.0.2'), await dial('127.0.0.2'), await dial('127.0.0.2'), await dial('127.0.0.3')]
     expect(seen).toEqual(['127.0.0.2', '127.0.0.2', 'closed', '127.0.0.3'])
@@ -46,14 +46,14 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
     expect([1, 2, 4, 8, 200].map((limit) => boundsOf(limit).maxPerClient)).toEqual([1, 2, 4, 4, 100])
   })
 
-  it('closes what is over the bound of the listener', async () => {
+  it('closes a connection above the total limit', async () => {
     await start(2, 2)
     const seen = [await dial('127.0.0.2'), await dial('127.0.0.3'), await dial('127.0.0.4')]
     expect(seen).toEqual(['127.0.0.2', '127.0.0.3', 'closed'])
     expect(refused).toEqual(['listener'])
   })
 
-  it('tells when connections cannot be taken, and goes on', async () => {
+  it('reports an accept error and keeps listening', async () => {
     const errors: string[] = []
     const made: Server[] = []
     const create = ((...words: Parameters<typeof createServer>) => {
@@ -73,7 +73,7 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
     expect(await dial('127.0.0.1')).toBe('127.0.0.1')
   })
 
-  it('gives back the room of each ended connection while the client holds another', async () => {
+  it('frees the slot of each closed connection while the client keeps another open', async () => {
     const accepted = []
     const serve = (socket, client) => accepted.push(socket) && socket.write(client)
     server = await listenBounded({ address: '', port: 0 }, { maxConnections: 8, maxPerClient: 2 }, serve)
@@ -84,7 +84,7 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
     }
   })
 
-  it('has room again when a connection ended', async () => {
+  it('accepts a client again after its connection has closed', async () => {
     await start(8, 1)
     expect(await dial('127.0.0.2')).toBe('127.0.0.2')
     const [socket] = sockets
@@ -101,7 +101,7 @@ it.each([
   ['', 'EADDRNOTAVAIL', ['::', '0.0.0.0']],
   ['', 'EADDRINUSE', ['::']],
   ['192.0.2.1', 'EADDRNOTAVAIL', ['192.0.2.1']],
-])('for the address %j, which fails with %s, tries %j', async (address, code, expected) => {
+])('when listening on %j fails with %s, tries the addresses %j', async (address, code, expected) => {
   const tried = []
   const listenStreams = (where) => tried.push(where.address) && Promise.reject({ code })
   await expect(listenBounded({ address, port: 53, listenStreams }, boundsOf(1))).rejects.toEqual({ code })

@@ -1,4 +1,4 @@
-// The limits of one connection, on a scripted socket in virtual time.
+// Tests the limits of one connection, using a fake socket and fake timers.
 
 import { EventEmitter } from 'node:events'
 import { ByteBudget, emptyReply, encodeQuery, pluginKit, queryOf, rcode, rrType } from '@kubewire/dns-core'
@@ -65,7 +65,7 @@ it.each([
   expect(socket.state).toBe('closed')
 })
 
-it('answers a slow query that came in pieces, also to a client that has closed its sending side', async () => {
+it('answers a slow query that arrived in pieces, even after the client has closed its sending side', async () => {
   const { socket, send, codes, asked } = connect({ answer: slowly })
   for (const piece of [frames(1).subarray(0, 5), frames(1).subarray(5)]) send(piece)
   Object.assign(socket, { readableEnded: true }).emit('end')
@@ -75,14 +75,14 @@ it('answers a slow query that came in pieces, also to a client that has closed i
   expect([codes, asked.mock.lastCall[0].client.address]).toEqual([[0], '192.0.2.9'])
 })
 
-it('ends with its client, or after the last query that is allowed', () => {
+it('ends the connection when the client does, or after maxQueries queries', () => {
   const [limited, leaving] = [connect({ timeouts: { maxQueries: 2 } }), connect()]
   limited.send(frames(3))
   Object.assign(leaving.socket, { readableEnded: true }).emit('end')
   expect([limited.codes, limited.socket.state, leaving.socket.state]).toEqual([[0, 0], 'ended', 'ended'])
 })
 
-it('has 32 queries in flight at most, and reads the others when they are done', async () => {
+it('pauses at 32 pending queries, and reads the rest as they finish', async () => {
   const { socket, send, codes, inFlight } = connect({ answer: slowly })
   send(frames(40))
   expect([inFlight.queries, socket.state]).toEqual([32, 'paused'])
@@ -90,7 +90,7 @@ it('has 32 queries in flight at most, and reads the others when they are done', 
   expect([inFlight.queries, codes.length]).toEqual([0, 40])
 })
 
-it('answers nothing more while the client does not read, and closes if it never does', async () => {
+it('stops answering while the client does not read, and closes the connection at the idle timeout', async () => {
   const { socket, send, asked } = connect({ answer: slowly })
   socket.writableLength = 65_537
   send(frames(1))
@@ -103,19 +103,22 @@ it('answers nothing more while the client does not read, and closes if it never 
 it.each([
   [600, 0],
   [1, 600],
-])('sheds a connection whose %i unread and %i unsent bytes do not fit, until another ends', (unread, unsent) => {
-  const buffers = new ByteBudget(1000)
-  const hold = () => {
-    const one = connect({ buffers })
-    one.socket.writableLength = unsent
-    one.send(Buffer.alloc(unread, 255))
-    return one
-  }
-  const [first, second] = [hold(), hold()]
-  expect([first.socket.state, second.socket.state, second.onShed.mock.calls.length]).toEqual(['reading', 'closed', 1])
-  first.socket.emit('error')
-  expect(hold().socket.state).toBe('reading')
-})
+])(
+  'closes a connection whose %i unread and %i unsent bytes exceed the budget, until another one frees memory',
+  (unread, unsent) => {
+    const buffers = new ByteBudget(1000)
+    const hold = () => {
+      const one = connect({ buffers })
+      one.socket.writableLength = unsent
+      one.send(Buffer.alloc(unread, 255))
+      return one
+    }
+    const [first, second] = [hold(), hold()]
+    expect([first.socket.state, second.socket.state, second.onShed.mock.calls.length]).toEqual(['reading', 'closed', 1])
+    first.socket.emit('error')
+    expect(hold().socket.state).toBe('reading')
+  },
+)
 
 it.each([
   ['throws', () => JSON.parse('{')],
@@ -128,7 +131,7 @@ it.each([
   expect([codes, report.mock.calls.length, inFlight.queries]).toEqual([[rcode.SERVFAIL], 1, 0])
 })
 
-it('keeps no place for messages that are no queries', () => {
+it('does not count malformed messages against the limit of pending queries', () => {
   const { send, codes } = connect()
   for (let count = 0; count < 40; count++) send(Buffer.of(0, 1, 7))
   send(frames(1))
@@ -136,9 +139,9 @@ it('keeps no place for messages that are no queries', () => {
 })
 
 it.each([
-  ['reads on', (socket) => Object.assign(socket, { writableLength: 0 }).emit('drain'), [0, 0]],
-  ['leaves', (socket) => socket.destroy(), [0]],
-])('holds a zone transfer and its memory until the client %s', async (_, act, codes) => {
+  ['resumes reading', (socket) => Object.assign(socket, { writableLength: 0 }).emit('drain'), [0, 0]],
+  ['disconnects', (socket) => socket.destroy(), [0]],
+])('pauses a zone transfer and keeps its memory reserved until the client %s', async (_, act, codes) => {
   const answer = () => ({ kind: 'stream', replies: [reply, reply], facts: {} })
   const first = connect({ answer })
   const second = connect({ answer, inFlight: first.inFlight })

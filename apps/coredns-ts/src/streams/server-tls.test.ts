@@ -35,7 +35,7 @@ it.each([
   })
 })
 
-it("closes connections for another mode or another CA in the same file, but not for the server's renewed certificate", () => {
+it("changes the admission fingerprint with client_auth or the CA's contents, but not with the server's certificate", () => {
   const ca = scratchFile()
   const withCa = (text, more) => writeFileSync(ca, text) ?? admissionOf({ ca, ...more })
   const all = [
@@ -49,7 +49,7 @@ it("closes connections for another mode or another CA in the same file, but not 
   expect(withCa('a', { cert: 'renewed' })).toBe(withCa('a'))
 })
 
-it('logs session keys only where asked, for the owner alone', () => {
+it('writes session keys only with keylog, to a file with mode 0600', () => {
   const [keyLog, server] = [scratchFile(), new EventEmitter()]
   logKeys({}, server)
   logKeys({ keyLog }, server)

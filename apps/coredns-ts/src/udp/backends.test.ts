@@ -1,4 +1,4 @@
-// What both backends promise, on loopback.
+// Tests the behaviour that both UDP backends share, on loopback.
 
 import { createSocket, Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -6,10 +6,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { chooseUdpBackend } from './choose-udp-backend.ts'
 import { listenUdp } from './listen-udp.ts'
 
-// Below the ephemeral range.
+// Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
 const where = { address: '127.0.0.1', port: 25_000 + (process.pid % 500), family: 4, isShared: false }
 
-/** Echoes JSON. `null` is held for the test to answer, and anything else throws. */
+/** Opens a socket that echoes JSON. The datagram `null` is held for the test to answer, and invalid JSON throws. */
 async function open(backend) {
   const [held, onError] = [[], vi.fn()]
   const answer = (bytes, _ends, target) => (JSON.parse(bytes) === null ? held.push(target) : target.send(bytes))
@@ -31,14 +31,14 @@ function client() {
 }
 
 describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
-  it('goes on after an exception, and sends a late reply to its own client', async () => {
+  it('keeps serving after an exception, and sends a late reply to the right client', async () => {
     const [{ held, onError }, first, second] = [await open(backend), client(), client()]
     expect([await first('{', 'null', '1'), await second('2'), onError.mock.calls.length]).toEqual(['1', '2', 1])
     held[0].send(Buffer.from('late'))
     expect(await first('3')).toBe('late')
   })
 
-  it('drops a reply whose socket is closed, although the next one has its descriptor', async () => {
+  it('drops a late reply after its socket is closed, even if a new socket reuses the descriptor', async () => {
     const [{ held, close }, ask] = [await open(backend), client()]
     await ask('null', '1')
     await close()
@@ -47,7 +47,7 @@ describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
     expect(await ask('2')).toBe('2')
   })
 
-  it("does not share another program's wildcard", async () => {
+  it('rejects with EADDRINUSE if another program listens on the wildcard address', async () => {
     const other = createSocket('udp4')
     await once(other.bind(where.port), 'listening')
     onTestFinished(() => void other.close())
@@ -58,7 +58,7 @@ describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
   })
 })
 
-it('dgram drops replies while the kernel takes none', async () => {
+it('the dgram backend drops a reply while more than 64 KiB are queued', async () => {
   await open('dgram')
   const queued = vi.spyOn(Socket.prototype, 'getSendQueueSize').mockReturnValueOnce(65_537)
   onTestFinished(() => queued.mockRestore())

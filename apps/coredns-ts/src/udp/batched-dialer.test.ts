@@ -1,4 +1,4 @@
-// Sockets to upstreams over a scripted C library.
+// Tests upstream sockets against a mock libc.
 
 import { constants } from 'node:os'
 import { expect, it, vi } from 'vitest'
@@ -16,7 +16,7 @@ function create(failing, errno = 'EPERM') {
 it.each([
   ['127.0.0.1', linux.IPPROTO_IP, linux.IP_RECVERR],
   ['::1', linux.IPPROTO_IPV6, linux.IPV6_RECVERR],
-])('asks for the ICMP errors of %s', (address, level, name) => {
+])('enables ICMP errors on a socket to %s', (address, level, name) => {
   const { libc, dial } = create()
   dial(address)
   expect(libc.setsockopt.mock.calls).toEqual([[7, level, name, Int32Array.of(1), 4]])
@@ -28,7 +28,7 @@ it.each([
   ['connect', [7]],
   ['watch', [7]],
   ['write', []],
-])('throws if %s fails, and closes %j', (call, closed) => {
+])('throws if %s fails, and closes the descriptors %j', (call, closed) => {
   const { polls, dial } = create(call)
   expect(() => dial().send(Uint8Array.of(0))).toThrow('EPERM')
   expect(polls.close.mock.calls.flat()).toEqual(closed)
@@ -37,7 +37,7 @@ it.each([
 it.each([
   ['ECONNREFUSED', 1],
   ['EAGAIN', 0],
-])('reports a read that fails with %s %i times', (errno, count) => {
+])('when a read fails with %s, calls onError %i times', (errno, count) => {
   const { polls, dial, onError } = create('read', errno)
   dial()
   const [, , onReadable] = polls.watch.mock.lastCall

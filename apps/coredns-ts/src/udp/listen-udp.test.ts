@@ -17,16 +17,26 @@ function listen(addresses, { knowsLocalAddress, taken }) {
 }
 
 it.each([
-  ['only the address of bind', ['192.0.2.1'], {}, ['192.0.2.1']],
+  ['only the bind address', ['192.0.2.1'], {}, ['192.0.2.1']],
   [
-    'the wildcards, if replies can name their source',
+    'only the wildcards if the backend can set the source address',
     ['', '192.0.2.1'],
     { knowsLocalAddress: true },
     ['0.0.0.0', '::'],
   ],
-  ["each of the machine's addresses otherwise", [''], {}, expect.arrayContaining(['0.0.0.0', '127.0.0.1'])],
-  ['the rest if one of those is taken', [''], { taken: '127.0.0.1' }, expect.arrayContaining(['0.0.0.0'])],
-])('opens %s, and closes them', async (_name, addresses, kernel, expected) => {
+  [
+    "each of the machine's addresses if the backend cannot set the source address",
+    [''],
+    {},
+    expect.arrayContaining(['0.0.0.0', '127.0.0.1']),
+  ],
+  [
+    "the remaining addresses if one of the machine's addresses is in use",
+    [''],
+    { taken: '127.0.0.1' },
+    expect.arrayContaining(['0.0.0.0']),
+  ],
+])('opens sockets on %s, and closes them all', async (_name, addresses, kernel, expected) => {
   const { open, opened } = listen(addresses, kernel)
   const endpoint = await opened
   expect([...open]).toEqual(expected)
@@ -34,18 +44,18 @@ it.each([
   expect(open.size).toBe(0)
 })
 
-it('leaves nothing open if an address of the Corefile is taken', async () => {
+it('leaves no socket open if a bind address is in use', async () => {
   const { open, opened } = listen(['', '192.0.2.1'], { taken: '192.0.2.1' })
   await expect(opened).rejects.toThrow('EADDRINUSE')
   expect(open.size).toBe(0)
 })
 
-it('takes the backend that is named, and no unknown one', () => {
+it('selects a backend by name, and throws for an unknown name', () => {
   expect(chooseUdpBackend('dgram').name).toBe('dgram')
   expect(() => chooseUdpBackend('fast')).toThrow('expected auto, dgram or batched')
 })
 
-it.each([true, false])('tells the backend the family, and whether sockets share the port (%s)', async (isShared) => {
+it.each([true, false])('passes the IP family and isShared (%s) to the backend', async (isShared) => {
   const [address, asked] = [isShared ? '' : '::', []]
   const open = async (options) => asked.push(options) && { close() {} }
   const backend = { knowsLocalAddress: true, open }

@@ -8,7 +8,7 @@ function dial() {
   return { socket, ...events, dialed: dialStream({ connect: () => socket }, { transport: 'tls' }, {}, events) }
 }
 
-it.each([1, 2, 3, 6, 100])('reads the messages that it framed from chunks of %i bytes', (size) => {
+it.each([1, 2, 3, 6, 100])('reassembles length-prefixed messages from chunks of %i bytes', (size) => {
   const { socket, dialed, onMessage } = dial()
   for (const text of ['one', 'second']) dialed.send(Buffer.from(text))
   const bytes = Buffer.concat(socket.write.mock.calls.flat())
@@ -17,7 +17,7 @@ it.each([1, 2, 3, 6, 100])('reads the messages that it framed from chunks of %i 
   expect(onMessage.mock.calls.map(String)).toEqual(['one', 'second'])
 })
 
-it('is connected only after the handshake, and reports its end', () => {
+it('calls onConnected only after the TLS handshake, and onError when the connection closes', () => {
   const { socket, dialed, onConnected, onError } = dial()
   socket.emit('connect')
   expect(onConnected).not.toHaveBeenCalled()

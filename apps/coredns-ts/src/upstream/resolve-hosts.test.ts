@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createHostResolver } from './resolve-hosts.ts'
 
-it('shares a lookup among concurrent calls, and keeps no result', async () => {
+it('shares one lookup among concurrent calls, and does not cache the result', async () => {
   const server = createSocket('udp4').on('message', (query, { port }) => {
     const end = query.indexOf(0, 12) + 5
     const record = query[end - 3] === 1 ? 'c00c00010001000000000004c0000207' : ''
@@ -20,7 +20,7 @@ it('shares a lookup among concurrent calls, and keeps no result', async () => {
   expect(await resolve('lb.test.')).not.toBe(first)
 })
 
-it('has 256 lookups in flight at most', async () => {
+it('returns no addresses for a name beyond 256 pending lookups', async () => {
   for (const method of ['resolve4', 'resolve6']) vi.spyOn(Resolver.prototype, method).mockResolvedValue([method])
   onTestFinished(() => void vi.restoreAllMocks())
   const resolve = createHostResolver()

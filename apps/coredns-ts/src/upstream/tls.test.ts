@@ -1,4 +1,4 @@
-// Whom the server trusts over TLS, on real sockets: its upstream is a second server.
+// Tests certificate verification and HTTPS exchanges with upstreams, over real sockets to a second server.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,7 +16,7 @@ import { UpstreamTls } from './upstream-tls.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
-// Below the ephemeral range.
+// Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
 const port = 14_000 + (process.pid % 500)
 let directory = ''
 const at = (name) => join(directory, name)
@@ -64,7 +64,7 @@ describe.each(['tls', 'https'])('an upstream over %s', (transport) => {
     }
   }
 
-  it('is verified by the CA and name of each directive alone', async () => {
+  it('is verified only against the CA and server name of the directive', async () => {
     const [ask, client] = [await startUpstream(), createClient({ SSL_CERT_FILE: 'ca' })]
     expect([await ask(client, { ca: 'ca' }), await ask(client, { ca: 'ca' }, 'dns.test')]).toEqual(['reply', 'reply'])
     expect([await ask(client, { ca: 'other' }), await ask(client, { ca: 'ca' }, 'ab.part.test')]).toEqual([
@@ -78,7 +78,7 @@ describe.each(['tls', 'https'])('an upstream over %s', (transport) => {
     [{ SSL_CERT_FILE: 'ca' }, 'reply'],
     [{ SSL_CERT_DIR: 'certs' }, 'reply'],
     [{ NODE_EXTRA_CA_CERTS: 'ca' }, 'reply'],
-  ])('without a CA and with %j gives: %s', async (env, expected) => {
+  ])('without a configured CA and with the environment %j, gives the result: %s', async (env, expected) => {
     expect(await (await startUpstream())(createClient(env), {})).toBe(expected)
   })
 
@@ -86,7 +86,7 @@ describe.each(['tls', 'https'])('an upstream over %s', (transport) => {
     ['require_and_verify', { cert: 'leaf', key: 'leaf.key' }, 'reply'],
     ['require', {}, 'error'],
     ['verify_if_given', { cert: 'other', key: 'other.key' }, 'error'],
-  ])('with client_auth %s and %j gives: %s', async (clientAuth, pair, expected) => {
+  ])('with client_auth %s and the client certificate %j, gives the result: %s', async (clientAuth, pair, expected) => {
     expect(await (await startUpstream(clientAuth))(createClient(), { ca: 'ca', ...pair })).toBe(expected)
   })
 })
@@ -95,7 +95,7 @@ it.each([
   [{ ca: 'none' }, /error reading .* no such file/],
   [{ ca: 'ca.key' }, /no certificate in/],
   [{ cert: 'leaf', key: 'ca.key' }, /could not load TLS cert/],
-])('does not start with %j', (files, message) => {
+])('loadTls throws for the files %j', (files, message) => {
   expect(() => createClient().loadTls({ tls: paths(files), to: [] })).toThrow(message)
 })
 
@@ -107,7 +107,7 @@ it.each([
   expect(checkName(name, readFileSync(at(file))) === undefined).toBe(isValid)
 })
 
-it('shares no client certificate between directives that have the same CA', () => {
+it('creates separate TLS contexts for directives with the same CA but different client certificates', () => {
   const tls = new UpstreamTls()
   const contextOf = (pair) => tls.contextOf(paths({ ca: 'ca', ...pair }))
   expect(new Set([{}, { cert: 'leaf', key: 'leaf.key' }, {}].map(contextOf)).size).toBe(2)
@@ -129,7 +129,7 @@ describe.each([
       for (const socket of sockets) socket.destroy()
     })
     const upstream = { ...server.address(), transport: 'https', serverName: 'dns.test' }
-    /** `onRequest` plays the upstream. */
+    /** Sends a query. `onRequest` acts as the upstream's request handler. */
     const ask = async (onRequest = (response) => response.end(reply), more = {}) => {
       server
         .removeAllListeners('request')
@@ -145,7 +145,7 @@ describe.each([
     return { ask, sockets, abandon: () => client.abandonExchange(upstream, query) }
   }
 
-  it('is dialled again after a failed handshake, and then keeps its connection', async () => {
+  it('is dialled again after a failed handshake, and the connection is then reused', async () => {
     const { ask, sockets } = await start()
     expect([await ask(undefined, { tls: paths({ ca: 'other' }) }), await ask()]).toEqual([
       expect.stringContaining('certificate'),
@@ -157,13 +157,13 @@ describe.each([
     expect([await ask(onlyGet, { method: 'GET' }), sockets.length]).toEqual(['reply', length])
   })
 
-  it('is not believed with another status than 200, or with more than a message', async () => {
+  it('causes an error with a status other than 200, or with a body larger than a DNS message', async () => {
     const { ask } = await start()
     expect(await ask((response) => response.writeHead(302).end(reply))).toContain('302')
     expect(await ask((response) => response.end(Buffer.concat([reply], 65_536)))).toContain('larger')
   })
 
-  it('is given up at the timeout or when the query is abandoned, and asked again afterwards', async () => {
+  it('can be queried again after a request timed out or was abandoned', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     onTestFinished(() => void vi.useRealTimers())
     const { ask, abandon } = await start()

@@ -1,4 +1,4 @@
-// The sockets towards an upstream on loopback.
+// Tests the sockets to an upstream on loopback.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
 import { createUpstreamClient } from './upstream.ts'
 
-// Below the ephemeral range.
+// Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
 const [address, port] = ['127.0.0.1', 24_500 + (process.pid % 500)]
 const sourceAddress = '127.0.0.5'
 
@@ -31,7 +31,7 @@ const asReply = (bytes, at = 0) => bytes.fill(0x81, at + 2, at + 3)
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
 describe.runIf(process.platform === 'linux')('an upstream', () => {
   it.each(['auto', 'dgram'])(
-    'is asked over UDP (%s) with random IDs from the source address, and fails at once while it is down',
+    'is queried over UDP (%s) with random IDs from the source address, and fails without a timeout while it is down',
     async (backend) => {
       const { ask } = createClient({ backend })
       expect(await ask()).toMatchObject({ kind: 'error', isTimeout: false })
@@ -49,7 +49,7 @@ describe.runIf(process.platform === 'linux')('an upstream', () => {
     },
   )
 
-  it('is asked over TCP from the source address, and loses its connection with the configuration', async () => {
+  it('is queried over TCP from the source address, and is disconnected when the client closes', async () => {
     const server = createServer((socket) => socket.on('data', (bytes) => socket.write(asReply(bytes, 2))))
     await once(server.listen(port, address), 'listening')
     onTestFinished(() => void server.close())
@@ -64,7 +64,7 @@ describe.runIf(process.platform === 'linux')('an upstream', () => {
     ['dns', 3, 3],
     ['tls', 100, 8],
   ])(
-    'over %s, with room for %i connections, is dialled %i times at once',
+    'over %s, with a limit of %i connections, is dialled %i times concurrently',
     async (transport, upstreamConnections, dials) => {
       const connect = vi.spyOn(Socket.prototype, 'connect')
       vi.stubEnv('SSL_CERT_FILE', '/none').stubEnv('SSL_CERT_DIR', '/none')

@@ -5,7 +5,7 @@ import { runWorkers, workerNumberVariable } from './run-workers.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 
-/** Three scripted workers. Each ends with its number as exit code. */
+/** Starts three fake workers. Each exits with its own number as the exit code. */
 async function start({ failsToStart, failsToReload } = {}) {
   const [log, workers, lost] = [[], [], vi.fn()]
   vi.spyOn(cluster, 'fork').mockImplementation((env) => {
@@ -28,7 +28,7 @@ async function start({ failsToStart, failsToReload } = {}) {
 it.each([
   [1, 1, []],
   [2, 3, ['end 1', 'end 3']],
-])('ends if worker %i cannot start', async (failsToStart, forked, ended) => {
+])('stops all workers and returns the exit code if worker %i fails to start', async (failsToStart, forked, ended) => {
   const { group, log, workers, lost } = await start({ failsToStart })
   expect([group, workers.length, log, lost.mock.calls]).toEqual([9, forked, ended, []])
 })
@@ -36,7 +36,7 @@ it.each([
 it.each([
   [undefined, ['reload 1', 'reload 2', 'reload 3']],
   [1, ['reload 1']],
-])('with a Corefile that fails in worker %s, asks for %j', async (failsToReload, expected) => {
+])('when the reload fails in worker %s, sends the messages %j', async (failsToReload, expected) => {
   const { group, log } = await start({ failsToReload })
   await group.reload()
   expect(log).toEqual(expected)
@@ -45,21 +45,21 @@ it.each([
 it.each([
   [{ kind: 'gather', fact: 'waiting' }, 'gathered 1,2,3'],
   [{ kind: 'changed' }, 'reload 3'],
-])("passes a worker's %j to all", async (message, expected) => {
+])("relays a worker's %j to all workers", async (message, expected) => {
   const { log, workers } = await start()
   workers[1].emit('message', message)
   for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate)
   expect(log.at(-1)).toBe(expected)
 })
 
-it('reports a worker that was killed, but none that it has ended', async () => {
+it('reports a killed worker as lost, but not those that it shut down', async () => {
   const { group, workers, lost } = await start()
   workers[1].emit('exit', null)
   await new Promise(setImmediate)
   expect([await group.shutDown(), lost.mock.calls]).toEqual([3, [[2, 1]]])
 })
 
-it('answers a probe without a worker that hangs, and takes its silence for a failed reload', async () => {
+it('omits an unresponsive worker from gathered results, and treats its silence as a failed reload', async () => {
   const { group, log, workers } = await start()
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
