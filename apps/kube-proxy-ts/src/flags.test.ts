@@ -5,7 +5,7 @@ import { readFlags } from './flags.ts'
 const load = (argv: readonly string[], text = '') => loadConfiguration(readFlags(argv), async () => text)
 const head = 'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n'
 
-// There is one pair of periods; the section of the active mode shows it.
+// The flags set a single pair of sync periods, which appears in the section of the active mode.
 const activeNftables = {
   iptables: { syncPeriod: '0s', minSyncPeriod: '0s', masqueradeAll: false },
   nftables: { syncPeriod: '5s', minSyncPeriod: '1s', masqueradeAll: true },
@@ -28,13 +28,13 @@ describe('the command line', () => {
     [['--feature-gates=AllowServiceExternalIPs=false'], { featureGates: { AllowServiceExternalIPs: false } }],
     [['--proxy-port-range=0-0', '--masquerade-all'], { iptables: { masqueradeAll: true } }],
     [['--conntrack_max_per_core=0'], { conntrack: { maxPerCore: 0 } }],
-  ])('%j', async (argv, wanted) => {
+  ])('applies %j to the configuration', async (argv, wanted) => {
     const { configuration, problems } = await load(argv)
     expect(problems).toEqual([])
     expect(configuration && configurationData(configuration)).toMatchObject(wanted)
   })
 
-  it('gives way to a file, except for the node name and the verbosity', async () => {
+  it('is overridden by a configuration file, except for --hostname-override and -v', async () => {
     const argv = ['--config=F', '--cluster-cidr=10.9.0.0/16', '--hostname-override= Edge-1 ', '-v=4']
     const { configuration } = await load(argv, `${head}clusterCIDR: 10.244.0.0/16\n`)
     expect(configuration?.clusterCidrs).toEqual(['10.244.0.0/16'])
@@ -51,7 +51,7 @@ describe('the command line', () => {
     },
   )
 
-  it('is refused with a reason: unknown flags, wrong values, arguments, a blank node name', async () => {
+  it('is rejected for unknown flags, invalid values, positional arguments and a blank node name', async () => {
     for (const argv of [
       ['--nonsense'],
       ['--bind-address=here'],
@@ -66,7 +66,7 @@ describe('the command line', () => {
     }
   })
 
-  it('keeps an address without port when the configuration is only written down, and so refuses it', async () => {
+  it('is rejected with --write-config-to if --healthz-bind-address has no port', async () => {
     const { problems } = await load(['--write-config-to=F', '--healthz-bind-address=192.0.2.1'])
     expect(problems.map(({ message }) => message)).toEqual(['Invalid value: "192.0.2.1": must be IP:port'])
   })

@@ -1,5 +1,5 @@
-// The program from its command line to its exit status. The API server is scripted, only scripts are on PATH, and /proc and
-// /sys are a table in memory.
+// Tests the daemon from its command line to its exit status. The API server is a stub, PATH contains only stub scripts,
+// and /proc and /sys are simulated in memory.
 
 import childProcess from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
@@ -14,10 +14,10 @@ import v8 from 'node:v8'
 import { scriptedSource } from '@kubewire/informer/testing'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-// Compiled here, so that no test waits for it.
+// Imported here so that its compile time does not count against a test.
 import './serve.ts'
 
-// Below the ephemeral range.
+// Use ports below the ephemeral range, so that the kernel does not assign them to other sockets.
 const [healthPort, metricsPort, nodePort] = [0, 1, 2].map((at) => 22_000 + (process.pid % 500) * 3 + at)
 const eventually = (read) => expect.poll(read, { timeout: 60_000, interval: 20 })
 const edge = node('edge', ['198.51.100.77'])
@@ -43,7 +43,7 @@ async function startApi() {
     endpointslices: scriptedSource([endpointSlice('shop/tea', [{ addresses: ['10.244.1.5'], nodeName: 'edge' }])]),
     servicecidrs: scriptedSource(),
     events: [],
-    /** Resource → the statuses of its next responses. */
+    /** Maps a resource to the error statuses of its next responses. */
     failures: {},
   }
   const server = createServer(async (request, response) => {
@@ -52,7 +52,7 @@ async function startApi() {
     response.setHeader('content-type', 'application/json')
     const failure = api.failures[url.pathname.split('/').at(-1)]?.shift()
     if (failure !== undefined) return response.writeHead(failure).end('{}')
-    // A proxy must do without the right to record Events.
+    // POST gets 403, because the proxy must work without permission to create Events.
     if (request.method === 'POST') api.events.push((await json(request).catch(() => ({}))).reason)
     if (request.method === 'POST' || query.sendInitialEvents)
       return response.writeHead(query.watch ? 422 : 403).end('{}')
@@ -69,7 +69,10 @@ async function startApi() {
   return { ...api, address: `127.0.0.1:${server.address().port}` }
 }
 
-/** Replaces /proc and /sys with `files`. An Error there refuses a write. Returns what is written. */
+/**
+ * Replaces /proc and /sys with `files`. Writing to a path whose value is an Error throws that error. Returns an object
+ * that collects the writes.
+ */
 function replaceKernel(files) {
   const written = {}
   for (const [owner, name, answer] of [
@@ -86,7 +89,7 @@ function replaceKernel(files) {
     if (files[path] instanceof Error) throw files[path]
     written[path] = value
   })
-  // Netlink is not used there.
+  // Netlink is unsupported on this architecture, so the proxy runs the stub conntrack program.
   vi.spyOn(process, 'arch', 'get').mockReturnValue('s390x')
   vi.spyOn(v8, 'setFlagsFromString').mockReturnValue()
   syncBuiltinESMExports()
@@ -114,7 +117,7 @@ async function createNode({ programs = iptables, files = {} } = {}) {
   })
   onTestFinished(async () => {
     stop()
-    // One program's end may start the next, which must not find the real PATH.
+    // One program's exit may start another, which must not see the real PATH.
     while (running.length > 0) await running.pop().then(() => new Promise(setImmediate))
     vi.restoreAllMocks().unstubAllEnvs()
     syncBuiltinESMExports()
@@ -146,7 +149,7 @@ async function createNode({ programs = iptables, files = {} } = {}) {
         ...fields,
       }),
     )
-  /** Resolves to the exit status. */
+  /** Runs the daemon, and resolves to its exit status. */
   const run = (fields, ...flags) => {
     configure(fields)
     process.argv = [
@@ -159,7 +162,7 @@ async function createNode({ programs = iptables, files = {} } = {}) {
     ]
     const entry = `./main.ts?run=${runs++}`
     const ended = import(entry).then(async () => {
-      // Among them is the one that would end this process.
+      // Cancel the 1 s timers, one of which would call `process.exit`.
       for (const [index, [, ms]] of timers.mock.calls.entries())
         if (ms === 1000) clearTimeout(timers.mock.results[index].value)
       await new Promise(setImmediate)
@@ -175,7 +178,7 @@ async function createNode({ programs = iptables, files = {} } = {}) {
 
 const untilReady = () => eventually(() => page(healthPort, '/healthz?synced')).toMatch(/^200/)
 
-it('is ready once the kernel has its rules, drains with its Node, and leaves the rules at its end', async () => {
+it('is ready after the first successful sync, fails /healthz when its Node is drained, and keeps the rules on exit', async () => {
   const { api, at, run, stop, written, calls, log } = await createNode()
   fs.writeFileSync(at('calls.broken'), '')
   const ended = run()
@@ -204,12 +207,12 @@ it('is ready once the kernel has its rules, drains with its Node, and leaves the
 it.each([
   ['its Node is deleted', ({ api }) => api.nodes.delete(edge), 'was deleted'],
   [
-    'its Node has other Pod CIDRs',
+    'the pod CIDRs of its Node change',
     ({ api }) => api.nodes.modify({ ...edge, spec: { podCIDRs: ['10.2.0.0/24'] } }),
     'new Pod CIDRs',
   ],
   [
-    'its file is rewritten, but not while that is invalid',
+    'its configuration file is rewritten, but not while the file is invalid',
     async ({ configure, log }) => {
       configure({ mode: 'ipvs' })
       await eventually(log).toContain('a restart may fail')
@@ -234,7 +237,7 @@ it.each([
   [{}, { files: { [maxEntries]: new Error('read-only') } }, 'read-only'],
   [{}, { programs: { iptables: 'echo v1.8.8; [ $1 = --version ]' } }, 'not available'],
   [{ mode: 'nftables' }, { programs: { nft: 'echo v0.9.8' } }, '1.0.1 or later'],
-])('does not start with %j on %j', async (fields, machine, reason) => {
+])('exits with status 1 for the configuration %j on the host %j', async (fields, machine, reason) => {
   const { run, log, calls, written } = await createNode(machine)
   expect([await run(fields), log(), written[localnet]]).toEqual([1, expect.stringContaining(reason), undefined])
   expect(calls()).not.toContain('restore')
@@ -260,7 +263,7 @@ it.each([
     /kind="EndpointSlice".*403.*grant list and watch .* ClusterRole/,
   ],
   [
-    'a metrics port that another proxy holds',
+    'a metrics port that another proxy is using',
     { fields: ({ api }) => ({ metricsBindAddress: api.address }) },
     /metrics server.*EADDRINUSE.*127.0.0.1.*another kube-proxy.*metricsBindAddress/,
   ],
@@ -311,7 +314,7 @@ it('logs its version and one line when it has synced, and counts its API request
   ])
 })
 
-it('ends at a taken port only with bindAddressHardFail', async () => {
+it('exits on a port that is in use only with bindAddressHardFail', async () => {
   const { api, run, calls } = await createNode()
   expect([await run({ metricsBindAddress: api.address, bindAddressHardFail: true }), api.events]).toEqual([
     1,
@@ -321,7 +324,7 @@ it('ends at a taken port only with bindAddressHardFail', async () => {
   await eventually(calls).toContain('10.244.1.5')
 })
 
-it('ends without an error at a signal while it waits for its Node', async () => {
+it('exits with status 0 on SIGTERM while it waits for its Node', async () => {
   const { api, run, stop, log, calls } = await createNode()
   api.nodes.delete(edge)
   const ended = run()
@@ -334,7 +337,7 @@ it.each([
   [{}, {}, ['262144', '65536', '1']],
   [{ iptables: { localhostNodePorts: false } }, {}, ['262144', '65536', undefined]],
   [{}, { [maxEntries]: '999999', [hashSize]: '999999', [localnet]: '1' }, [undefined, undefined, undefined]],
-])('with --init-only, %j and %j, writes %j', async (fields, files, expected) => {
+])('with --init-only, the configuration %j and the current sysctls %j, writes %j', async (fields, files, expected) => {
   const { run, written, calls } = await createNode({ files })
   expect([await run(fields, '--init-only'), calls()]).toEqual([0, ''])
   expect([maxEntries, hashSize, localnet].map((path) => written[path])).toEqual(expected)
@@ -354,9 +357,14 @@ const ipvs = {
 }
 
 it.each([
-  ['what IPVS mode has left', {}, 0, ['-D -t 10.96.0.1:443', 'ip link delete kube-ipvs0', 'destroy KUBE-CLUSTER-IP']],
-  ["no other program's virtual servers", { files: { '/proc/net/ip_vs': '' } }, 0, null],
-  ['nothing more after a failure', { programs: { ...ipvs.programs, ipvsadm: 'exit 1' } }, 1, null],
+  [
+    'the virtual servers, interface and ipsets of IPVS mode',
+    {},
+    0,
+    ['-D -t 10.96.0.1:443', 'ip link delete kube-ipvs0', 'destroy KUBE-CLUSTER-IP'],
+  ],
+  ['no virtual servers if kube-ipvs0 does not exist', { files: { '/proc/net/ip_vs': '' } }, 0, null],
+  ['no further IPVS state after ipvsadm fails', { programs: { ...ipvs.programs, ipvsadm: 'exit 1' } }, 1, null],
 ])('with --cleanup removes %s', async (_, change, status, removed) => {
   const { run, calls } = await createNode({ ...ipvs, ...change })
   expect(await run({ ipvs: { excludeCIDRs: ['192.0.2.0/24'] } }, '--cleanup')).toBe(status)
@@ -364,7 +372,7 @@ it.each([
   expect(calls()).toContain('-D PREROUTING')
 })
 
-it('removes the rules of other modes after its own are in place, and then their stale flows', async () => {
+it('removes the rules of other modes after installing its own, and then cleans up conntrack', async () => {
   const nft = 'echo "table ip kube-proxy {\n}"'
   const { run, calls } = await createNode({ ...ipvs, programs: { ...ipvs.programs, nft, conntrack: '' } })
   void run()
@@ -391,7 +399,7 @@ it('in nftables mode follows ServiceCIDRs, and opens health check ports only on 
   api.services.modify(service('shop/tea', { clusterIP: '10.96.4.4', ...local }))
   const ended = run({ mode: 'nftables' })
   await untilReady()
-  // No interface has the Node's address.
+  // Listening fails because no real interface has the Node's address.
   await eventually(() => api.events).toContain('FailedToStartServiceHealthcheck')
   expect([await page(nodePort), written[localnet]]).toEqual(['ECONNREFUSED', undefined])
   api.servicecidrs.add({
@@ -415,17 +423,22 @@ it('installs its rules without counters if the kernel has nfacct but not its mat
 })
 
 it.each([
-  ['counts what it drops where nfacct works', { programs: { ...iptables, nfacct: '' } }, /--nfacct-name/, true],
-  ['names no counter elsewhere', {}, /--nfacct-name/, false],
   [
-    'drops no invalid packets where conntrack is liberal',
+    'adds nfacct counters to the rules if nfacct works',
+    { programs: { ...iptables, nfacct: '' } },
+    /--nfacct-name/,
+    true,
+  ],
+  ['adds no nfacct counters if nfacct is not installed', {}, /--nfacct-name/, false],
+  [
+    'does not drop INVALID packets if nf_conntrack_tcp_be_liberal is set',
     { files: { '/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal': '1' } },
     /INVALID/,
     false,
   ],
-  ['serves IPv6 where the kernel has it', { files: { '/proc/net/if_inet6': '' } }, /ip6tables --version/, true],
+  ['uses ip6tables if the kernel has IPv6', { files: { '/proc/net/if_inet6': '' } }, /ip6tables --version/, true],
   [
-    'leaves IPv6 alone where it is disabled',
+    'does not use ip6tables if IPv6 is disabled',
     { files: { '/proc/net/if_inet6': '', '/proc/sys/net/ipv6/conf/all/disable_ipv6': '1' } },
     /ip6tables/,
     false,
@@ -436,7 +449,7 @@ it.each([
     /legacy-save -t mangle/,
     true,
   ],
-  ['creates no legacy table by asking for it', {}, /legacy-save/, false],
+  ['does not run iptables-legacy-save for a missing table, which would create it', {}, /legacy-save/, false],
 ])('%s', async (_, machine, pattern, isFound) => {
   const { run, calls } = await createNode({
     programs: { ...iptables, ip6tables: '', 'iptables-legacy-save': '' },

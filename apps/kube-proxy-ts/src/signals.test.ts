@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
-it('listens to the signals that would end it or open the debugger', async () => {
+it('installs handlers for the signals that would end the process or start the debugger', async () => {
   const on = vi.spyOn(process, 'on').mockReturnThis()
   onTestFinished(() => on.mockRestore())
   const fresh = './signals.ts?again'
@@ -9,7 +9,7 @@ it('listens to the signals that would end it or open the debugger', async () => 
   expect(on.mock.calls.flat()).toEqual(expect.arrayContaining(['SIGINT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2']))
 })
 
-it('does so before any other module loads', () => {
+it('is the first import of main.ts', () => {
   const main = readFileSync(new URL('main.ts', import.meta.url), 'utf8')
   expect(/^import .*/m.exec(main)[0]).toBe("import './signals.ts'")
 })

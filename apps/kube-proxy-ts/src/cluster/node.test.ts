@@ -28,7 +28,7 @@ it('does not count the time without an API server against the wait for node addr
   expect(await awaitNode(informer as never, options as never)).toBe(here)
 })
 
-it('names --hostname-override when the Node does not exist', async () => {
+it('suggests --hostname-override when the Node does not exist', async () => {
   let nowMs = 0
   const clock = { nowMs: () => nowMs, sleep: async () => (nowMs += 10_000) }
   const errors = []
@@ -41,7 +41,7 @@ it('names --hostname-override when the Node does not exist', async () => {
 it.each([
   [299_000, /^10.1.0.0/],
   [301_000, /timeout waiting for PodCIDR/],
-])('with a Pod CIDR after %i ms, the start gets %s', async (atMs, expected) => {
+])('when the pod CIDR is assigned after %i ms, the result of the wait matches %s', async (atMs, expected) => {
   let nowMs = 0
   const clock = { nowMs: () => nowMs, sleep: async (ms) => (nowMs += ms) }
   const informer = { synced: async () => {}, store: { getByKey: () => withCidrs(nowMs < atMs ? [] : ['10.1.0.0/24']) } }

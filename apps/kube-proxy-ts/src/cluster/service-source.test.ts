@@ -5,10 +5,10 @@ import { serviceSource } from './service-source.ts'
 const selector = 'spec.clusterIP!=None'
 
 it.each([
-  ['accepts the selector', undefined, [selector, selector]],
-  ['is too old for it', 400, [selector, undefined, undefined]],
-  ['is unavailable', 503, [selector, selector]],
-])('lists and watches Services on a server that %s', async (_name, code, expected) => {
+  ['keeps the clusterIP field selector if the server accepts it', undefined, [selector, selector]],
+  ['drops the clusterIP field selector after a 400', 400, [selector, undefined, undefined]],
+  ['keeps the clusterIP field selector after a 503', 503, [selector, selector]],
+])('the Service source %s', async (_name, code, expected) => {
   const asked = []
   const source = serviceSource({
     source: (_resource, { fieldSelector, labelSelector }) => {

@@ -1,5 +1,5 @@
-// What kube-proxy 1.37.2 answers to `--write-config-to` with the same line in its file, word for word.
-// Files covered here: 'check', 'parse', 'defaults', 'load'.
+// The expected messages are those that kube-proxy 1.37.2 prints for `--write-config-to` with the same lines in its
+// file.
 
 import { loadConfiguration } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
@@ -16,7 +16,7 @@ async function load(lines: string, ...argv: readonly string[]) {
   return loadConfiguration(readFlags(['--config', 'x.yaml', ...argv]), async () => `${head}${lines}\n`)
 }
 
-describe('a configuration that is refused', () => {
+describe('an invalid configuration file', () => {
   it.each([
     ['mode: IPTables', 'Mode.ProxyMode: Invalid value: "IPTables": must be iptables, ipvs, nftables or blank'],
     [
@@ -54,7 +54,7 @@ describe('a configuration that is refused', () => {
       'ShowHiddenMetricsForVersion: Invalid value: "1.30": invalid showHiddenMetricsForVersion: showHiddenMetricsForVersion: ' +
         `Invalid value: "1.30": must be omitted or have the value '1.36'; only the previous minor version is allowed`,
     ],
-  ])('%s', async (lines, wanted) => {
+  ])('is rejected for %s', async (lines, wanted) => {
     const { configuration, problems } = await load(lines)
     expect(configuration).toBeUndefined()
     const errors = problems.filter((problem) => problem.severity === 'error')
@@ -66,30 +66,38 @@ describe('a configuration that is refused', () => {
   it.each([
     ['logging: {format: foo}', 'logging.format: Invalid value: "foo": Unsupported log format'],
     ['logging: {flushFrequency: -1s}', 'logging.flushFrequency: Invalid value: "-1s": Must be greater than zero'],
-  ])('%s', async (lines, wanted) => {
+  ])('is rejected for %s', async (lines, wanted) => {
     const { problems } = await load(lines)
     expect(problems.map(({ path, message }) => `${path}: ${message}`)).toEqual([wanted])
   })
 })
 
-describe('a configuration that is taken without a word', () => {
+describe('a valid configuration file', () => {
   it.each([
     ['addresses with leading zeros', 'bindAddress: 010.0.0.1\nclusterCIDR: 010.0.0.0/8', {}],
-    ['a list of node port addresses', 'nodePortAddresses: [primary, 010.0.0.0/8, localhost, all]', {}],
-    ['a bit of nftables mode in another mode', 'nftables: {masqueradeBit: 40}', { masqueradeBit: 14 }],
     [
-      'an empty list in nftables mode: the default',
+      'a list of nodePortAddresses with keywords and a CIDR',
+      'nodePortAddresses: [primary, 010.0.0.0/8, localhost, all]',
+      {},
+    ],
+    [
+      'an out-of-range nftables masqueradeBit in iptables mode, which is ignored',
+      'nftables: {masqueradeBit: 40}',
+      { masqueradeBit: 14 },
+    ],
+    [
+      'empty nodePortAddresses in nftables mode, which default to primary',
       'mode: nftables\nnodePortAddresses: []',
       { nodePortAddresses: ['primary'] },
     ],
-    ['the log format', 'logging: {format: json}', { logsJson: true }],
-  ])('%s', async (_what, lines, wanted) => {
+    ['logging.format json', 'logging: {format: json}', { logsJson: true }],
+  ])('loads without warnings with %s', async (_what, lines, wanted) => {
     const { configuration, problems } = await load(lines)
     expect(problems).toEqual([])
     expect(configuration).toMatchObject(wanted)
   })
 
-  it('except that logging flags win over the file', async () => {
+  it('has its logging settings overridden by -v and --logging-format', async () => {
     const { configuration } = await load('logging: {verbosity: 1}', '-v=3', '--logging-format=json')
     expect(configuration).toMatchObject({ verbosity: 3, logsJson: true })
   })
@@ -103,7 +111,7 @@ it.each([
   ['mode: nftables\nfeatureGates: {KubeProxyNFTablesLocalhostNodePorts: true}', 0],
   ['mode: nftables\nnodePortAddresses: [localhost]\nfeatureGates: {KubeProxyNFTablesLocalhostNodePorts: false}', 0],
   ['mode: iptables\nnodePortAddresses: [localhost]', 0],
-])('takes %j with %i warnings about NodePorts on loopback', async (text, count) => {
+])('accepts %j with %i warnings about NodePorts on loopback', async (text, count) => {
   const { configuration, problems } = await load(text)
   expect(configuration).toBeDefined()
   expect(problems).toMatchObject(Array(count).fill({ severity: 'warning', path: 'nodePortAddresses' }))
@@ -119,13 +127,13 @@ describe('flags', () => {
         'err: strconv.ParseBool: parsing "maybe": invalid syntax',
     ],
     ['--config-sync-period=0', 'Invalid value: "0s": must be greater than 0'],
-  ])('%s is refused', async (flag, wanted) => {
+  ])('rejects %s', async (flag, wanted) => {
     const { configuration, problems } = await loadConfiguration(readFlags([flag]), async () => '')
     expect(configuration).toBeUndefined()
     expect(problems.map((problem) => problem.message)).toContain(wanted)
   })
 
-  it('of gates take every spelling of Go', () => {
+  it("accepts Go's boolean spellings F and 1 in --feature-gates", () => {
     const flags = readFlags(['--feature-gates=KubeProxyIPVS=F,AllowServiceExternalIPs=1'])
     expect(flags.values.get('featureGates')).toEqual({ KubeProxyIPVS: false, AllowServiceExternalIPs: true })
   })

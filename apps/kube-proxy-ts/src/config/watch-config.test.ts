@@ -41,7 +41,7 @@ it.each([
   ['write', 'bad', 'error'],
   ['write', 'unusable', 'error'],
   ['remove', 'good', 'error'],
-])('answers a %s of a %s file with %s', async (edit, text, answer) => {
+])('after a %s of the file (contents: %s), calls %s', async (edit, text, answer) => {
   const file = await watched()
   file[edit](text)
   await file.called(answer)
@@ -49,7 +49,7 @@ it.each([
   expect(file.seen.onPending).toHaveBeenLastCalledWith(true)
 })
 
-it('needs no restart once the old ConfigMap is back', async () => {
+it('clears the pending restart when the ConfigMap is reverted', async () => {
   const { seen, called, swap } = await watched()
   swap('good')
   await called('warn')
@@ -66,13 +66,13 @@ it.each([
   ['conntrack: { maxPerCore: 7 }', /conntrack/],
   ['bindAddressHardFail: true', /bindAddressHardFail/],
   ['clientConnection: { kubeconfig: /nonexistent }', /nonexistent/],
-])('does not restart into %s', async (line, obstacle) => {
+])('reports an obstacle to restarting with %s', async (line, obstacle) => {
   const loadText = (text) => loadConfiguration(readFlags(['--config=file']), async () => text)
   const running = { loadText, master: '', configuration: (await loadText(head)).configuration }
   expect(String(await restartObstacles(head + line, running, undefined).catch(String))).toMatch(obstacle)
 })
 
-it('--proxy-mode-override runs another mode from a file for IPVS, with the defaults of that mode', async () => {
+it('--proxy-mode-override replaces mode ipvs in the file, and applies the defaults of the new mode', async () => {
   const load = (mode) =>
     loadConfiguration(readFlags(['--config=file', `--proxy-mode-override=${mode}`]), async () => `${head}mode: ipvs`)
   expect((await load('nftables')).configuration).toMatchObject({ mode: 'nftables', nodePortAddresses: ['primary'] })

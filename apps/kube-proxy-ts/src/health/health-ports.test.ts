@@ -6,7 +6,7 @@ import { createHealthPorts } from './health-ports.ts'
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
 const onLinux = it.runIf(process.platform === 'linux')
 
-onLinux('follows the addresses, and one that cannot be bound leaves the others served', async () => {
+onLinux('follows changes of the addresses, and serves the others if one cannot be bound', async () => {
   // Holding the port on one address keeps other processes from choosing it.
   const holder = createServer()
   await new Promise((resolve) => holder.listen(0, '127.0.0.4', resolve))
@@ -33,8 +33,8 @@ onLinux('follows the addresses, and one that cannot be bound leaves the others s
   expect(onListenFailure).toHaveBeenCalledOnce()
 })
 
-it("follows a Service's endpoints, port and deletion, and the proxy's health", async () => {
-  // Below the ephemeral range.
+it("reflects a Service's local endpoints, port change and deletion, and the proxy's health", async () => {
+  // Use ports below the ephemeral range, so that the kernel does not assign them to other sockets.
   const [first, second] = [0, 1].map((at) => 19_000 + (process.pid % 500) * 2 + at)
   let isHealthy = true
   const ports = createHealthPorts({ addresses: ['127.0.0.1'], isProxyHealthy: () => isHealthy })
@@ -57,17 +57,20 @@ it("follows a Service's endpoints, port and deletion, and the proxy's health", a
   expect(await sync()).toEqual(['closed', 'closed'])
 })
 
-it.each(['0.0.0.0', '::'])("on %s leaves the port free for the other family's server", async (host) => {
-  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
-    throw new Error('in use')
-  })
-  onTestFinished(() => listen.mockRestore())
-  const [web, onListenFailure] = [{ namespace: 'shop', name: 'web', port: 0 }, vi.fn()]
-  const ports = createHealthPorts({ addresses: [host], onListenFailure })
-  await ports.setServices(new Map([['shop/web', web]]))
-  expect(listen.mock.lastCall[0]).toEqual({ host, port: 0, ipv6Only: true })
-  expect([ports.ports, onListenFailure.mock.calls]).toEqual([[], [[web, 'in use']]])
-})
+it.each(['0.0.0.0', '::'])(
+  'listens on %s with ipv6Only, so that the other IP family can use the same port',
+  async (host) => {
+    const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
+      throw new Error('in use')
+    })
+    onTestFinished(() => listen.mockRestore())
+    const [web, onListenFailure] = [{ namespace: 'shop', name: 'web', port: 0 }, vi.fn()]
+    const ports = createHealthPorts({ addresses: [host], onListenFailure })
+    await ports.setServices(new Map([['shop/web', web]]))
+    expect(listen.mock.lastCall[0]).toEqual({ host, port: 0, ipv6Only: true })
+    expect([ports.ports, onListenFailure.mock.calls]).toEqual([[], [[web, 'in use']]])
+  },
+)
 
 it('answers a probe with a body of 64 KiB', async () => {
   const listen = vi.spyOn(Server.prototype, 'listen')

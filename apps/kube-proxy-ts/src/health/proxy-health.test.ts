@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest'
 import { healthAnswer, healthQueued, healthUpdated, initialHealth, isNodeEligible } from './proxy-health.ts'
 
-/** Steps are `synced FAMILY SECOND` and `asked FAMILY SECOND`. The syncPeriod is 10 s. */
+/**
+ * Each step is `synced FAMILY SECOND` for a successful sync, or `asked FAMILY SECOND` for a sync request. The
+ * syncPeriod is 10 s.
+ */
 function answerAfter(steps, second, isEligible) {
   const health = steps
     .map((step) => step.split(' '))
@@ -13,16 +16,26 @@ function answerAfter(steps, second, isEligible) {
 }
 
 it.each([
-  ['nothing is asked for', ['synced 4 0'], 999, 200],
-  ['a sync has waited less than two periods', ['synced 4 0', 'asked 4 5'], 24, 200],
-  ['it has waited two', ['synced 4 0', 'asked 4 5'], 25, 503],
-  ['more requests came meanwhile', ['synced 4 0', 'asked 4 5', 'asked 4 24'], 25, 503],
-  ['it has succeeded at last', ['synced 4 0', 'asked 4 5', 'synced 4 30'], 99, 200],
-  ['only the other family has', ['synced 4 0', 'asked 4 5', 'synced 6 30'], 30, 503],
-  ['the family has never started', ['asked 6 0'], 99, 200],
-])('when %s', (_name, steps, second, status) => expect(answerAfter(steps, second).status).toBe(status))
+  ['200 when no sync is pending', ['synced 4 0'], 999, 200],
+  ['200 when a sync has been pending for less than two periods', ['synced 4 0', 'asked 4 5'], 24, 200],
+  ['503 when a sync has been pending for two periods', ['synced 4 0', 'asked 4 5'], 25, 503],
+  [
+    '503 when the oldest of several requests has been pending for two periods',
+    ['synced 4 0', 'asked 4 5', 'asked 4 24'],
+    25,
+    503,
+  ],
+  ['200 when an overdue sync has finally succeeded', ['synced 4 0', 'asked 4 5', 'synced 4 30'], 99, 200],
+  [
+    '503 when a sync is overdue and only the other family has synced',
+    ['synced 4 0', 'asked 4 5', 'synced 6 30'],
+    30,
+    503,
+  ],
+  ['200 when the family with a pending sync has never started', ['asked 6 0'], 99, 200],
+])('returns %s', (_name, steps, second, status) => expect(answerAfter(steps, second).status).toBe(status))
 
-it("has kube-proxy's body", () => {
+it('returns the same JSON body as kube-proxy', () => {
   const at = (second) => `1970-01-01T00:00:${second}Z`
   const { body, headers } = answerAfter(['synced 4 10', 'asked 4 11', 'synced 6 20.5'], 40, true)
   expect([headers['Content-Type'], JSON.parse(body)]).toEqual([

@@ -24,13 +24,13 @@ const options = (address: string) => ({
   isNodeEligible: () => false,
 })
 
-describe('the servers', () => {
+describe('the health and metrics servers', () => {
   it.each([
     ['127.0.0.1:10249', { address: '127.0.0.1', port: 10_249 }],
     ['[::1]:10249', { address: '::1', port: 10_249 }],
-  ])('listen on %s', (text, wanted) => expect(splitHostPort(text)).toEqual(wanted))
+  ])('split the bind address %s into host and port', (text, wanted) => expect(splitHostPort(text)).toEqual(wanted))
 
-  it('say on /healthz that the node is not eligible, and on /livez that the proxy lives', async () => {
+  it('return 503 on /healthz and 200 on /livez when the node is not eligible', async () => {
     const server = await serveHealth(options('127.0.0.1:0'))
     const base = `http://127.0.0.1:${server.port}`
     const [healthz, livez] = [await fetch(`${base}/healthz`), await fetch(`${base}/livez`)]
@@ -43,7 +43,7 @@ describe('the servers', () => {
   it.each([
     [false, 503],
     [true, 200],
-  ])('answer the readiness probe by whether a sync has succeeded (%s)', async (hasSynced, status) => {
+  ])('pass /healthz?synced only after a successful sync (hasSynced: %s)', async (hasSynced, status) => {
     const server = await serveHealth({
       ...options('127.0.0.1:0'),
       isNodeEligible: () => true,
@@ -54,7 +54,7 @@ describe('the servers', () => {
     await server.close()
   })
 
-  it('tell mode, configuration and metrics', async () => {
+  it('serve /proxyMode, /configz, /metrics and the debugging endpoints', async () => {
     const server = await serveMetrics(options('127.0.0.1:0'))
     const text = async (path: string) => (await fetch(`http://127.0.0.1:${server.port}${path}`)).text()
     expect(await text('/proxyMode')).toBe('iptables')
@@ -71,7 +71,7 @@ describe('the servers', () => {
     await server.close()
   })
 
-  it('do not show flags and state when the feature gates are off', async () => {
+  it('return 404 for /flagz and /statusz when their feature gates are off', async () => {
     const plain = options('127.0.0.1:0')
     const featureGates = { ComponentFlagz: false, AllBeta: false }
     const server = await serveMetrics({ ...plain, configuration: { ...plain.configuration, featureGates } })
@@ -82,10 +82,10 @@ describe('the servers', () => {
 })
 
 it.each([
-  ['is tried again until it is free', {}, 'listening', 3],
-  ['ends the start with bindAddressHardFail', { isFatal: true }, 'in use', 1],
-  ['is given up at the shutdown', { shutsDown: true }, undefined, 1],
-])('a port that is taken %s', async (_name, { isFatal = false, shutsDown }, result, attempts) => {
+  ['is retried until it is free', {}, 'listening', 3],
+  ['fails the startup with bindAddressHardFail', { isFatal: true }, 'in use', 1],
+  ['is no longer retried after shutdown', { shutsDown: true }, undefined, 1],
+])('a port that is in use %s', async (_name, { isFatal = false, shutsDown }, result, attempts) => {
   const listen = vi.fn().mockRejectedValueOnce('in use').mockRejectedValueOnce('in use').mockResolvedValue('listening')
   const shutdown = new AbortController()
   const clock = { sleep: async () => shutsDown && shutdown.abort() }
@@ -96,14 +96,17 @@ it.each([
 it.each([
   ['health', serveHealth],
   ['metrics', serveMetrics],
-])('the %s server takes both families on the wildcard, and otherwise only its address', async (_, serve) => {
-  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
-    throw new Error('in use')
-  })
-  onTestFinished(() => listen.mockRestore())
-  for (const address of ['0.0.0.0:0', '127.0.0.1:0']) await expect(serve(options(address))).rejects.toThrow('in use')
-  expect(listen.mock.calls.map(([where]) => where)).toEqual([
-    { port: 0, ipv6Only: false },
-    { port: 0, ipv6Only: false, host: '127.0.0.1' },
-  ])
-})
+])(
+  'the %s server listens on both IP families for 0.0.0.0, and otherwise only on the given address',
+  async (_, serve) => {
+    const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
+      throw new Error('in use')
+    })
+    onTestFinished(() => listen.mockRestore())
+    for (const address of ['0.0.0.0:0', '127.0.0.1:0']) await expect(serve(options(address))).rejects.toThrow('in use')
+    expect(listen.mock.calls.map(([where]) => where)).toEqual([
+      { port: 0, ipv6Only: false },
+      { port: 0, ipv6Only: false, host: '127.0.0.1' },
+    ])
+  },
+)

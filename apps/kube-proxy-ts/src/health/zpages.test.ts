@@ -17,14 +17,14 @@ const statusz = (accept?: string) =>
 const warning =
   'Warning: This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees and is for debugging purposes only.'
 
-describe('/flagz and /statusz, as kube-proxy 1.37.2 answers them', () => {
-  it('tell people how the process was started', () => {
+describe('/flagz and /statusz, compared with kube-proxy 1.37.2', () => {
+  it('/statusz prints the start time, uptime and versions as text', () => {
     expect(statusz()).toEqual({
       body: `\nkube-proxy statusz\n${warning}\n\nStarted: Mon Nov  2 09:16:04 UTC 2026\nUp: 1 hr 02 min 05 sec\nGo version: node v20.20.2\nBinary version: 1.37.2\nEmulation version: 1.37\nPaths: /configz /flagz /healthz /metrics /proxyMode\n`,
     })
   })
 
-  it('tell people every flag, given or not', () => {
+  it('/flagz prints every flag as text, including those with default values', () => {
     const { body } = flagz()
     const lines = body.split('\n')
     expect(lines.slice(0, 4)).toEqual(['', 'kube-proxy flagz', warning, 'bind-address:0.0.0.0'])
@@ -58,13 +58,13 @@ describe('/flagz and /statusz, as kube-proxy 1.37.2 answers them', () => {
     ['application/json;as=Flagz;v=v1beta1;g=config.k8s.io', 406],
     ['text/html', 406],
     ['TEXT/PLAIN', 406],
-  ])('asked for %s: %s', (accept, wanted) => {
+  ])('/statusz answers Accept: %s with %s', (accept, wanted) => {
     const { status, contentType = 'text', body } = statusz(accept)
     expect(status ?? /v=(\w+)/.exec(contentType)?.[1] ?? contentType).toBe(wanted)
     if (status === 406) expect(JSON.parse(body)).toMatchObject({ kind: 'Status', reason: 'NotAcceptable', code: 406 })
   })
 
-  it('give programs an object, and warn of the older version', () => {
+  it('/statusz returns JSON with a deprecation warning for v1alpha1', () => {
     const { contentType, headers, body } = statusz('application/json;as=Statusz;v=v1alpha1;g=config.k8s.io')
     expect(contentType).toBe('application/json;g=config.k8s.io;v=v1alpha1;as=Statusz')
     expect(headers?.['Warning']).toBe(
@@ -82,7 +82,7 @@ describe('/flagz and /statusz, as kube-proxy 1.37.2 answers them', () => {
     ])
   })
 
-  it('write YAML for who asks for it', () => {
+  it('/flagz returns YAML for Accept: application/yaml', () => {
     const { body, headers } = flagz('application/yaml;as=Flagz;v=v1beta1;g=config.k8s.io')
     expect(headers).toBeUndefined()
     expect(body).toMatch(/^apiVersion: config.k8s.io\/v1beta1\nflags:\n {2}bind-address: 0.0.0.0\n/)

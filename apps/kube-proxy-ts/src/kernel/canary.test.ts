@@ -19,7 +19,7 @@ async function start(isLocked = false) {
 it.each([
   ['nat', 'filter'],
   ['filter', 'nat'],
-])('resyncs once a flush has reached %s and then %s, and watches again', async (second, third) => {
+])('resyncs only after a flush has reached mangle, %s and %s, and recreates the canaries', async (second, third) => {
   const { kernel, clock, onFlush } = await start()
   for (const table of ['mangle', second]) kernel.tables.delete(table)
   await clock.advance(31_000)
@@ -29,7 +29,7 @@ it.each([
   expect([onFlush.mock.calls.length, kernel.tables.size]).toEqual([1, 3])
 })
 
-it('waits five seconds at most for the other tables', async () => {
+it('resyncs after five seconds if only the mangle table is flushed', async () => {
   const { kernel, clock, onFlush } = await start()
   kernel.tables.delete('mangle')
   await clock.advance(35_000)
@@ -37,7 +37,7 @@ it('waits five seconds at most for the other tables', async () => {
 })
 
 it.each([true, false])(
-  'takes neither a held lock (from the start: %s) nor the shutdown for a flush',
+  'does not mistake a held lock (held at startup: %s) or the shutdown for a flush',
   async (isLocked) => {
     const { kernel, clock, onFlush, onProblem, stop, ended } = await start(isLocked)
     kernel.isLocked = true
@@ -51,7 +51,7 @@ it.each([true, false])(
   },
 )
 
-it('resyncs once a period while the chains never appear', async () => {
+it('resyncs only once per period if the canary chains never appear', async () => {
   const { kernel, clock, onFlush } = await start()
   kernel.tables.has = () => false
   onFlush.mockImplementation(() => clock.sleep(1000))

@@ -1,4 +1,5 @@
-// Against a scripted socket. Messages are in hex, as in Linux include/uapi/linux/netfilter/nfnetlink_conntrack.h.
+// Tests the netlink client against a fake socket. Messages are written in hex, following Linux
+// include/uapi/linux/netfilter/nfnetlink_conntrack.h.
 
 import { expect, it, vi } from 'vitest'
 import { encodeDeletions } from './conntrack-messages.ts'
@@ -11,7 +12,7 @@ const message = (type, flags, hex) => `${u16(16 + hex.length / 2)}0000${u16(type
 const failure = (errno) => message(2, 0, `${u16(-errno)}ffff`)
 const done = message(3, 0, '00000000')
 
-/** From host 9 to port 53 of host 1, answered by port 5353 of `endpoint`. */
+/** Builds the messages for a flow from host 9 to port 53 of host 1, whose replies come from port 5353 of `endpoint`. */
 function entry(family, endpoint, protocol = '11') {
   const [prefix, source] = family === 4 ? ['c00002', 1] : ['20010db8'.padEnd(30, '0'), 3]
   const tuple = (type, from, to, fromPort, toPort) =>
@@ -75,6 +76,6 @@ it.each([
   expect(conntrack.close).toHaveBeenCalledOnce()
 })
 
-it('never asks for a deletion that would flush the table', () => {
+it('throws for a deletion without a tuple, which would flush the table', () => {
   expect(() => encodeDeletions(4, ['name', ''])).toThrow('flush')
 })

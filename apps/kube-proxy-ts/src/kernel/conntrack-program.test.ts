@@ -2,8 +2,8 @@ import { runCommand } from '@kubewire/daemon-kit'
 import { describe, expect, it } from 'vitest'
 import { createConntrackProgram, parseConntrack } from './conntrack-program.ts'
 
-describe('a listing of conntrack', () => {
-  it('gives who sent where and who answers, for both families', () => {
+describe('parseConntrack', () => {
+  it('returns the source, destination and reply source of IPv4 and IPv6 entries', () => {
     const text = [
       'ipv4     2 udp      17 25 src=203.0.113.9 dst=10.96.0.10 sport=4000 dport=53 src=10.244.1.5 dst=203.0.113.9 sport=5353 dport=4000 [ASSURED] mark=0 use=1',
       'ipv6     10 udp      17 29 src=2001:db8::9 dst=fd00:96:0:0::10 sport=1 dport=53 [UNREPLIED] src=fd00:96::10 dst=2001:db8::9 sport=53 dport=1 mark=0 use=1',
@@ -32,7 +32,7 @@ describe('a listing of conntrack', () => {
   })
 })
 
-describe('a dump that the kernel interrupts', () => {
+describe('a conntrack listing', () => {
   const line =
     'ipv4     2 udp      17 25 src=203.0.113.9 dst=10.96.0.10 sport=4000 dport=53 src=10.244.1.5 dst=203.0.113.9 sport=53 dport=4000 mark=0 use=1'
   const interrupted = {
@@ -53,10 +53,10 @@ describe('a dump that the kernel interrupts', () => {
   }
 
   it.each([
-    ['is not repeated when there was none', 0, '', 1, 1],
-    ['is repeated', 2, '', 1, 3],
-    ['gives what could be read when it never ends well', 9, line, 1, 5],
-    ['gives nothing when nothing could be read', 9, '', 0, 5],
+    ['runs once if it is not interrupted', 0, '', 1, 1],
+    ['is repeated after an interruption', 2, '', 1, 3],
+    ['returns the partial output after five interrupted attempts', 9, line, 1, 5],
+    ['returns no flows after five interrupted attempts without output', 9, '', 0, 5],
   ])('%s', async (_what, interruptions, partial, flows, calls) => {
     const found = await listAfter(interruptions, partial)
     expect([found.flows.length, found.calls]).toEqual([flows, calls])
@@ -64,33 +64,36 @@ describe('a dump that the kernel interrupts', () => {
 })
 
 it.each([
-  ['one command when every flow of a destination is stale', 0, [''], 201],
+  ['one command when all of their flows are stale', 0, [''], 201],
   [
-    'a few commands a round when some are not',
+    'four commands per round when one endpoint is still valid',
     1,
     [1, 2, 3, 4].map((n) => ` --reply-src 10.244.2.${n} --reply-port-src 53`),
     5,
   ],
-])('serves the small Service first, and 200 endpoints with %s', async (_name, good, filters, deleted) => {
-  const line = (to, from) =>
-    `ipv4 2 udp 17 25 src=10.0.0.9 dst=${to} sport=9 dport=53 src=${from} dst=10.0.0.9 sport=53 dport=9`
-  const lines = [
-    ...Array.from({ length: 200 }, (_, n) => line('10.96.0.20', `10.244.2.${n}`)),
-    line('10.96.0.10', '10.244.1.5'),
-  ]
-  const commands: string[] = []
-  const conntrack = createConntrackProgram(async (args, { onOutputLine }) => {
-    if (args[0] === '-L') for (const one of lines) onOutputLine(one)
-    else commands.push(args.join(' '))
-    return { exitCode: 0, signal: undefined, stdout: '', stderr: '' }
-  })
-  const stale = await conntrack.list(4, ({ replySource }) => good === 0 || replySource !== '10.244.2.0')
-  expect(await conntrack.remove(4, stale)).toHaveLength(deleted)
-  expect(commands).toEqual([
-    '-D -p udp -f ipv4 --orig-dst 10.96.0.10 --dport 53 --reply-src 10.244.1.5 --reply-port-src 53',
-    ...filters.map((filter) => `-D -p udp -f ipv4 --orig-dst 10.96.0.20 --dport 53${filter}`),
-  ])
-})
+])(
+  'deletes the flows of a small Service first, and those of 200 endpoints with %s',
+  async (_name, good, filters, deleted) => {
+    const line = (to, from) =>
+      `ipv4 2 udp 17 25 src=10.0.0.9 dst=${to} sport=9 dport=53 src=${from} dst=10.0.0.9 sport=53 dport=9`
+    const lines = [
+      ...Array.from({ length: 200 }, (_, n) => line('10.96.0.20', `10.244.2.${n}`)),
+      line('10.96.0.10', '10.244.1.5'),
+    ]
+    const commands: string[] = []
+    const conntrack = createConntrackProgram(async (args, { onOutputLine }) => {
+      if (args[0] === '-L') for (const one of lines) onOutputLine(one)
+      else commands.push(args.join(' '))
+      return { exitCode: 0, signal: undefined, stdout: '', stderr: '' }
+    })
+    const stale = await conntrack.list(4, ({ replySource }) => good === 0 || replySource !== '10.244.2.0')
+    expect(await conntrack.remove(4, stale)).toHaveLength(deleted)
+    expect(commands).toEqual([
+      '-D -p udp -f ipv4 --orig-dst 10.96.0.10 --dport 53 --reply-src 10.244.1.5 --reply-port-src 53',
+      ...filters.map((filter) => `-D -p udp -f ipv4 --orig-dst 10.96.0.20 --dport 53${filter}`),
+    ])
+  },
+)
 
 it('groups the flows of a listing that is larger than the output limit', async () => {
   const format =
@@ -101,7 +104,7 @@ it('groups the flows of a listing that is larger than the output limit', async (
   expect(await conntrack.list(4, () => true)).toMatchObject([{ replySource: '10.244.1.5', count: 50_000 }])
 })
 
-// A kernel holds so many only with a machine-wide setting, so a pipe of the same size stands in for conntrack.
+// A real table of this size needs a host-wide sysctl, so a shell pipeline produces the same amount of output instead.
 it('lists and deletes a million entries, 150 MB of output each time', async () => {
   const line =
     'ipv4     2 udp      17 29 src=10.244.100.100 dst=10.96.0.10 sport=40000 dport=53 src=10.244.1.5 dst=10.244.100.100 sport=53 dport=40000 mark=0 use=1'

@@ -2,7 +2,7 @@ import { fakeClock } from '@kubewire/daemon-kit'
 import { expect, it } from 'vitest'
 import { watchForeignChanges } from './foreign-changes.ts'
 
-it('looks once a period, tells what it finds, and goes on when the kernel cannot be asked', async () => {
+it('audits once per period, reports differences, and continues after an audit fails', async () => {
   const clock = fakeClock()
   const told: string[] = []
   const answers = [undefined, 'nat KUBE-SVC-X: the chain is missing', new Error('the lock is held'), undefined]

@@ -30,7 +30,7 @@ function start(more = {}) {
     onFirstListing,
     ...more,
   })
-  /** Resolves to the text that the kernel got. */
+  /** Runs a sync, and resolves to the input that iptables-restore received. */
   const sync = async (endpoints, isFull = false) => {
     const addresses = Array.from({ length: endpoints }, (_, at) => `10.244.${1 + (at >> 8)}.${at & 255}`)
     const objects = [service('shop/tea', { clusterIP: '10.96.4.4' }), endpointSlice('shop/tea', addresses)]
@@ -46,7 +46,7 @@ function start(more = {}) {
   return { iptables, backend, sync, onFirstListing, onNatReadable, log }
 }
 
-it('reads the kernel at first and for a full sync, and otherwise writes only the difference', async () => {
+it('reads the kernel for the first sync and for full syncs, and otherwise writes only the difference', async () => {
   const { iptables, sync, onFirstListing } = start()
   expect(await sync(1)).toContain('-X KUBE-SVC-STALE')
   expect(await sync(1)).toBe('')
@@ -54,7 +54,7 @@ it('reads the kernel at first and for a full sync, and otherwise writes only the
   expect([iptables.save.mock.calls.length, onFirstListing.mock.calls]).toEqual([4, [[stale]]])
 })
 
-it('assumes nothing after a failed restore', async () => {
+it('reads the kernel again and rewrites the rules after a failed restore', async () => {
   const { iptables, backend, sync } = start()
   await sync(1)
   iptables.restore.mockRejectedValueOnce(new Error('line 3 failed'))
@@ -90,32 +90,35 @@ it.each(failures)('deletes stale nat chains without a warning if iptables-save %
   expect(log.warn).not.toHaveBeenCalled()
 })
 
-it.each(failures)('warns once, and requests a sync only when it ends, if iptables-save %s', async (_name, save) => {
-  const { iptables, backend, sync, log, onNatReadable } = start()
-  iptables.save.mockImplementation(save)
-  await sync(1)
-  await sync(2)
-  expect(iptables.save).toHaveBeenCalledTimes(2)
-  await backend.audit()
-  await sync(2, true)
-  expect([log.warn.mock.calls.length, onNatReadable.mock.calls.length]).toEqual([1, 0])
-  iptables.save.mockResolvedValue(stale)
-  await backend.audit()
-  await backend.audit()
-  expect(onNatReadable).toHaveBeenCalledOnce()
-})
+it.each(failures)(
+  'warns once if iptables-save %s, and requests a sync only when nat is readable again',
+  async (_name, save) => {
+    const { iptables, backend, sync, log, onNatReadable } = start()
+    iptables.save.mockImplementation(save)
+    await sync(1)
+    await sync(2)
+    expect(iptables.save).toHaveBeenCalledTimes(2)
+    await backend.audit()
+    await sync(2, true)
+    expect([log.warn.mock.calls.length, onNatReadable.mock.calls.length]).toEqual([1, 0])
+    iptables.save.mockResolvedValue(stale)
+    await backend.audit()
+    await backend.audit()
+    expect(onNatReadable).toHaveBeenCalledOnce()
+  },
+)
 
 it.each([
   [false, 1, 'restore'],
   [true, 1, 'restoreNext'],
   [true, 300, 'restore'],
-])('with keepsProgram %s, writes %i endpoints by %s', async (keepsProgram, endpoints, method) => {
+])('with keepsProgram %s, writes %i endpoints with %s', async (keepsProgram, endpoints, method) => {
   const { iptables, sync } = start({ keepsProgram })
   await sync(endpoints)
   expect(iptables[method].mock.calls.join()).toContain('--to-destination 10.244.1.0')
 })
 
-it('finds a missing chain, but not by a listing that a sync has overtaken', async () => {
+it('reports a missing chain in an audit, unless a sync ran during the listing', async () => {
   const { iptables, backend, sync } = start()
   await sync(1)
   expect(await backend.audit()).toMatch(/^(?:nat|filter) /)
@@ -123,7 +126,7 @@ it('finds a missing chain, but not by a listing that a sync has overtaken', asyn
   expect(await backend.audit()).toBeUndefined()
 })
 
-it('looks for single rules in a chain that cannot be printed', async () => {
+it('audits an unprintable chain by checking its rules individually', async () => {
   const { iptables, backend, sync } = start()
   await sync(1)
   iptables.listChain.mockResolvedValue(unprintable)

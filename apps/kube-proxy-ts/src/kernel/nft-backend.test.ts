@@ -10,7 +10,7 @@ const options = proxyOptions({ family: 4, nodeName: 'node-a' })
 const web = service('shop/web', { clusterIP: '10.96.4.4' })
 const slice = (...addresses: readonly string[]) => endpointSlice('shop/web', addresses)
 
-/** A kernel that only takes notes. */
+/** A fake nft that records the transactions it is given. */
 class NotedNft {
   readonly loads: string[] = []
   listing: string | undefined
@@ -30,7 +30,7 @@ class NotedNft {
   }
 }
 
-describe('the back end of nftables mode', () => {
+describe('the nftables backend', () => {
   let nft: NotedNft
   let clock: ReturnType<typeof fakeClock>
   let backend: RuleBackend
@@ -45,7 +45,7 @@ describe('the back end of nftables mode', () => {
   }
   beforeEach(() => start(true))
 
-  it('makes a table where there is none, then mentions only what changed', async () => {
+  it('creates a missing table, and then loads only what changed', async () => {
     await apply(true, web, slice('10.244.1.5'))
     expect(nft.take()).toMatch(/^add table ip kube-proxy \{ comment/)
     await apply(false, web, slice('10.244.1.6'))
@@ -63,7 +63,7 @@ describe('the back end of nftables mode', () => {
     expect(nft.loads.at(-1)).toBe('delete counter ip kube-proxy localhost-nodeport-rejected-udp\n')
   })
 
-  it('replaces the table after a refusal, whatever is listed', async () => {
+  it('replaces the table after nft rejected a transaction, regardless of the listing', async () => {
     nft.listing = 'table ip kube-proxy {\n}\n'
     nft.refuses = true
     await expect(apply(true, web)).rejects.toThrow('refused')
@@ -91,7 +91,7 @@ describe('the back end of nftables mode', () => {
     expect(replaced).toEqual([true, false, false])
   })
 
-  it('empties a chain first and deletes it a second later, where the kernel wants that', async () => {
+  it('flushes an unused chain and deletes it a second later, without deletesChainsAtOnce', async () => {
     start(false)
     await apply(true, web, slice('10.244.1.5'))
     nft.take()
@@ -105,7 +105,7 @@ describe('the back end of nftables mode', () => {
     expect(nft.take()).toBe(`delete chain ip kube-proxy ${emptied}\n`)
   })
 
-  it('does not delete a chain that is wanted again', async () => {
+  it('does not delete a flushed chain that is needed again', async () => {
     start(false)
     await apply(true, web, slice('10.244.1.5'))
     await apply(false, web)
@@ -115,14 +115,14 @@ describe('the back end of nftables mode', () => {
     expect(nft.take()).not.toContain('delete chain')
   })
 
-  it('tells that the table is gone, as often as somebody takes it', async () => {
+  it('reports a missing table in every audit', async () => {
     for (let i = 0; i < 3; i++) {
       await apply(true, web)
       expect(await backend.audit?.()).toBe('the table is missing')
     }
   })
 
-  it('looks no more at what is listed as before after the repair, but at everything else', async () => {
+  it('ignores a difference that survives a resync, but still reports other differences', async () => {
     const builder = createRulesetBuilder()
     const { ports } = builder.build(snapshotOf([web, slice('10.244.1.5')]), options)
     const { chains, sets, maps } = listNftTable(buildNftTable(ports, { ...options, serviceCidrs: [] }))

@@ -1,4 +1,4 @@
-// What the proxy makes of the exit status and output of iptables and nft. Only scripts are on PATH.
+// Tests how the proxy interprets the exit status and output of iptables and nft. PATH contains only stub scripts.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,10 @@ import { createNfacct, lacksNfacctMatch } from './nfacct.ts'
 import { createNft } from './nft.ts'
 import { usableFamilies } from './platform.ts'
 
-/** Returns a function that gives the command lines so far, with the input of those that read one. */
+/**
+ * Installs stub scripts as the only programs on PATH. Returns a function that gives their command lines so far, with
+ * any input that they read.
+ */
 function install(scripts) {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-programs-'))
   const calls = join(directory, 'calls')
@@ -62,7 +65,7 @@ it.each([
   ['assertUsable', failing(1, 'chain is incompatible'), undefined],
   ['save', failing(1, 'Failed to initialize nft: Protocol not supported'), 'IPT_UNSUPPORTED'],
   ['save', `echo half; ${failing(1)}`, 'IPT_SAVE'],
-])('%s after %j gives %s', async (method, script, expected) => {
+])('%s, when iptables runs the script %j, gives %s', async (method, script, expected) => {
   install({ iptables: script, 'iptables-save': script, nft: 'echo " jump KUBE-SERVICES # handle 7"' })
   expect(
     await createIptables(4)
@@ -88,7 +91,7 @@ describe.each(['restore', 'restoreNext'])('%s', (method) => {
     [failing(1), 'IPT_RESTORE'],
     [failing(4), 'IPT_LOCK'],
     ['kill -9 $$', 'IPT_RESTORE'],
-  ])('fails at %j, and works again', async (onBad, code) => {
+  ])('rejects when iptables-restore runs %j, and succeeds on the next call', async (onBad, code) => {
     const calls = install({ 'ip6tables-nft-restore': restoring(onBad) })
     const iptables = createIptables(6, 'nft')
     for (let round = 0; round < 2; round++) {
@@ -103,7 +106,7 @@ it.each([
   ['KUBE-IPTABLES-HINT', 'nft'],
   ['KUBE-KUBELET-CANARY', 'nft'],
   ['KUBE-PROXY-CANARY', undefined],
-])('takes the chain %s in one family for the variant %s while the lock is held', async (chain, expected) => {
+])('while the lock is held, the chain %s in one IP family gives the variant %s', async (chain, expected) => {
   const calls = install({ 'ip6tables-nft': failing(4), 'ip6tables-nft-save': saving(chain) })
   expect(await hintedVariant([4, 6])).toBe(expected)
   expect(calls()).toContain('-t mangle')
@@ -134,7 +137,7 @@ it.each([
   expect(await lacksNfacctMatch(createIptables(4))).toBe(expected)
 })
 
-it("writes with the kubelet's variant, and needs the node's primary family", async () => {
+it("uses the variant that the kubelet hints at, and rejects if the node's primary IP family is unsupported", async () => {
   install({ 'iptables-nft-save': saving('KUBE-IPTABLES-HINT'), 'iptables-nft': working.iptables })
   const families = (address) => usableFamilies('iptables', detectNodeIps([], address), log)
   expect(await families('192.0.2.1')).toMatchObject([
@@ -143,7 +146,7 @@ it("writes with the kubelet's variant, and needs the node's primary family", asy
   await expect(families('2001:db8::1')).rejects.toThrow('no support for IPv6')
 })
 
-describe('a clean-up', () => {
+describe('the cleanup', () => {
   const variant = (name, ...more) => ({
     [name]: `[ $1 = --version ] && ${working.iptables}`,
     [`${name}-save`]: `[ $2 = nat ] || exit 0; ${saving('KUBE-SERVICES', 'DOCKER', ...more)}`,
@@ -155,7 +158,7 @@ describe('a clean-up', () => {
     ['iptables', 'nft', ['delete table ip']],
     ['iptables', 'legacy', ['delete table ip', 'iptables-nft']],
     ['nftables', undefined, ['iptables']],
-  ])('in mode %s (%s) removes only what the others left', async (kind, used, expected) => {
+  ])('in mode %s (variant %s) removes only the rules of other modes and variants', async (kind, used, expected) => {
     const calls = install({ ...variant('iptables'), ...variant('iptables-nft'), nft: `echo table; ${reading}` })
     const onListed = vi.fn()
     expect(await cleanUpOtherModes({ kind, variant: used, family: 4, iptables: createIptables(4) }, onListed)).toEqual(
@@ -166,7 +169,7 @@ describe('a clean-up', () => {
     expect(calls()).not.toMatch(/DOCKER|-j KUBE-FIREWALL/)
   })
 
-  it('touches nothing on a node without such rules', async () => {
+  it('deletes nothing on a node without rules of other modes', async () => {
     const calls = install({ ...variant('iptables'), 'iptables-save': saving('DOCKER'), nft: failing(1) })
     expect([await cleanUpOtherModes({ kind: 'nftables', family: 4 }), await cleanUpNftables(4)]).toEqual([[], []])
     expect(calls()).not.toMatch(/-D|delete/)
@@ -187,7 +190,7 @@ describe('a clean-up', () => {
     expect(calls()).toContain('-S KUBE-LOAD-BALANCER')
   })
 
-  it('of everything covers both families', async () => {
+  it('with --cleanup covers both IP families', async () => {
     const calls = install({
       ...variant('iptables'),
       ...variant('ip6tables'),
@@ -198,7 +201,7 @@ describe('a clean-up', () => {
     expect(cleaned(calls)).toEqual(['iptables', 'delete table ip', 'ip6tables', 'delete table ip6'])
   })
 
-  it('goes on after an error, and reports it', async () => {
+  it('continues after an error, and reports it', async () => {
     const calls = install({
       ...variant('iptables-nft'),
       iptables: failing(4, 'busy'),
@@ -210,7 +213,7 @@ describe('a clean-up', () => {
     expect(calls()).toContain('-X KUBE-SERVICES')
   })
 
-  // Has the chain KUBE-SERVICES in nat, and one jump to it until that is deleted.
+  // A stub iptables whose nat table has the chain KUBE-SERVICES, and one jump to it until that jump is deleted.
   const withOldJump = `case "$*" in
     *nat\\ -S\\ KUBE-SERVICES) ;; *nat\\ -C\\ OUTPUT*) [ ! -e $calls.gone ];; *-D*) : > $calls.gone;; *) exit 1;; esac`
 
@@ -268,7 +271,7 @@ describe('nft', () => {
     ['takesRulesInChains', '', false],
     ['takesRulesInChains', failing(1), false],
     ['takesRulesInChains', 'read a; read b; case "$1 $b" in -c*accept*) ;; *) exit 1;; esac', true],
-  ])('%s after %j gives %j', async (method, nft, expected) => {
+  ])('%s, when nft runs the script %j, gives %j', async (method, nft, expected) => {
     install({ nft, 'nft-fallback': '' })
     expect(
       await createNft()
@@ -286,7 +289,7 @@ describe('nft', () => {
     expect(calls().match(/step \d|list/g)).toEqual(['step 1', 'step 2', 'list'])
   })
 
-  it('is replaced for good by the fallback after a crash', async () => {
+  it('is permanently replaced by nft-fallback after a crash', async () => {
     const calls = install({ nft: crashing, 'nft-fallback': reading })
     const nft = createNft()
     for (const text of ['one\n', 'two\n']) await nft.load(text)
@@ -295,7 +298,7 @@ describe('nft', () => {
     await expect(createNft().load('one\n')).rejects.toThrow('upgrade nft')
   })
 
-  it('takes small changes of elements in a session, and leaves its errors and all else to nft -f', async () => {
+  it('loads small element changes in the interactive session, and uses nft -f for errors and other changes', async () => {
     const described = 'payload expression, datatype inet_service (internet network service) (basetype integer), 16 bits'
     const calls = install({
       sh: 'exec /bin/sh "$@"',
@@ -322,7 +325,7 @@ it.each([
   [{}, false, undefined],
   [{ nfacct: failing(1) }, false, undefined],
   [{ nfacct: `echo '{ pkts = 012, bytes = 840 } = ${invalidCounter};'; [ "$2" != ${invalidCounter} ]` }, true, 12],
-])('with %j, rules may name counters: %s', async (scripts, isUsable, packets) => {
+])('with the stub programs %j, nfacct counters are available: %s', async (scripts, isUsable, packets) => {
   install(scripts)
   const nfacct = createNfacct()
   expect([await nfacct.ensure(), await nfacct.packets(invalidCounter)]).toEqual([isUsable, packets])
@@ -331,7 +334,7 @@ it.each([
 it.each([
   ['0 flow entries have been deleted', 'done'],
   ['Operation not permitted', 'IPT_CONNTRACK'],
-])('conntrack failing with "%s" is %s', async (text, expected) => {
+])('when conntrack exits with 1 and prints "%s", the result is %s', async (text, expected) => {
   const calls = install({ conntrack: failing(1, text) })
   const conntrack = createConntrackProgram()
   const flow = { destination: 'fd00::1', destinationPort: 53, replySource: 'fd00::2', replySourcePort: 53 }
@@ -352,7 +355,7 @@ it('removes a table that nft cannot list', async () => {
   expect(calls()).toContain('nft delete table ip ')
 })
 
-it('has nothing to remove on a node without the programs of the other mode', async () => {
+it('reports no leftovers on a node without the programs of the other mode', async () => {
   install({})
   expect([await cleanUpNftables(4), await cleanUpOtherModes({ kind: 'nftables', family: 4 })]).toEqual([[], []])
 })

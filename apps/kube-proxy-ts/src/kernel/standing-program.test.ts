@@ -2,7 +2,8 @@ import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { createStandingProgram, type StandingProgram } from './standing-program.ts'
 
-// Says who it is for every `who`, ends with the number after `end`, repeats `# done`, and is deaf to the rest.
+// A script that prints its PID for `who`, exits with status N for `end N`, stops for `hang`, echoes `# done`, and
+// ignores other lines.
 const script = `
 while IFS= read -r line; do
   case "$line" in
@@ -28,8 +29,8 @@ function isAlive(pid: number): boolean {
   }
 }
 
-describe('a program that stays', () => {
-  it('takes one text after the other in one process and counts the lines before each', async () => {
+describe('a long-lived child process', () => {
+  it('handles successive inputs in one process, and counts the lines before each', async () => {
     const program = shell()
     const first = await program.feed('who\nother\n')
     const second = await program.feed('who\n')
@@ -37,7 +38,7 @@ describe('a program that stays', () => {
     expect(second).toMatchObject({ isDone: true, linesBefore: 3, stdout: first.stdout })
   })
 
-  it('tells its status and what it said when it ends, and the next text starts another', async () => {
+  it('reports its exit status and stderr when it exits, and is restarted by the next input', async () => {
     const program = shell()
     const before = await pidOf(program)
     const result = await program.feed('end 4\n')
@@ -46,7 +47,7 @@ describe('a program that stays', () => {
     expect(await pidOf(program)).not.toBe(before)
   })
 
-  it('is started anew when somebody killed it while nobody waited', async () => {
+  it('is restarted after it was killed while idle', async () => {
     const program = shell()
     const before = await pidOf(program)
     process.kill(before, 'SIGKILL')
@@ -54,7 +55,7 @@ describe('a program that stays', () => {
     expect(await pidOf(program)).not.toBe(before)
   })
 
-  it('tells the signal when somebody kills it at work', async () => {
+  it('reports the signal when it is killed while handling an input', async () => {
     const program = shell()
     const pid = await pidOf(program)
     const result = program.feed('hang\n')
@@ -62,33 +63,33 @@ describe('a program that stays', () => {
     expect(await result).toMatchObject({ exitCode: undefined, signal: 'SIGKILL' })
   })
 
-  it('is replaced after its number of texts', async () => {
+  it('is replaced after maxTexts inputs', async () => {
     const program = shell({ maxTexts: 2 })
     const pids = [await pidOf(program), await pidOf(program), await pidOf(program)]
     expect(pids[1]).toBe(pids[0])
     expect(pids[2]).not.toBe(pids[0])
   })
 
-  it('is killed when it takes too long', async () => {
+  it('is killed at the timeout', async () => {
     await expect(shell({ timeoutMs: 1 }).feed('hang\n')).rejects.toMatchObject({ code: 'KIT_COMMAND_TIMEOUT' })
   })
 
-  it('answers when it repeats the line at once', async () => {
+  it('passes the probe if it echoes doneLine immediately', async () => {
     const program = shell()
     expect(await program.answers(60_000)).toBe(true)
     expect(await program.feed('who\n')).toMatchObject({ isDone: true, linesBefore: 1 })
   })
 
   it.each([
-    ['keeps its output until its end', 'sh', ['-c', 'text=$(cat); echo "$text"'], 50],
-    ['ends', 'true', [], 60_000],
-    ['is not there', '/nonexistent/restore', [], 60_000],
-  ] as const)('does not answer when it %s', async (_how, name, args, limitMs) => {
+    ['buffers its output until it exits', 'sh', ['-c', 'text=$(cat); echo "$text"'], 50],
+    ['exits immediately', 'true', [], 60_000],
+    ['is not installed', '/nonexistent/restore', [], 60_000],
+  ] as const)('fails the probe if it %s', async (_how, name, args, limitMs) => {
     const program = createStandingProgram(name, args, { doneLine: '# done', timeoutMs: 60_000 })
     expect(await program.answers(limitMs)).toBe(false)
   })
 
-  it('says when there is no such program', async () => {
+  it('rejects with KIT_COMMAND_MISSING if the program does not exist', async () => {
     const program = createStandingProgram('/nonexistent/restore', [], { doneLine: '# done', timeoutMs: 60_000 })
     await expect(program.feed('who\n')).rejects.toMatchObject({ code: 'KIT_COMMAND_MISSING' })
     await expect(program.feed('who\n')).rejects.toMatchObject({ code: 'KIT_COMMAND_MISSING' })

@@ -11,7 +11,7 @@ it.each([
   expect(iptablesSupport({ version, backend })).toEqual({ keepsProgram })
 })
 
-it('rejects an iptables-restore that does not wait for the lock', () => {
+it('rejects iptables 1.6.1, whose iptables-restore cannot wait for the lock', () => {
   expect(() => iptablesSupport({ version: '1.6.1' })).toThrow('too old')
 })
 
@@ -24,7 +24,7 @@ it.each([
   [{ version: '1.0.0' }, /1.0.1 or later/],
   [{ version: '1.0.5', layout: 'flat' }, /1.0.6 or later/],
   [{ version: '1.0.6', layout: 'flat' }, true],
-])('nftables with %j deletes chains at once: %s', (facts, expected) => {
+])('nftablesSupport with %j gives this deletesChainsAtOnce or error: %s', (facts, expected) => {
   const decide = () => nftablesSupport({ version: '1.0.1', kernel: '6.2.0', ...facts }).deletesChainsAtOnce
   if (expected instanceof RegExp) expect(decide).toThrow(expected)
   else expect(decide()).toBe(expected)

@@ -8,7 +8,7 @@ import { readTable } from './read-table.ts'
 
 it.each([
   ['is not installed', 'fulfilled', 'absent', undefined],
-  ['says no', 'fulfilled', 'unreadable', 'exit 1'],
+  ['exits with status 1', 'fulfilled', 'unreadable', 'exit 1'],
   ['is killed', 'rejected', 'unreadable', 'kill -9 $$'],
 ])('with a program that %s, hasTable is %s and an iptables table is %s', async (_, status, kind, script) => {
   const directory = mkdtempSync(join(tmpdir(), 'programs-'))

@@ -1,4 +1,4 @@
-// The running proxy in virtual time, with scripted informers and a kernel that can be broken and repaired.
+// Tests the running proxy with a fake clock, scripted informers, and a fake iptables that can be made to fail.
 
 import { once } from 'node:events'
 import { createServer } from 'node:net'
@@ -38,7 +38,7 @@ function fakeKernel(family) {
 }
 
 function start({ late, brokenFamily } = {}) {
-  // No program of this machine can run.
+  // Make sure that no real program can be run.
   vi.stubEnv('PATH', '/does/not/exist')
   const [clock, stop, closers] = [fakeClock(), new AbortController(), []]
   const sources = {
@@ -99,7 +99,7 @@ async function running(options) {
   return proxy
 }
 
-it.each(['services', 'slices'])('leaves the rules alone, and is not ready, until the %s are listed', async (late) => {
+it.each(['services', 'slices'])('writes no rules, and is not ready, until the %s are listed', async (late) => {
   const { informers, kernels, clock, state, started, events, closers } = start({ late })
   await vi.waitUntil(() => closers.length > 0, { timeout: 60_000, interval: 2 })
   await clock.advance(periodMs)
@@ -110,18 +110,18 @@ it.each(['services', 'slices'])('leaves the rules alone, and is not ready, until
   expect(events).toEqual(['KubeProxyDefaultMode', 'Starting'])
 })
 
-it('is ready only when every family in use has its rules, and retries a first sync by itself', async () => {
+it('is ready only when every IP family with Services has synced, and retries a failed first sync', async () => {
   const { kernels, clock, state, isHealthy } = await running({ brokenFamily: 4 })
   await clock.advance(2 * periodMs)
   expect([state.hasSynced, isHealthy()]).toEqual([false, false])
   kernels[0].isBroken = false
   await clock.advance(periodMs)
-  // It looks for the rules of other modes first.
+  // The sync first looks for the rules of other modes, which takes real time.
   await vi.waitUntil(() => state.hasSynced, { timeout: 60_000, interval: 2 })
   expect(isHealthy()).toBe(true)
 })
 
-it('logs the failures of a family without Services, and fails health only while it has one', async () => {
+it('logs the sync failures of an IP family, but is unhealthy only while that family has a Service', async () => {
   const { services, clock, state, isHealthy, log } = await running({ brokenFamily: 6 })
   services.add(service('shop/headless', { clusterIP: 'None', ipFamilies: ['IPv6'] }))
   await clock.advance(3 * periodMs)
@@ -139,7 +139,7 @@ it('logs the failures of a family without Services, and fails health only while 
   expect(isHealthy()).toBe(true)
 })
 
-it('becomes unhealthy while a change cannot be applied, and applies it after the repair', async () => {
+it('becomes unhealthy while a change cannot be applied, and applies it once iptables works again', async () => {
   const {
     slices,
     kernels: [kernel],
@@ -179,7 +179,7 @@ it.each([
 it.each([
   ['topology.kubernetes.io/zone', 2],
   ['other', 1],
-])("has synced after a change of the Node's label %s: %i times", async (label, syncs) => {
+])('after a change of the Node label %s, has synced %i times in total', async (label, syncs) => {
   const { nodes, clock, metric } = await running()
   nodes.modify({ metadata: { name: 'edge', labels: { [label]: 'b' } } })
   await clock.advance(1000)
@@ -187,10 +187,10 @@ it.each([
 })
 
 it.each([
-  ['nothing', {}, 3 * periodMs, 1],
-  ['a flush', { hasCanary: false }, periodMs, 2],
-  ["another program's change", { hasRules: false }, 3 * periodMs, 2],
-])('reads the kernel again after %s, or not', async (_name, damage, afterMs, reads) => {
+  ['does not read the kernel again while the rules are intact', {}, 3 * periodMs, 1],
+  ['reads the kernel again after a flush', { hasCanary: false }, periodMs, 2],
+  ['reads the kernel again after another program removed a rule', { hasRules: false }, 3 * periodMs, 2],
+])('%s', async (_name, damage, afterMs, reads) => {
   const {
     kernels: [kernel],
     clock,
@@ -200,8 +200,8 @@ it.each([
   expect(kernel).toMatchObject({ reads, hasRules: true, hasCanary: true })
 })
 
-it('opens a health check port once it is free, fails it while the rules are overdue, and closes it at the end', async () => {
-  // Below the ephemeral range.
+it('opens a health check port once it is free, returns 503 while a sync is overdue, and closes it at shutdown', async () => {
+  // Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
   const port = 23_500 + (process.pid % 500)
   const holder = createServer()
   await once(holder.listen(port, '127.0.0.1'), 'listening')
@@ -234,7 +234,7 @@ it('opens a health check port once it is free, fails it while the rules are over
   expect([await status(), kernels[0].written.includes('10.244.1.6')]).toEqual(['closed', false])
 })
 
-it('becomes unhealthy while a sync hangs, and starts no second one for a flush', async () => {
+it('becomes unhealthy while a sync hangs, and does not start a concurrent sync after a flush', async () => {
   const {
     slices,
     kernels: [kernel],
@@ -267,7 +267,7 @@ it('stays healthy while iptables-save fails, without syncing again, and resyncs 
   expect(await syncs()).toBe(3)
 })
 
-it('keeps minSyncPeriod between syncs, and reads the kernel every hour', async () => {
+it('waits minSyncPeriod between syncs, and reads the kernel every hour', async () => {
   const {
     slices,
     kernels: [kernel],

@@ -34,14 +34,14 @@ function proxierWith(list, apply = async () => undefined, more = {}) {
   return proxier
 }
 
-it('syncs while conntrack hangs', async () => {
+it('keeps syncing while a conntrack listing hangs', async () => {
   const list = vi.fn(() => new Promise(() => {}))
   const proxier = proxierWith(list)
   expect([await proxier.sync(), await proxier.sync()]).toEqual([true, true])
   expect(list).toHaveBeenCalledOnce()
 })
 
-it('retries a failed clean-up without another change', async () => {
+it('retries a failed conntrack cleanup without another change', async () => {
   const list = vi.fn().mockRejectedValueOnce(new Error('busy')).mockResolvedValue([])
   const proxier = proxierWith(list)
   await proxier.sync()
@@ -60,7 +60,7 @@ it('keeps a request for a full sync that arrives during a sync', async () => {
   expect(apply.mock.calls.map(([, , isFull]) => isFull)).toEqual([true, true, false])
 })
 
-it('cleans up after the sync that follows a failed one', async () => {
+it('cleans up conntrack after the successful sync that follows a failed one', async () => {
   const list = vi.fn(async () => [])
   const proxier = proxierWith(list, vi.fn().mockRejectedValueOnce(new Error('flushed')).mockResolvedValue(undefined))
   expect([await proxier.sync(), await proxier.sync()]).toEqual([false, true])
@@ -68,7 +68,7 @@ it('cleans up after the sync that follows a failed one', async () => {
   expect(list).toHaveBeenCalledOnce()
 })
 
-it('syncs in full once an hour, and after a failure', async () => {
+it('runs a full sync once an hour, and after a failure', async () => {
   const apply = vi.fn(async () => undefined)
   let minutes = 0
   const proxier = proxierWith(async () => [], apply, { clock: { ...systemClock, nowMs: () => minutes * 60_000 } })
@@ -79,7 +79,7 @@ it('syncs in full once an hour, and after a failure', async () => {
   expect(apply.mock.calls.map(([, , isFull]) => isFull)).toEqual([true, false, true, false, true, false])
 })
 
-it('tells health checks only of rules that the kernel has accepted', async () => {
+it('updates the health checks only after the kernel has accepted the rules', async () => {
   const [setServices, setCounts, onSuccess] = [vi.fn(), vi.fn(), vi.fn()]
   const apply = vi.fn().mockRejectedValueOnce(new Error('flushed')).mockResolvedValue(undefined)
   const proxier = proxierWith(async () => [], apply, { healthPorts: { setServices, setCounts }, onSuccess })

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { createProxyMetrics } from '../metrics/metrics.ts'
 import { createFlowCleaner } from './flow-cleaner.ts'
 
-it('spares a flow whose endpoint came back during the listing, and goes on until the others are deleted', async () => {
+it('keeps a flow whose endpoint returned during the listing, and repeats until the stale flows are deleted', async () => {
   const table = new Set(['live', 'back', 'gone', 'also gone'].map((name) => ({ name, count: 2 })))
   let live = ['live']
   const conntrack = {

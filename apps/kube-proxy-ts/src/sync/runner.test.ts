@@ -17,7 +17,7 @@ function bench() {
 }
 
 describe('the runner', () => {
-  it('runs at once when idle, and merges requests until the pause after a run is over', async () => {
+  it('runs at once when idle, and coalesces the requests that arrive within minIntervalMs', async () => {
     const { clock, runs, runner } = bench()
     runner.request()
     await clock.advance(10)
@@ -27,7 +27,7 @@ describe('the runner', () => {
     expect(runs).toEqual([0, 1000])
   })
 
-  it('counts the pause from the end of a run, and keeps a request that came during it', async () => {
+  it('counts minIntervalMs from the end of a run, and keeps a request that arrived during it', async () => {
     const { clock, runs, state, runner } = bench()
     state.takesMs = 3000
     runner.request()
@@ -37,14 +37,14 @@ describe('the runner', () => {
     expect(runs).toEqual([0, 4000])
   })
 
-  it('runs without a request after the longest interval', async () => {
+  it('runs every maxIntervalMs without a request', async () => {
     const { clock, runs, runner } = bench()
     runner.request()
     await clock.advance(130_000)
     expect(runs).toEqual([0, 60_000, 120_000])
   })
 
-  it('tries again after a failure, sooner when asked, and forgets the retry after a success', async () => {
+  it('retries after retryMs or on a request, and cancels the retry after a success', async () => {
     const { clock, runs, state, runner } = bench()
     state.isOk = false
     runner.request()
@@ -57,7 +57,7 @@ describe('the runner', () => {
     expect(runs).toEqual([0, 5000, 7000])
   })
 
-  it('starts nothing after it was closed', async () => {
+  it('ignores requests after close', async () => {
     const { clock, runs, runner } = bench()
     await runner.close()
     runner.request()

@@ -9,7 +9,7 @@ const at = (name: string, stamp: string) => {
 }
 
 describe('trigger times', () => {
-  it('are collected until they are taken, older ones and those of deleted slices left out', () => {
+  it('are returned once, without those from before the start or of deleted slices', () => {
     const times = createTriggerTimes(Date.parse('2026-01-01T00:00:00Z'))
     times.note(at('a', '2026-01-01T00:00:05Z'), false)
     times.note(at('b', '2025-12-31T23:00:00Z'), false)

@@ -14,7 +14,7 @@ it.each([
     ({ addresses }) => addresses.mockImplementationOnce(unreadable).mockReturnValueOnce(true),
     ['soon'],
   ],
-])('syncs once for %s, each time', async (_name, disturb, expected) => {
+])('triggers one sync each time it detects %s', async (_name, disturb, expected) => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [chains, audit, addresses, calls] = [new Set(), vi.fn(async () => undefined), vi.fn(), []]
