@@ -56,7 +56,7 @@ it.each([
   expect(open).toEqual({ connections, watches: 2 })
 })
 
-it.each(['unused', 'client.crt', 'client.key', 'ca.crt'])(
+it.each(['kubeconfig', 'client.crt', 'client.key', 'ca.crt'])(
   'reconnects on reload after the file %s has changed',
   async (changed) => {
     const directory = mkdtempSync(join(tmpdir(), 'kwtest-shared-'))
