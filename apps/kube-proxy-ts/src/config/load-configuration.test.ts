@@ -1,5 +1,6 @@
 // The expected messages are those that kube-proxy 1.37.2 prints for `--write-config-to` with the same lines in its
 // file.
+// Files covered here: 'check', 'parse', 'defaults', 'load'.
 
 import { loadConfiguration } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
