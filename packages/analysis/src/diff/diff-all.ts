@@ -1,4 +1,5 @@
-// One comparison for a pull request: who gets in first, then every other change, then what was not compared.
+// Implements `diff`, which reviews a change to a set of manifests. It reports changes of access first, then every other
+// change, and finally what could not be compared. The old and the new input are called the two sides.
 
 import type { Corefile } from '../input/cluster-dns.ts'
 import { listNames } from '../input/describe-skipped.ts'
@@ -23,7 +24,13 @@ import { listed } from './uncompared/changed-values.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
-/** Compares the networking of two sets of manifests, and puts changes of access first. */
+/**
+ * Compares the networking behaviour of two sets of manifests. The result lists what is newly exposed, which protections
+ * are lost, which connections are cut or opened, all other changes, and what could not be compared. Use `printDiff` to
+ * format it.
+ *
+ * @param options - the ingress controller's flags, kube-proxy's settings and a Corefile, applied to both sides
+ */
 export function diff(
   before: Source,
   after: Source,
@@ -64,6 +71,7 @@ export function diff(
   }
 }
 
+/** Compares one pair of inputs. `doubts` lists the changes that may affect access but could not be evaluated. */
 function compare(
   inputs: readonly [Input, Input],
   options: NonNullable<Parameters<typeof diff>[2]>,
@@ -110,7 +118,7 @@ function compare(
   doubts.push(...applications.differing)
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
-  // Beside a lost protection, a changed value may be its cause.
+  // If a protection is lost, a changed value may be the cause, so no value is suggested for `diff.harmlessValues`.
   const values = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
   const gaps = [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...ways.notCompared]
   return {
@@ -123,14 +131,17 @@ function compare(
   }
 }
 
-/** A URL that is cut at its entrance need not be named again for the rest of its way. */
+/** Drops the entries for URLs that `told` already reports as cut at the Ingress or Gateway. */
 function withoutToldUrls(entries: readonly Entry[], told: readonly Entry[]): readonly Entry[] {
   const placeOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
   const places = new Set(inSection(told, 'cut').flatMap((change) => placeOf(change) ?? []))
   return entries.filter(({ change }) => !places.has(placeOf(change) ?? ''))
 }
 
-/** What a side seems to lack may be in its parts that were not rendered. */
+/**
+ * Adds a caveat to a change that has no result on one side, if that side has charts or other parts that were not
+ * rendered.
+ */
 function withUnknownSide(change: EffectChange, side: 'before' | 'after', unrendered: readonly string[]): EffectChange {
   if (unrendered.length === 0 || change[side] !== undefined) return change
   return { ...change, [side]: `none, unless in what was not rendered: ${listNames(unrendered)}` }

@@ -1,28 +1,29 @@
-// Where several directories define an object, only the last definition is in the models. A change in another one is
-// compared in the environment of its own directory.
+// Handles objects that several directories define, such as the overlays for staging and production. Only the last
+// definition reaches the models, so `diff` would miss a change in another one. This file builds a separate pair of
+// inputs for each directory with such a change.
 import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { changedNames, contentOf, type Version } from './uncompared/not-modelled.ts'
 
-/** The environments to compare. */
+/** The additional comparisons that `diff` must run. */
 export interface EnvironmentPairs {
   readonly pairs: readonly { readonly directory: string; readonly inputs: readonly [Input, Input] }[]
-  /** The changed objects that no pair covers. */
+  /** The changed objects that none of the pairs covers. */
   readonly left: readonly string[]
 }
 
-// Each costs a whole comparison.
+// Each pair costs a full comparison.
 const mostPairs = 6
 
-/** One directory, as each side has it. A side lacks one that is new or deleted. */
+/** The old and the new version of one directory. One of them is `undefined` if the directory was added or deleted. */
 interface DirectoryPair {
   readonly old: Input | undefined
   readonly now: Input | undefined
 }
 
-/** One pair for each directory in which an object with several definitions has changed. */
+/** Returns a pair of inputs for each directory in which an object with several definitions has changed. */
 export function environmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
   const repeated = new Set([...repeatedNames(before), ...repeatedNames(after)])
   if (repeated.size === 0) return { pairs: [], left: [] }
@@ -46,7 +47,8 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
       left.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
-    // Another directory that defines one of these is another environment. Sharing a Namespace does not make it one.
+    // A directory that defines one of the same objects belongs to another environment and is excluded. Namespaces do
+    // not count, because directories of one environment may share them.
     const defined = [...repeatedIn(old), ...repeatedIn(now)].map(([name]) => name)
     const contested = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
     const oldEnvironment = environmentOf(before, old, directoriesWith(before, contested))
@@ -56,7 +58,10 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
   return { pairs, left }
 }
 
-/** Two directories are the same one if each is the other's closest: `old/prod` and `new/prod`, but not `new/eu/prod` as well. */
+/**
+ * Pairs an old and a new directory if each is the other's closest match. For example, `old/prod` pairs with `new/prod`,
+ * and not also with `new/eu/prod`.
+ */
 function pairDirectories(oldDirectories: readonly Input[], newDirectories: readonly Input[]): readonly DirectoryPair[] {
   const keptOrAdded = newDirectories.map((now) => {
     const candidate = closestDirectory(now, oldDirectories)
@@ -68,7 +73,9 @@ function pairDirectories(oldDirectories: readonly Input[], newDirectories: reado
   return [...keptOrAdded, ...deleted]
 }
 
-/** A new image is no reason for a comparison. */
+/**
+ * Returns the parts of an object that affect networking, so that a new container image does not trigger a comparison.
+ */
 function networkingOf(object: KubeObject): unknown {
   const template = podTemplateOf(object)
   if (template === undefined) return [contentOf(object), object.metadata?.labels]
@@ -84,7 +91,10 @@ function networkingOf(object: KubeObject): unknown {
   ]
 }
 
-/** The directory whose path has the longest end in common with this one's, since the two sides have different roots. */
+/**
+ * Returns the candidate whose path shares the longest suffix with the given directory. Suffixes are compared because
+ * the two sides have different roots.
+ */
 function closestDirectory({ directory = '' }: Input, candidates: readonly Input[]): Input | undefined {
   let closest: Input | undefined
   let longest = 0
@@ -97,7 +107,10 @@ function closestDirectory({ directory = '' }: Input, candidates: readonly Input[
   return closest
 }
 
-/** How many of their last components two paths share. A colon ends the revision in `REVISION:PATH`. */
+/**
+ * Returns the number of trailing components that two paths share. A colon also separates components, as in
+ * `REVISION:PATH`.
+ */
 function commonEndLength(path: string, otherPath: string): number {
   const components = path.split(/[/:]/).reverse()
   const otherComponents = otherPath.split(/[/:]/).reverse()

@@ -1,4 +1,5 @@
-// Connections inside the cluster: what NetworkPolicy allows and denies.
+// Finds the connections inside the cluster that NetworkPolicy allows on one side of a diff and denies on the other.
+// `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix.
 
 import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
@@ -14,15 +15,17 @@ import { clientIn, elsewhere, servicePairs } from '../questions/service-pairs.ts
 import { workloadsOf } from '../questions/workloads.ts'
 import type { Compared, Entry } from './entry.ts'
 
-/** An entry about NetworkPolicy. */
+/** A change in what NetworkPolicy allows. */
 export interface PolicyEntry extends Entry {
-  /** The workloads that it is about, each as `ingress NAME` or `egress NAME`. */
+  /** The affected workloads, each as `ingress NAME` or `egress NAME`. */
   readonly concerns: readonly string[]
-  /** No policy restricts the workload any more. */
+  /** True if the workload was isolated in this direction and no policy selects it any more. */
   readonly isIsolationLost?: boolean
 }
 
-/** The entries about Service ports, and those about single workloads that say more. */
+/**
+ * Returns the changes for Service ports, followed by the changes for single workloads that those do not already cover.
+ */
 export function connectionEntries(inputs: readonly [Input, Input]): Compared {
   const { entries, notCompared } = serviceEntries(inputs)
   const told = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
@@ -30,7 +33,12 @@ export function connectionEntries(inputs: readonly [Input, Input]): Compared {
   return { entries: [...entries, ...more], notCompared }
 }
 
-/** What the policies of both ends say about calls from workloads to Service ports. Clients that fare alike share an entry. */
+/**
+ * Compares what the policies of both ends allow for connections from workloads to Service ports. Clients with the same
+ * results before and after share one entry.
+ *
+ * @param pairBudget - the approximate limit on the number of client and port pairs that are evaluated
+ */
 export function serviceEntries(
   inputs: readonly [Input, Input],
   pairBudget = 20_000,
@@ -47,7 +55,8 @@ export function serviceEntries(
     const isSelf =
       workloadsBehind(callee).every((one) => one === name) && callee.ends.every(({ peer }) => peer.kind === 'pod')
     const isVague = name === elsewhere && [old, now].some(({ outcome }) => outcome === 'unknown')
-    // Pods that are only assumed from a selector say nothing about those that another selector finds.
+    // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
+    // of the other side.
     if (isSelf || isVague || isAssumed(was) !== isAssumed(callee)) return []
     return judge(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
   })
@@ -77,7 +86,8 @@ export function serviceEntries(
     }
     const concerns = [
       ...workloadsBehind(callee).map((one) => `ingress ${one}`),
-      // The internet has no one address, so an entry with an address says more.
+      // A callee without a Service, such as the internet, has no specific address. Its clients are not marked as
+      // covered, so that their own entries, which name an address, are kept.
       ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
     ]
     return { section, change, concerns }
@@ -90,10 +100,15 @@ function workloadsBehind({ ends }: Callee): readonly string[] {
   return ends.flatMap(({ peer }) => (peer.kind === 'pod' ? printRef(peer.pod.ref) : []))
 }
 
+/** Reports whether the callee's Pods are missing from the input and were assumed from the Service's selector. */
 function isAssumed(callee: Callee | undefined): boolean {
   return callee?.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'Service') === true
 }
 
+/**
+ * Returns the arguments of `kubewire explain` for this connection, or `undefined` if it has no Service or client
+ * workload.
+ */
 function explainWords(
   { service, name, protocol }: Callee,
   client: ObjectRef | undefined,
@@ -103,7 +118,10 @@ function explainWords(
   return [`svc/${keyOf(service)}:${name.replace(/\D+/, '')}${suffix}`, '--from', clientWord(client)]
 }
 
-/** What the policies of each workload admit. It has one entry in a section, with the first connection that shows it. */
+/**
+ * Compares what the policies of each workload allow. A workload gets at most one entry per direction and section, with
+ * the first connection that demonstrates the change.
+ */
 export function workloadEntries(inputs: readonly [Input, Input]): readonly PolicyEntry[] {
   const sides = [workloadsOf(inputs[0]), workloadsOf(inputs[1])] as const
   return policyQuestions(sides).flatMap((questions) => entriesOf(inputs, sides, questions))

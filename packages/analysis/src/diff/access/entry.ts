@@ -1,22 +1,23 @@
-// What the comparisons of access return.
+// The result types of the access comparisons in this directory. diff-all.ts sorts their entries into the sections of a
+// diff.
 
 import type { Finding } from '../judgement/judge.ts'
 import type { EffectChange } from '../report/effect.ts'
 
-/** A change with the section that the classifier has given it. */
+/** A change, with the section of the diff that `judge` assigned to it. */
 export interface Entry {
   readonly section: Finding['section']
   readonly change: EffectChange
 }
 
-/** The result of one comparison. */
+/** The result of one access comparison. */
 export interface Compared {
   readonly entries: readonly Entry[]
-  /** What was left out to save time. */
+  /** Descriptions of what was skipped to limit the running time. */
   readonly notCompared: readonly string[]
 }
 
-/** The changes of one section. */
+/** Returns the changes that belong to `section`. */
 export function inSection(entries: readonly Entry[], section: Entry['section']): readonly EffectChange[] {
   return entries.filter((entry) => entry.section === section).map(({ change }) => change)
 }

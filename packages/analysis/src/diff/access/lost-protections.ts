@@ -1,5 +1,7 @@
-// The entries about a protection that a request has lost. Programs select them by `subject` and `question`, so both
-// forms are stable: one names the request, and the other the rule and what it no longer has.
+// Formats the diff entries for a request that lost a protection, such as authentication or TLS. Called by requests.ts.
+//
+// Programs select entries by `subject` and `question`, so both formats must stay stable. One names the request, and the
+// other names the rule and the protection that it lost.
 
 import type { Input } from '../../input/input.ts'
 import type { Answer, AnsweringRule, Guard } from '../answers/answer.ts'
@@ -8,7 +10,10 @@ import type { JudgedRequest } from '../judgement/judge-requests.ts'
 import { printRequest } from '../judgement/witness.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 
-/** The form `PROTECTION on REQUEST`, for a simulated request that a route takes on either side. */
+/**
+ * Returns an entry in the format `PROTECTION on REQUEST`. It is used for a simulated request that matches a Gateway API
+ * route on either side.
+ */
 export function lostOnRequest(judged: JudgedRequest, witness: Witness): EffectChange {
   return {
     subject: 'lost protections',
@@ -19,7 +24,10 @@ export function lostOnRequest(judged: JudgedRequest, witness: Witness): EffectCh
   }
 }
 
-/** The form `PATH: PROTECTION`, where the protection is an annotation or filter if one is gone. */
+/**
+ * Returns entries in the format `PATH: PROTECTION`. If an annotation or filter that provided the protection was
+ * removed, the entry names that annotation or filter.
+ */
 export function lostOnRule(
   [before, after]: readonly [Input, Input],
   judged: JudgedRequest,
@@ -42,18 +50,18 @@ export function lostOnRule(
   return isNamedElsewhere && !alwaysNamed.includes(protection) ? removed : [named(protection), ...removed]
 }
 
-/** Whether the request is simulated on both sides, and a route takes it on either. */
+/** Reports whether the request is simulated on both sides and matches a Gateway API route on at least one. */
 export function isOfSimulatedRoute({ old, now }: JudgedRequest): boolean {
   const rules = [old.rule, now.rule]
   return rules.some((rule) => rule?.isRoute) && !rules.some((rule) => rule?.isBySpecification)
 }
 
-/** The path by which an entry names a rule. */
+/** Returns the rule's path without a trailing slash, or `/` if there is no rule. */
 export function pathOf(rule: AnsweringRule | undefined): string {
   return (rule?.path ?? '/').replace(/(.)\/$/, '$1')
 }
 
-/** The rules that take a request on the two sides. */
+/** Returns the distinct `source` of the rules that match the request on the old and the new side. */
 export function sourcesOf({ old, now }: JudgedRequest): readonly string[] {
   return [...new Set([old, now].flatMap(({ rule }) => rule?.source ?? []))]
 }
@@ -65,8 +73,10 @@ function evidenceOf(judged: JudgedRequest): Pick<EffectChange, 'before' | 'after
   return { before, after, curl: show?.(curl) ?? fromAddress, because: sourcesOf(judged), url }
 }
 
+// These protections get an entry under their own name even if another entry already describes the loss.
 const alwaysNamed = ['source ranges', 'TLS']
 
+// For each protection, a pattern for the names of the annotations and filters that can provide it.
 const providers = new Map([
   ['basic authentication', /auth-(?:type|secret)/],
   ['external authentication', /auth-url|^filter ExternalAuth$/],
@@ -74,11 +84,17 @@ const providers = new Map([
   ['source ranges', /denylist-|denial of/],
 ])
 
-/** The ConfigMap of a filter can hold any protection. */
+/**
+ * Reports whether the named annotation or filter can provide `protection`. A ConfigMap filter can provide any
+ * protection.
+ */
 function mayProvide(guardName: string, protection: string): boolean {
   return guardName.startsWith('filter ConfigMap ') || providers.get(protection)?.test(guardName) === true
 }
 
+/**
+ * Returns the protections that annotations and filters declare on the Ingresses, routes and Gateways behind an answer.
+ */
 function writtenGuards(input: Input, { objects = [], rule }: Answer): readonly Guard[] {
   return objects.flatMap((ref) => {
     if (ref.kind === 'Ingress')

@@ -1,4 +1,5 @@
-// Connections from outside that pass no Ingress: to load balancers, node ports, host ports and stream listeners.
+// Compares external access that does not go through HTTP routing: load balancers, node ports, host ports and TCP/UDP
+// listeners. Called by `diff`.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { isPrivateAddress, printClient } from '../../engine/client.ts'
@@ -16,7 +17,7 @@ import type { Entry } from './entry.ts'
 
 const closed: Answer = { outcome: 'out', text: 'is not open' }
 
-/** One entry for each port that is exposed or cut, and for each protection that it loses. */
+/** Returns one entry for each port that is newly exposed or cut, and one for each protection that a port loses. */
 export function portEntries([before, after]: readonly [Side, Side]): readonly Entry[] {
   const inputs = [before.input, after.input] as const
   const byPort = (side: Side): ReadonlyMap<string, readonly PortWay[]> =>
@@ -27,7 +28,8 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
     oldWorkloads: () => portsOfWorkloads(before.input),
     mayBeServedUnseen: () => onlyUnrendered(after.input, before.input).length > 0,
   } as const
-  // For `svc/…`, `explain` takes any way to the Service, from a private address even its cluster IP.
+  // For a `svc/…` target, `explain` follows any path to the Service, including its cluster IP if the client has a
+  // private address. If there is such a path, the command would not demonstrate this change, so none is suggested.
   const hasOtherWay = (subject: string, what: string, target: string, address: string): boolean =>
     target.startsWith('svc/') &&
     (isPrivateAddress(address) ||

@@ -1,4 +1,6 @@
-// HTTP requests from outside: who gets in through an Ingress or route, with which proof, and to which backend.
+// Compares external HTTP access on the two sides of a diff: which clients an Ingress or route admits, with which
+// credentials, and to which backend. It sends sample requests to both sides and turns the differences into entries for
+// `diff` and `diffIngress`.
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
@@ -42,15 +44,15 @@ import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from
 
 type Sides = readonly [old: Side, now: Side]
 
-/** What the requests have shown. */
+/** The result of sending the sample requests to both sides. */
 export interface JudgedRequests {
-  /** Of those that say the same about a rule, the first. */
+  /** The differences. Of several that report the same thing about a rule, only the first is kept. */
   readonly findings: readonly JudgedRequest[]
-  /** The `source` of each rule that took a request, on either side. */
+  /** The `source` of every rule that matched a request on either side. */
   readonly reachedRules: ReadonlySet<string>
 }
 
-/** Asks both sides about every host that may differ. */
+/** Sends sample requests to both sides for every host that may have changed, and classifies the differences. */
 export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, 'hasAllControllers'>): JudgedRequests {
   const [old, now] = sides
   const ofRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
@@ -83,7 +85,8 @@ export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, '
   const proxies = trustedProxies([old.model, now.model])
   const routed = new Set(ofRoutes.map(({ hostname }) => hostname))
   const findings = sampleRequests(samples, isAsked).flatMap((direct) => {
-    // All Ingresses read the forwarded scheme in the same way.
+    // Requests from a TLS-terminating proxy are added only for hosts with routes, because all Ingresses handle the
+    // forwarded scheme in the same way.
     const hasRoute = coveringHostnames(direct.hostname).some((name) => routed.has(name))
     const questions = hasRoute ? withOffloadedRequests(direct, proxies) : direct
     const host = questions.requests[0]?.host ?? ''
@@ -103,7 +106,9 @@ export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, '
   return { findings, reachedRules }
 }
 
-/** Findings with the same traits differ only in the request that shows them. */
+/**
+ * Returns a key for removing duplicates: findings with equal keys differ only in the request that demonstrates them.
+ */
 function traitsOf(judged: JudgedRequest): unknown {
   const { section, protection, about } = judged.finding
   const answers = [judged.old, judged.now].map(({ rule, barrier, status, redirect, backends }) =>
@@ -125,7 +130,10 @@ function sampledRoutes(side: Side, hasAllControllers: boolean): readonly Sample[
   return [...routeSamples(servedRules(side.model)), ...specified]
 }
 
-/** The Ingresses whose rules are in no model. */
+/**
+ * Returns samples for the Ingresses that no simulated controller serves, because they are of another class or are
+ * rejected.
+ */
 function sampledIngresses(side: Side): readonly Sample[] {
   const unserved = [...side.snapshot.ingresses].filter(({ metadata }) =>
     unservedObjects(side).has(`Ingress ${metadata?.namespace}/${metadata?.name}`),
@@ -133,18 +141,25 @@ function sampledIngresses(side: Side): readonly Sample[] {
   return [...foreignIngresses(side), ...unserved].flatMap(writtenSamples)
 }
 
-/** Who answers a CORS preflight is a detail of the requests that follow it. */
+/**
+ * Reports whether the request is a CORS preflight. Preflights get no access entries, because the requests that follow
+ * them determine access.
+ */
 function isPreflight({ request }: JudgedRequest): boolean {
   return request.headers?.['access-control-request-method'] !== undefined
 }
 
-/** The entries of `diff`: one for each rule that is exposed or cut, and for each protection that it loses. */
+/**
+ * Returns the entries for `diff`: one for each rule that is newly exposed or cut, and one for each protection that a
+ * rule loses.
+ */
 export function requestEntries(inputs: readonly [Input, Input], all: readonly JudgedRequest[]): readonly Entry[] {
   const converts = isConversion(inputs)
   const lostProtections = (judged: JudgedRequest): readonly EffectChange[] => {
     const witness = requestWitness(inputs, judged)
     if (!isOfSimulatedRoute(judged)) return lostOnRule(inputs, judged, witness)
-    // A conversion removes every annotation, so only the request says what is lost.
+    // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
+    // what is lost.
     return [lostOnRequest(judged, witness), ...(converts ? [] : lostOnRule(inputs, judged, witness))]
   }
   const entries = all.flatMap((judged): readonly Entry[] => {
@@ -169,7 +184,10 @@ export function requestEntries(inputs: readonly [Input, Input], all: readonly Ju
   return firstOfEach(entries, ({ section, change }) => [section, change.subject, change.question, change.because])
 }
 
-/** How the simulated requests differ, for `ingress diff` and the other changes of `diff`. */
+/**
+ * Returns the differences between simulated requests, for `ingress diff` and for the `changes` section of `diff`. They
+ * are split into lost protections and other changes on hosts with routes, and changes on hosts with only Ingresses.
+ */
 export function requestChanges(
   inputs: readonly [Input, Input],
   all: readonly JudgedRequest[],
@@ -186,7 +204,8 @@ export function requestChanges(
     const { request: question, curl } = printRequest(judged.request)
     const subject = `host ${hostname}`
     if (!routedHosts.has(hostname)) {
-      // The settings of two Ingresses are compared field by field.
+      // Only a different response is reported here, because the settings of two Ingresses are compared field by field
+      // elsewhere.
       if (old.text !== now.text) ofIngresses.push({ subject, question, before: old.text, after: now.text })
     } else if (finding.section === 'lostProtections') lost.push(lostOnRequest(judged, requestWitness(inputs, judged)))
     else {
@@ -211,13 +230,17 @@ const ingressesByHostname = oncePer(({ snapshot }: Input) =>
   groupBy(rulesIn([...snapshot.ingresses]), ({ host }) => hostnameOf(host)),
 )
 
+/**
+ * Builds the example request of an entry. It includes a `kubewire explain` command only if that command would give the
+ * same result.
+ */
 function requestWitness(
   inputs: readonly [Input, Input],
   { hostname, request, client, old, now, finding, ways, isAtOneAddress }: JudgedRequest,
 ): Witness {
   const printed = printRequest(request)
   const from = addressToExplain(client, ways)
-  // `explain` takes a password to be valid everywhere.
+  // `explain` treats a password as valid for every realm, so it cannot reproduce a rejected password.
   const hasWrongPassword = client.credentials.some(
     ({ kind }) => kind === 'basic authentication' && [old.barrier, now.barrier].includes(kind),
   )
@@ -226,7 +249,7 @@ function requestWitness(
   const canAsk = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], now)
   const explain = canAsk ? [...printed.explain, '--from', from, ...credentials] : undefined
   const asked = { client: printClient(client), request: printed.request, explain }
-  // Another Ingress may decide for the whole host, and a Secret or a workload for one rule.
+  // The cause may be another Ingress for the same host, or a changed Secret or workload in the rule's namespace.
   const suspects = (): readonly ObjectRef[] => {
     const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
     const namespaces = new Set([...(old.objects ?? []), ...(now.objects ?? [])].map(({ namespace }) => namespace))
@@ -237,7 +260,10 @@ function requestWitness(
   return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
 }
 
-/** `explain` assumes neither a Service that is not in the files, nor a controller that admits snippets. */
+/**
+ * Reports whether the answer relies on an assumption that `diff` makes and `explain` does not: a Service that is
+ * missing from the files, or a controller that allows snippets.
+ */
 function needsAssumptions({ snapshot }: Input, { backends = [], objects = [] }: Answer): boolean {
   const lacksService = backends.some(({ service }) => {
     const [namespace, name = ''] = service.split(/[/ ]/)

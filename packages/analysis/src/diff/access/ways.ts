@@ -1,4 +1,6 @@
-// Ways that stop working behind their entrance: a wrong port, a selector that finds no Pod, a client without DNS.
+// Finds connections that break after routing, for example because of a wrong port, a selector that matches no Pod, or a
+// client without cluster DNS. It follows each connection on both sides with the engine of `explain`. Called by `diff`
+// and try-fixes.ts.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Publication, publicationsOf } from '../../engine/publications.ts'
@@ -17,14 +19,19 @@ import type { Compared, Entry } from './entry.ts'
 type Inputs = readonly [Input, Input]
 type Question = Asked & Pick<EffectChange, 'subject' | 'question' | 'url'>
 
-/** @param urlBudget - how many URLs are followed at most */
+/**
+ * Returns an entry for each published URL, Service port and DNS client whose end-to-end result changes.
+ *
+ * @param urlBudget - the maximum number of URLs to follow
+ */
 export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
   const [before, after] = [sceneOf(inputs[0], options), sceneOf(inputs[1], options)]
   const { questions, omittedUrls } = wayQuestions(inputs, urlBudget)
   const followed = questions.flatMap((one) => {
     const answerIn = (scene: Scene): Answer => hopsAnswer(one.follow({ ...scene, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]
-    // The command has a client on the internet.
+    // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
+    // network sees the change.
     const isInternal = old.outcome !== now.outcome && hopsAnswer(one.follow(before)).outcome !== old.outcome
     return entriesOf(inputs, isInternal ? { ...one, explain: undefined } : one, old, now)
   })
@@ -55,7 +62,7 @@ function entriesOf(
   }))
 }
 
-/** Service ports that had endpoints, and are gone or have none. */
+/** Returns an entry for each Service port that had endpoints and is now missing or has none. */
 export function lostEndpoints(inputs: Inputs): readonly Entry[] {
   const [before, after] = inputs
   return [...before.snapshot.services].flatMap((service) =>
@@ -75,7 +82,10 @@ export function lostEndpoints(inputs: Inputs): readonly Entry[] {
   )
 }
 
-/** Rules that name another port of a Service that is not in the input. Their verdict is `unknown` on both sides. */
+/**
+ * Returns an entry for each rule that now refers to a different port of a Service that is not in the input. The result
+ * is `unknown` on both sides, so comparing the results would miss the change.
+ */
 function uncheckedPorts(inputs: Inputs): readonly Entry[] {
   const [before, after] = inputs
   const ruleOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`

@@ -1,115 +1,131 @@
-// What one side answers to one question. The form is the same for a request, a port and a connection between Pods,
-// and for manifests as for the configuration of a running program.
+// Defines `Answer`, the result of one access check on one side of a diff, and computes it for a given client. HTTP
+// requests, open ports and Pod-to-Pod connections all use this form, whether they come from manifests or from a running
+// program's configuration, so that `judge` can compare any two.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import { type Client, isListed, type Login, printDemand, unmetDemand } from '../../engine/client.ts'
 
-/** Whether one client gets in, and to what. */
+/** Whether one client is admitted, and which backends it reaches. */
 export interface Answer {
-  /** `partly` means that some of its connections get in, and `unknown` that the input does not decide it. */
+  /**
+   * `in` means admitted and `out` not admitted. `partly` means that only some connections succeed, and `unknown` that
+   * the input does not determine the result.
+   */
   readonly outcome: 'in' | 'partly' | 'unknown' | 'out'
-  /** The same for people, such as `answers 403`. */
+  /** The result as text, such as `answers 403`. */
   readonly text: string
-  /** For `out`: the protection that refuses the client. Absent if there is just nothing for it. */
+  /** For `out`: the protection that denies the client. Absent if the client simply finds nothing to connect to. */
   readonly barrier?: string | undefined
-  /** For `out`: the status, if the controller answers by itself. */
+  /** For `out`: the HTTP status, if the controller responds without a backend. */
   readonly status?: number
-  /** For `out`: where the client is sent. `https` is the same host and path with TLS. */
+  /** For `out`: the target of a redirect. `https` means the same host and path over TLS. */
   readonly redirect?: 'https' | 'elsewhere'
-  /** The number of a node port, if the Service fixes it. */
+  /** The node port, if the Service sets it explicitly. */
   readonly nodePort?: number | undefined
-  /** For `unknown`: what is in doubt. A doubt that only the new side has may be a cut. */
+  /**
+   * For `unknown`: the reasons for the uncertainty. A reason that only the new side has may mean that the connection is
+   * cut.
+   */
   readonly doubts?: readonly string[]
-  /** The addresses that its way admits, such as `10.0.0.0/8` or `any client`. */
+  /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */
   readonly ranges?: string
   readonly backends?: readonly Backend[]
-  /** The protections that still apply to a client that gets in. */
+  /** The protections that still apply to an admitted client. */
   readonly guards?: readonly Guard[]
-  /** Headers and settings by name. They do not decide who gets in. */
+  /** Headers and settings that do not affect access, by name. */
   readonly details?: { readonly [name: string]: string | undefined }
   readonly rule?: AnsweringRule | undefined
-  /** The objects whose fields may decide. */
+  /** The objects whose fields may have determined the result. */
   readonly objects?: readonly ObjectRef[]
 }
 
-/** The rule or port that takes a client. */
+/** The Ingress rule, route rule or port that matches a client's request. */
 export interface AnsweringRule {
-  /** As it is written; empty for a port. */
+  /** The rule's path as written in the manifest. Empty for a port. */
   readonly path: string
-  /** Such as `Ingress shop/web, class nginx` or `a public load balancer`. */
+  /** Describes what serves the client, such as `Ingress shop/web, class nginx` or `a public load balancer`. */
   readonly how: string
-  /** Such as `HTTPRoute shop/web spec.rules[0]`. */
+  /** Identifies the rule, such as `HTTPRoute shop/web spec.rules[0]`. */
   readonly source?: string
-  /** How many things it requires besides the start of the path: the exact path, a method, headers and query parameters. */
+  /** The number of match conditions besides a path prefix: an exact path, a method, headers and query parameters. */
   readonly conditions?: number
   readonly isRoute?: boolean
-  /** Its Gateway is not in the input, so nothing says what happens to plain HTTP. */
+  /** The route's Gateway is not in the input, so the handling of plain HTTP is unknown. */
   readonly isOnAssumedGateway?: boolean
-  /** For a route: its position in `spec.rules`. */
+  /** For a route: the index of the rule in `spec.rules`. */
   readonly index?: number
-  /** It serves HTTPS only with the controller's default certificate, which nobody has asked for. */
+  /** The rule has no certificate of its own, and serves HTTPS only with the controller's default certificate. */
   readonly lacksCertificate?: boolean
-  /** Only the specification says what its controller does. */
+  /** The rule's controller is not simulated, so the answer follows the API specification alone. */
   readonly isBySpecification?: boolean
-  /** The dialect or precedence of a regex decides, or a vendor's filter or backend. */
+  /**
+   * The result depends on the implementation: on its regex dialect or precedence, or on a vendor's filter or backend.
+   */
   readonly isUncertain?: boolean
 }
 
 /** A Service port that a client reaches. */
 export interface Backend {
-  /** `namespace/name`, or for an ExternalName also what it stands for. */
+  /** `namespace/name`. For an ExternalName Service, the external name follows in parentheses. */
   readonly service: string
-  /** Absent if only its name is known. */
+  /** The port number. Absent if only the port's name is known. */
   readonly port: string | undefined
-  /** The Service is known, and has no such port. */
+  /** The Service is in the input but does not have this port. */
   readonly isAbsent?: boolean
-  /** The path that it gets, if that is known. */
+  /** The request path that the backend receives, if known. */
   readonly path?: string | undefined
-  /** The workloads behind it, each with its port. */
+  /** The workloads behind the Service port, each with its target port. */
   readonly ends: readonly { readonly workload: string; readonly port: number }[]
 }
 
-/** A protection that does not refuse a single request, such as a rate limit, or whose rules are not known. */
+/**
+ * A protection that one sample request cannot trigger, such as a rate limit, or whose rules are unknown. Guards are
+ * compared by name and level.
+ */
 export interface Guard {
   readonly name: string
-  /** Default: `applies`. */
+  /** Describes the guard in the report. Default: `applies`. */
   readonly text?: string
-  /** Tells the guards of one name apart. */
+  /** Distinguishes guards that have the same name. */
   readonly id?: string
-  /** A higher level lets more through; default 0. */
+  /** A higher level is more permissive. Default: 0. */
   readonly level?: number
-  /** Rising to this level is not a loss; default `level`. */
+  /** The highest level on the new side that does not count as a loss. Default: `level`. */
   readonly acceptedLevel?: number
-  /** Nobody asked for it, so its absence is no loss, although a higher level is. */
+  /** The guard was not configured explicitly, so its absence on the new side is not a loss. A higher level still is. */
   readonly isImplicit?: boolean
-  /** Between two Ingresses it is a matter of tuning. A move to or from a route loses it unnoticed. */
+  /**
+   * The loss is reported only if a Gateway API route is involved. Between two Ingresses the change is deliberate
+   * tuning, but a migration can drop the guard unnoticed.
+   */
   readonly matterOfRoutes?: boolean
-  /** The name of a protection whose loss already says that this one is lost. */
+  /** The name of a broader protection. If that one is lost too, this guard's loss is not reported separately. */
   readonly partOf?: string
-  /** Turns the `curl` line of the request into one that shows its loss. */
+  /** Turns the request's `curl` command into one that demonstrates the loss of this guard. */
   readonly show?: (curl: string) => string
 }
 
-/** One way that a request or connection from a given address may take. */
+/** One network path that a request or connection may take, with the conditions that a client must meet to use it. */
 export interface Way extends Login {
-  /** For a client that passes everything below. */
+  /** The result for a client that meets all the conditions. */
   readonly answer: Answer
-  /** Its share of the requests; default 1. */
+  /** The fraction of requests that take this path. Default: 1. */
   readonly probability?: number
+  /** The path is reachable only from the private network. */
   readonly isInternal?: boolean
-  /** Each must admit the client. */
+  /** Source address filters. The client must pass all of them. */
   readonly filters?: readonly AddressFilter[]
-  /** One that a simulation has applied already. It only says which other addresses are worth trying. */
+  /** A filter that the simulation has already applied. It is used only to choose further client addresses to test. */
   readonly simulatedFilter?: AddressFilter
 }
 
-/** Lists of addresses and CIDRs. An empty `allowed` admits everybody. */
+/** An allowlist and a denylist of addresses and CIDRs. An empty `allowed` allows every address. */
 export interface AddressFilter {
   readonly allowed: readonly string[]
   readonly denied?: readonly string[]
 }
 
-/** All filters of a way, applied or not. */
+/** Returns all address filters of a path, including the one that the simulation has already applied. */
 export function filtersOf({ filters = [], simulatedFilter }: Way): readonly AddressFilter[] {
   return simulatedFilter === undefined ? filters : [...filters, simulatedFilter]
 }
@@ -121,15 +137,20 @@ function printRanges(way: Way): string {
   return `${lists.join(' within ') || 'any client'}${excepted && ` except ${excepted}`}`
 }
 
-/** The answer where no rule takes a request. */
+/** The answer to a request that matches no rule. */
 export const notServed: Answer = { outcome: 'out', text: 'answers 404' }
 
-/** Whether the client gets in, or may. */
+/** Reports whether the client is admitted or might be. */
 export function mayGetIn({ outcome }: Answer): boolean {
   return outcome !== 'out'
 }
 
-/** A client takes whichever way lets it in, so it meets only the guards that all of those have. */
+/**
+ * Combines the results of several paths for one client. The client can use any path that admits it, so the result has
+ * only the guards that all such paths share, each at its most permissive level.
+ *
+ * @param otherwise - the answer if there is no path
+ */
 export function answerFor(ways: readonly Way[], client: Client, otherwise: Answer = notServed): Answer {
   const answers = ways.map((way) => ({
     ...answerOn(way, client),
@@ -155,7 +176,7 @@ export function answerFor(ways: readonly Way[], client: Client, otherwise: Answe
   }
 }
 
-/** The guard of an answer that corresponds to this one. */
+/** Returns the guard of an answer that has the same name and ID as the given guard. */
 export function guardLike({ name, id }: Guard, { guards = [] }: Answer): Guard | undefined {
   return guards.find((one) => one.name === name && one.id === id)
 }
@@ -165,6 +186,7 @@ function weakestOnAll(guard: Guard, answers: readonly Answer[]): Guard | undefin
   return alike.length < answers.length ? undefined : alike.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]
 }
 
+/** Applies the network, source range and authentication conditions of one path to a client. */
 function answerOn({ answer, isInternal, filters = [], demands = [], satisfiesAny }: Way, client: Client): Answer {
   const refused = (text: string, barrier?: string): Answer => ({
     outcome: 'out',

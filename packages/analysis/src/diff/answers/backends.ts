@@ -1,4 +1,5 @@
-// What is behind the Services of one side.
+// Resolves Service references to the workloads and ports behind them, so that `diff` can detect that a rule now reaches
+// different Pods.
 
 import { keyOf, type ObjectRef } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
@@ -7,7 +8,10 @@ import { declaredPorts } from '../../input/pod-index.ts'
 import { endsOf, workloadsOf } from '../questions/workloads.ts'
 import type { Backend } from './answer.ts'
 
-/** The backend that a rule names. As in ingress-nginx, the port may also be given by its targetPort. */
+/**
+ * Resolves the Service and port that a rule refers to. The port may be a number or a name or, as in ingress-nginx, a
+ * targetPort.
+ */
 export function backendAt(
   input: Input,
   { name, namespace = 'default' }: Omit<ObjectRef, 'kind'>,
@@ -30,7 +34,7 @@ export function backendAt(
   }
 }
 
-/** The ports of each workload that a side has, whether or not a Service leads to them. */
+/** Returns the ports of each workload: those that its containers declare, and those that Services target. */
 export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = oncePer((input: Input) => {
   const { clients, callees } = workloadsOf(input)
   const ports = new Map([...clients].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]))
@@ -39,7 +43,7 @@ export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet
   return ports
 })
 
-/** Such as `shop/web:80`. */
+/** Formats a backend, for example as `shop/web:80`. */
 export function printBackend({ service, port }: Backend): string {
   return port === undefined ? service : `${service}:${port}`
 }

@@ -1,4 +1,5 @@
-// What a browser makes of the CORS headers of a response. Source: the Fetch standard, "CORS check" and "CORS-preflight fetch".
+// Interprets the CORS headers of a simulated response as a browser would, so that `diff` compares their effect instead
+// of their text. Source: the Fetch standard, "CORS check" and "CORS-preflight fetch".
 
 import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import { unknownOrigin } from '../questions/sample-requests.ts'
@@ -6,19 +7,25 @@ import type { Answer, Guard } from './answer.ts'
 
 const levels = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
 
-/** Whether a page of `origin` may read the response. A literal `*` never admits a request with credentials. */
+/**
+ * Returns a guard whose level says whether a page from `origin` may read the response. A literal `*` never allows a
+ * request with credentials.
+ */
 export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   const allowed = responseHeaders['access-control-allow-origin']
   const offersCredentials = responseHeaders['access-control-allow-credentials'] === 'true'
   let level = 0
   if (allowed === origin) level = offersCredentials ? 2 : 1
   else if (allowed === '*') level = 1
-  // Replacing `*` with a list of origins is how credentials are enabled safely.
+  // Replacing `*` with a list of origins is the safe way to enable credentials, so it does not count as a loss.
   const mayBeNamed = allowed === '*' && offersCredentials && origin !== unknownOrigin
   return { name: 'CORS', level, text: levels[level] ?? '', isImplicit: true, ...(mayBeNamed && { acceptedLevel: 2 }) }
 }
 
-/** The other CORS headers that a browser reads, without order and letter case. A redirect has no guards, so it gets the level too. */
+/**
+ * Returns the remaining CORS headers that a browser reads, normalized for order and letter case. The answer for a
+ * redirect has no guards, so for a redirect the result also includes the CORS level.
+ */
 export function corsDetails({ method, headers = {} }: SimulatedRequest, trace: Trace): NonNullable<Answer['details']> {
   const { origin, 'access-control-request-method': requestedMethod } = headers
   const guard = origin === undefined ? undefined : corsGuard(origin, trace)

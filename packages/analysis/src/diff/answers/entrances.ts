@@ -1,4 +1,6 @@
-// The Ingress classes and Gateways of one side that may get a request, each with its ways.
+// Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff, and the
+// network paths through each. ingress-nginx and ingress-ts are simulated. Other controllers are evaluated from the API
+// specification. Called by access/requests.ts.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -17,30 +19,35 @@ import type { Side } from './sides.ts'
 import { simulatedWays } from './simulated-ways.ts'
 import { ingressPlace, ingressWays, routeWay } from './specified-ways.ts'
 
-/** The ways of a request, by the name of the Ingress class or Gateway that they go through. */
+/** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
 export type Entrances = ReadonlyMap<string, readonly Way[]>
 
-/** One side, as far as requests go. It may as well be the configuration of a running controller. */
+/**
+ * Evaluates a request against one side, which may be a set of manifests or the configuration of a running controller.
+ */
 export type AskRequest = (request: SimulatedRequest) => Entrances
 
-/** Which part of a side is asked. */
+/** Limits which parts of a side are evaluated. */
 export interface Scope {
-  /** Whether a server may get any of the requests. */
+  /** Reports whether a server may receive any of the requests. The others are omitted from the simulation. */
   readonly isWanted: (server: Server) => boolean
-  /** Otherwise only the main controller answers, on the address that it shares with its Gateways. */
+  /** If false, only the main controller is evaluated, at the address that it shares with its Gateways. */
   readonly hasAllControllers: boolean
 }
 
 interface Entrance {
   readonly name: string
-  /** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host. Public DNS points at the best claim. */
+  /**
+   * How specifically the entry point matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a
+   * host. Public DNS is assumed to point at the most specific one.
+   */
   readonly rank: number
   readonly ways: readonly Way[]
 }
 
 /**
- * Prepares a side for many requests. `otherSide` says which of the objects that are not served are meant to be, and which
- * hosts have clients on the address of the Ingresses.
+ * Returns a function that evaluates requests against `side`. `otherSide` is used to decide which rejected objects were
+ * probably meant to be served, and which hosts have clients that connect to the address of the Ingresses.
  */
 export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): AskRequest {
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
@@ -70,7 +77,10 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
     ({ host }) => host === '',
   )
 
-  /** The simulation answers where it can. Where ingress-ts only stands in and fails, the specification does. */
+  /**
+   * Uses the simulation where possible. If ingress-ts only substitutes for another implementation and cannot serve the
+   * route, uses the specification instead.
+   */
   const gatewayEntrances = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly Entrance[] => {
     const name = printRef(gateway.ref)
     const isOurs = !side.foreign.has(name) && !gateway.isAssumed
@@ -98,8 +108,8 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
     const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(({ ways }) => ways.length > 0)
     const best = Math.min(...all.map(({ rank }) => rank))
     const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
-    // Our Gateway may share the address of the Ingresses. An Ingress then keeps even a host that a route claims more
-    // exactly, and where no Ingress has the host, its clients meet the routes.
+    // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
+    // a route matches it more specifically, and the routes serve the hosts that no Ingress has.
     const mayShare = ourGateways.some((name) => entrances.has(name)) && !side.foreign.has(usual.name)
     const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
     if (mayShare && isOfIngresses) entrances.set(classEntrance(side.model), usual.ways)
@@ -111,6 +121,7 @@ function classEntrance({ options }: Model): string {
   return `class ${options.ingressClass}`
 }
 
+// The rank of an entry point that has no rule for the host.
 const unclaimed = 3
 
 function simulatedRank({ gateway, branches: [{ decision }] }: ControllerAnswer, host: string): number {
@@ -133,8 +144,8 @@ function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: stri
 }
 
 /**
- * The Ingresses, routes and Gateways that are rejected, or that deny every request. Files often hold a stand-in for a
- * value, or lack the settings under which it is accepted, so a cluster may serve them all the same.
+ * Returns the Ingresses, routes and Gateways that are rejected or that deny every request. A real cluster may still
+ * serve them, because manifests often contain placeholder values or omit the settings that make them acceptable.
  */
 export const unservedObjects: (side: Side) => ReadonlySet<string> = oncePer((side: Side) => {
   const ofController = ({ translation: { accepted, refused, problems, value } }: Controller): readonly string[] => {
@@ -158,13 +169,16 @@ function isServed(side: Side, name: string): boolean {
   return knownObjects(side).has(name) && !unservedObjects(side).has(name)
 }
 
-/** The Ingresses that no simulated controller takes. */
+/** Returns the Ingresses that no simulated controller selects. */
 export const foreignIngresses: (side: Side) => readonly Ingress[] = oncePer((side: Side) => {
   const leftByEach = side.otherControllers.map(({ others }) => new Set(others.map(keyOf)))
   return side.others.filter((ingress) => leftByEach.every((left) => left.has(keyOf(ingress))))
 })
 
-/** One entrance for the Ingresses of each other class, and for those of ours that are only meant to be served. */
+/**
+ * Returns a function that evaluates a request against the Ingresses that are not simulated: those of other classes, and
+ * the rejected ones named in `meant`. Each class gives a public and an internal entry point, as needed.
+ */
 function createClassAsker(side: Side, meant: ReadonlySet<string>): (request: SimulatedRequest) => readonly Entrance[] {
   const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
   const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeant)].filter(
@@ -183,10 +197,13 @@ function createClassAsker(side: Side, meant: ReadonlySet<string>): (request: Sim
   }
 }
 
-/** A Gateway as the specification resolves it. One that routes name and the input lacks is assumed. */
+/**
+ * A Gateway resolved according to the Gateway API specification. `isAssumed` is true if routes refer to it but it is
+ * not in the input.
+ */
 export type SpecifiedGateway = ResolvedGateway & { readonly isAssumed: boolean }
 
-/** The Gateways of a side, by each hostname that their routes claim. */
+/** Returns the Gateways of a side with their HTTP and HTTPS listeners, keyed by each hostname of their routes. */
 export const specifiedGateways: (side: Side) => ReadonlyMap<string, readonly SpecifiedGateway[]> = oncePer(
   ({ input: { snapshot } }: Side) => {
     const byHostname = new Map<string, SpecifiedGateway[]>()
@@ -202,7 +219,10 @@ export const specifiedGateways: (side: Side) => ReadonlyMap<string, readonly Spe
   },
 )
 
-/** The listeners that may take a request, each on its own. An assumed Gateway is taken to serve HTTPS alone. */
+/**
+ * Returns the listeners that may receive a request, each in a list of its own. An assumed Gateway is treated as serving
+ * only HTTPS on port 443.
+ */
 function listenersFor(
   { listeners, isAssumed }: SpecifiedGateway,
   { scheme, port, host }: SimulatedRequest,

@@ -1,4 +1,5 @@
-// What NetworkPolicy answers: about both ends of a connection to a Service port, or about one end of any connection.
+// Evaluates NetworkPolicies on one side of a diff, either at both ends of a connection to a Service port or at one end
+// of any connection. Called by access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { accessOf, type Callee } from '../../engine/connections.ts'
@@ -14,26 +15,33 @@ const answers = {
   denied: { outcome: 'out', text: 'denied' },
 } as const satisfies Record<string, Answer>
 
-/** Whether the policies of both ends let a client call a Service port. */
+/** Evaluates whether the policies at both ends allow a client to connect to a Service port. */
 export function pairAnswer({ scene }: Workloads, from: Peer, callee: Callee | undefined): Answer {
   return answers[callee === undefined ? 'denied' : accessOf(scene, from, callee)]
 }
 
-/** The workload at one end of a connection, its Namespace, and the policies that restrict it. */
+/**
+ * Returns the objects that determine the policy result at one end: the isolating policies, the workload and its
+ * Namespace.
+ */
 export function policyObjects({ scene }: Workloads, peer: Peer, direction: Direction): readonly ObjectRef[] {
   if (peer.kind !== 'pod') return []
   const policies = scene.policies.isolating(peer.pod, direction).map((policy) => refOf(policy))
   return [...policies, peer.pod.ref, { kind: 'Namespace', name: peer.pod.namespace }]
 }
 
-/** The NetworkPolicies of one side about one Pod. Those of other APIs are not asked. */
+/** The NetworkPolicies that isolate one Pod in one direction. Policies of other APIs are not evaluated. */
 export interface PodPolicies {
-  /** Their names; empty if the Pod is not restricted. */
+  /** The policies as `namespace/name`. Empty if the Pod is not isolated. */
   readonly names: readonly string[]
   answer(connection: Connection): Answer
 }
 
-/** @param at - 0 for the old side, 1 for the new one */
+/**
+ * Collects the policies that isolate `subject` on one side, with a function that evaluates a connection against them.
+ *
+ * @param at - 0 for the old side, 1 for the new one
+ */
 export function podPolicies({ scene }: Workloads, at: 0 | 1, { subject, direction }: PolicyQuestions): PodPolicies {
   const own = subject.peers[at]
   const namespace = own.kind === 'pod' ? own.pod.namespace : ''

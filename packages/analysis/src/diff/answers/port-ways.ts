@@ -1,4 +1,5 @@
-// The ports that one side opens to the outside: load balancers, node ports, external IPs, host ports and streams.
+// Lists the ports that one side of a diff exposes outside the cluster: load balancers, node ports, external IPs, host
+// ports and TCP/UDP listeners. Called by access/ports.ts.
 
 import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
@@ -15,16 +16,19 @@ import { backendAt, printBackend } from './backends.ts'
 import type { Side } from './sides.ts'
 import { annotatedProtections, gatewayPlace } from './specified-ways.ts'
 
-/** A way in that does not depend on a request. `subject` and `what` identify it on both sides. */
+/** A network path to an exposed port. `subject` and `what` together identify the port on both sides. */
 export interface PortWay extends Way {
   readonly subject: string
-  /** Such as `port 80/TCP on a node port`. */
+  /** Describes the port, such as `port 80/TCP on a node port`. */
   readonly what: string
-  /** What `kubewire explain` calls it, if it can follow a connection to it. */
+  /** The destination argument for `kubewire explain`, if that command can follow a connection to the port. */
   readonly target?: string | undefined
 }
 
-/** A stream passes no HTTP authentication or filter, so those come first. */
+/**
+ * Returns the paths to all exposed ports. TCP/UDP listeners come first, because they bypass all HTTP authentication and
+ * filters.
+ */
 export function portWays(side: Side): readonly PortWay[] {
   const { input } = side
   return [
@@ -48,7 +52,7 @@ function serviceWays(input: Input, service: Service): readonly PortWay[] {
   if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return ways
   const isInternal = isInternalBalancer(service)
   const { guards } = annotatedProtections(service)
-  // The snapshot has an assumed node port where none is written.
+  // Reads the Service as written, because the snapshot has an inferred node port wherever the manifest sets none.
   const written: Service = objectsByName(input).get(subject) ?? {}
   for (const { port, nodePort, protocol = 'TCP' } of ports) {
     const name = `port ${port}/${protocol}`
@@ -85,7 +89,11 @@ function serviceWays(input: Input, service: Service): readonly PortWay[] {
 const allOfIPv4 = '0.0.0.0/0'
 const allOfIPv6 = '::/0'
 
-/** nginx denies an IP family for which its list has no range. kube-proxy leaves it open. */
+/**
+ * Returns the source ranges that a load balancer allows, or an empty list for any client. For a dual-stack Service, an
+ * IP family without a range is added in full: kube-proxy leaves such a family open, whereas an nginx allowlist denies
+ * it.
+ */
 function balancerRanges(service: Service): readonly string[] {
   const { loadBalancerSourceRanges = [], ipFamilies, ipFamilyPolicy } = service.spec ?? {}
   const written =
@@ -133,7 +141,7 @@ function routeStreams(input: Input): readonly PortWay[] {
   })
 }
 
-/** The entries of the controller's `tcp-services` and `udp-services`. */
+/** Returns a path for each entry of the controllers' `tcp-services` and `udp-services` ConfigMaps. */
 function configMapStreams({ input, model, otherControllers }: Side): readonly PortWay[] {
   return [model, ...otherControllers.map(({ translation }) => translation.value)].flatMap(({ stream, options }) =>
     stream.map(({ port, protocol, service, servicePort }) => {

@@ -1,4 +1,5 @@
-// The protections of a simulated request: what guards it once the client is in.
+// Derives the guards of a simulated request: the protections that still apply after the client is admitted, such as
+// rate limits and TLS to the backend. `diff` and `ingress compare` report a guard that is removed or weakened.
 
 import { keyOf, type Service } from '@kubewire/kube-model'
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
@@ -6,7 +7,7 @@ import type { Protections } from '@kubewire/nginx-gen/gateway'
 import type { Guard } from './answer.ts'
 import { corsGuard } from './cors.ts'
 
-/** A request that has reached a backend. */
+/** A simulated request that was proxied to a backend. */
 interface Proxied {
   readonly model: Model
   readonly request: SimulatedRequest
@@ -18,7 +19,7 @@ interface Proxied {
 
 const verifyingModes = ['on', 'optional']
 
-/** The guards that the controller applies. */
+/** Returns the guards that the controller applies to a proxied request. */
 export function guardsOf({
   model,
   request,
@@ -52,7 +53,10 @@ export function guardsOf({
   return [...guards, ...backendTlsGuards(trace)]
 }
 
-/** Whether nginx replaces the header by which a backend identifies the client. */
+/**
+ * Returns a guard if nginx overwrites the header that identifies the client's certificate, so that a client cannot
+ * forge it.
+ */
 export function identityGuard({ outcome }: Trace, certificateMode: string): readonly Guard[] {
   const header = 'ssl-client-subject-dn'
   if (outcome.kind !== 'proxy' || !(header in outcome.headers)) return []
@@ -67,7 +71,10 @@ export function identityGuard({ outcome }: Trace, certificateMode: string): read
   ]
 }
 
-/** Whether the connection to the backend is encrypted, and verified. */
+/**
+ * Returns a guard if the connection to the backend is encrypted, and a second one if the backend's certificate is
+ * verified.
+ */
 export function backendTlsGuards({ outcome, server, location }: Trace): readonly Guard[] {
   if (outcome.kind !== 'proxy' || !/^(https|grpcs):/.test(outcome.target)) return []
   const encrypted = { name: 'TLS to the backend' }
@@ -78,7 +85,11 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
     : [encrypted]
 }
 
-/** Source ranges protect only while nginx sees the client's own address. */
+/**
+ * Returns a guard for preserving the client's address, without which source ranges do not work.
+ *
+ * @param replacing - the Services in front of nginx that replace the client's address with a node's
+ */
 export function clientAddressGuard(replacing: readonly Service[]): Guard {
   const text =
     replacing.length === 0
@@ -87,7 +98,10 @@ export function clientAddressGuard(replacing: readonly Service[]): Guard {
   return { name: 'client address', level: replacing.length, text, isImplicit: true }
 }
 
-/** Programs select this loss by its name, so it stands beside those of the clients that it lets in. */
+/**
+ * Returns a guard for the `satisfy` mode. Programs select this loss by name, so it is reported in addition to the
+ * entries for the clients that are newly admitted.
+ */
 function satisfyGuard({ satisfiesAny }: Protections): Guard {
   const text = satisfiesAny ? 'one check suffices' : 'every check must pass'
   return { name: 'satisfy', level: satisfiesAny ? 1 : 0, text, isImplicit: true, matterOfRoutes: true }

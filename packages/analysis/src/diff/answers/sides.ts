@@ -1,5 +1,6 @@
-// The two sides of a diff, ready for requests. A converter's output has only Gateways and routes, and repositories
-// lack Secrets and Pods, so both sides are completed in the same way.
+// Prepares the two inputs of a diff (its old and new side) for simulating requests. Repositories often lack Services
+// and Secrets, and the output of an Ingress converter has only Gateways and routes, so the same assumed objects are
+// added to both sides.
 
 import {
   type ConfigMap,
@@ -25,33 +26,48 @@ import { assumedSecrets } from '../../input/referenced-secrets.ts'
 import { toInput } from '../../input/to-input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
 
-/** One side, ready for requests. It extends the controller that serves its Gateways. */
+/**
+ * One input of a diff, prepared for simulation. The inherited fields describe the main controller, which also serves
+ * the Gateways.
+ */
 export interface Side extends Controller {
-  /** As it was given. */
+  /** The original input, without the objects that were added. */
   readonly input: Input
   readonly model: Model
-  /** The same for Gateways of another implementation, which does not read the controller's ConfigMap. */
+  /**
+   * The model for Gateways of another implementation. It is built without the controller's ConfigMap, which they would
+   * not read.
+   */
   readonly foreignModel: Model
-  /** Gateways of another implementation, by `printRef`. */
+  /** The Gateways of another implementation, as formatted by `printRef`. */
   readonly foreign: ReadonlySet<string>
-  /** The controllers of further classes that look like those of ingress-nginx. */
+  /** The controllers of additional Ingress classes that appear to be ingress-nginx. */
   readonly otherControllers: readonly Controller[]
 }
 
-/** Marks an assumed Service that is referred to by a port name: its port numbers cannot be compared. */
+/**
+ * The label of an assumed Service that a rule refers to by port name. Its port numbers are unknown and cannot be
+ * compared.
+ */
 export const unknownPortsLabel = 'kubewire/unknown-ports'
 
-/** Whether there are Gateway API objects, and only one side has Ingresses. */
+/**
+ * Reports whether the diff is a migration between Ingress and Gateway API: there are Gateway API objects, and only one
+ * side has Ingresses.
+ */
 export function isConversion(inputs: readonly Input[]): boolean {
   return inputs.some(hasGatewayObjects) && inputs.filter(({ snapshot }) => snapshot.ingresses.size > 0).length === 1
 }
 
-/** Whether an input has any object of Gateway API. */
+/** Reports whether an input contains any Gateway API object. */
 export function hasGatewayObjects({ objects }: Input): boolean {
   return objects.some((one) => gatewayKindOf(one) !== undefined)
 }
 
-/** Completes both inputs. In a conversion, each side borrows the supporting objects that only the other has. */
+/**
+ * Adds the assumed objects to both inputs and builds their controller models. In a conversion, each side also gets the
+ * supporting objects, such as Services, that only the other side has.
+ */
 export function completeSides(
   inputs: readonly [Input, Input],
   options: IngressOptions,
@@ -102,7 +118,8 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
   }
 }
 
-// An Ingress with a snippet would otherwise be rejected, and its protections would go unnoticed.
+// The controller ConfigMap that is assumed if the input has snippets but no ConfigMap. Without it an Ingress with a
+// snippet would be rejected, and changes to its protections would go unnoticed.
 const permissiveSettings: ConfigMap = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -110,6 +127,7 @@ const permissiveSettings: ConfigMap = {
   data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
 }
 
+/** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
 function assumedServices(inputs: readonly Input[]): readonly Service[] {
   const uses = inputs.flatMap(({ snapshot }) => [
     ...[...snapshot.ingresses].flatMap(({ metadata, spec }) =>

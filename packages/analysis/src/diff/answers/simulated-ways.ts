@@ -1,4 +1,5 @@
-// The ways of a request through ingress-nginx or ingress-ts, in terms that mean the same for an Ingress and a route.
+// Converts the simulator's result for a request through ingress-nginx or ingress-ts into network paths. The paths have
+// the same form for an Ingress and a Gateway API route, so that `diff` can compare one with the other.
 
 import {
   type ClusterSnapshot,
@@ -27,18 +28,18 @@ import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
 import { unknownPortsLabel } from './sides.ts'
 import { gatewayPlace, ingressPlace, type Place, policyGuards, vendorFilterGuards } from './specified-ways.ts'
 
-/** One request, and the controller that got it. */
+/** A request and the controller that it was simulated against. */
 export interface Asked {
   readonly input: Input
-  /** With the Services that are assumed. */
+  /** The objects that the controller sees, including assumed Services. */
   readonly snapshot: ClusterSnapshot
   readonly model: Model
   readonly request: SimulatedRequest
-  /** The Gateway belongs to another implementation, for which ingress-ts only stands in. */
+  /** The Gateway belongs to another implementation, and ingress-ts is simulated as a substitute. */
   readonly isForeign: boolean
 }
 
-/** What is the same for all shares of a request. */
+/** The matched rule and the properties that are the same for every backend of a request. */
 interface Taken extends Place {
   readonly rule: AnsweringRule | undefined
   readonly guards: readonly Guard[]
@@ -46,7 +47,10 @@ interface Taken extends Place {
   readonly hasDefaultBodyLimit?: boolean
 }
 
-/** One way for each backend that may get the request, or for the controller's own answer. */
+/**
+ * Returns one path for each backend that may receive the request, or one for the response that the controller sends
+ * itself.
+ */
 export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAnswer): readonly Way[] {
   const { input, snapshot, model, request } = asked
   const taken = gateway === undefined ? byIngress(asked, branches[0]) : byRoute(asked, gateway)
@@ -79,7 +83,7 @@ export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAns
     const guards = [
       ...taken.guards,
       ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...taken })),
-      // Another implementation does not set these headers.
+      // Other implementations do not set the client certificate headers.
       ...(asked.isForeign ? [] : identityGuard(trace, certificateMode)),
       ...(hasRanges && front.length > 0 ? [clientAddressGuard(replacingAddress(front, model))] : []),
     ]
@@ -113,7 +117,7 @@ export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAns
   }
 }
 
-/** What nginx answers by itself. */
+/** Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. */
 export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): Answer {
   const { scheme, host, path } = request
   const has = (fact: string): boolean => steps.some((step) => step.fact === fact)
@@ -229,7 +233,10 @@ function byRoute({ input, request, isForeign }: Asked, traced: GatewayTrace): Ta
   }
 }
 
-/** The simulated client has no certificate, so the header itself is empty. */
+/**
+ * Reports the `ssl-client-cert` header as a detail. The trace cannot show it, because the simulated client has no
+ * certificate.
+ */
 function certificateDetail({ scheme }: SimulatedRequest, isPassed: boolean): Answer['details'] {
   return isPassed && scheme === 'https' ? { "the client's certificate": 'is sent in ssl-client-cert' } : {}
 }
@@ -239,7 +246,10 @@ function settingsObjects({ options }: Model): readonly ObjectRef[] {
   return name === undefined ? [] : [{ kind: 'ConfigMap', namespace, name }]
 }
 
-/** The settings that no single request shows, where they differ from the default. */
+/**
+ * Returns a function that lists a location's non-default settings whose effect a single request does not show, such as
+ * affinity and timeouts.
+ */
 const changedSettings = oncePer(({ plain }: Model) => {
   const defaults = flattenValue(plain)
   const isHidden = (leaf: string): boolean =>
@@ -252,7 +262,10 @@ const changedSettings = oncePer(({ plain }: Model) => {
   )
 })
 
-/** These depend on the client, or are compared as a browser reads them. */
+/**
+ * Headers that are not compared as text, because they depend on the client or are compared by their effect in a
+ * browser.
+ */
 const omittedHeader = /^(x-real-ip|x-forwarded-for|strict-transport-security|vary|access-control-.*)$/
 
 function proxyDetails({ outcome, responseHeaders }: Trace): Answer['details'] {

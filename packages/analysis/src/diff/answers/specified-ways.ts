@@ -1,5 +1,6 @@
-// The ways of a request through a controller that is not simulated. The specification says which rule takes it, and
-// the names of annotations and filters suggest what protects it.
+// Builds the network paths of a request through a controller that is not simulated. The Ingress or Gateway API
+// specification determines which rule matches, and protections are guessed from the names of annotations and filters.
+// Mainly called by entrances.ts.
 
 import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type {
@@ -24,24 +25,28 @@ import { isProtection, vendorAnnotations } from '../../input/vendor-objects.ts'
 import type { Answer, Backend, Guard, Way } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 
-/** Who can connect to the load balancer of an Ingress or Gateway, and which objects say so. */
+/** Which clients can reach the load balancer of an Ingress or Gateway, and the objects that determine this. */
 export interface Place {
   readonly isInternal: boolean
   readonly filters: NonNullable<Way['filters']>
   readonly objects: readonly ObjectRef[]
 }
 
-/** What the annotations of an object suggest. */
+/** The protections that an object's annotations appear to configure. */
 export interface AnnotatedProtections {
-  /** Empty: any client. */
+  /** The allowed source ranges. Empty means any client. */
   readonly ranges: readonly string[]
   readonly guards: readonly Guard[]
 }
 
+// These annotations only tune authentication and do not enable it.
 const onlyConfigures = /auth-(?:realm|signin|cache|response|method|snippet|keepalive|proxy|request)/
 const turnedOff = /^(?:none|off|false|disabled?|)$/i
 
-/** Another controller's annotation counts as a protection by its name, unless its value turns it off. */
+/**
+ * Returns the protections that an object's vendor annotations appear to configure. An annotation is recognized by its
+ * name, and is ignored if its value is `off`, `false` or similar.
+ */
 export const annotatedProtections: (object: KubeObject) => AnnotatedProtections = oncePer((object: KubeObject) => {
   const entries = vendorAnnotations(object).map((key) => [key, String(object.metadata?.annotations?.[key])] as const)
   const guards = entries
@@ -59,14 +64,17 @@ export const annotatedProtections: (object: KubeObject) => AnnotatedProtections 
   return { ranges, guards }
 })
 
-/** By the class and the annotations of an Ingress. */
+/** Infers from its class and annotations which clients can reach an Ingress. */
 export const ingressPlace: (ingress: Ingress) => Place = oncePer((ingress: Ingress) => ({
   isInternal: ingressPrivacy(ingress).isInternal,
   filters: [{ allowed: annotatedProtections(ingress).ranges }],
   objects: [refOf(ingress, 'Ingress')],
 }))
 
-/** By the name, the annotations and the parameters of a Gateway, which may not be in the input. */
+/**
+ * Infers from its name, annotations and parameters which clients can reach a Gateway. The Gateway need not be in the
+ * input.
+ */
 export function gatewayPlace({ snapshot }: Input, ref: ObjectRef): Place & ReturnType<typeof gatewayAccess> {
   const written: Gateway = (snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace) ?? { metadata: ref }
   const access = gatewayAccess(snapshot, written)
@@ -75,7 +83,10 @@ export function gatewayPlace({ snapshot }: Input, ref: ObjectRef): Place & Retur
   return { ...access, filters: [{ allowed: access.ranges }], objects }
 }
 
-/** Of several rules that match equally well, the controller may take any. */
+/**
+ * Returns a path for each Ingress rule that matches the request best. If several match equally well, the controller may
+ * choose any of them.
+ */
 export function ingressWays(input: Input, rules: readonly Rule[], request: SimulatedRequest): readonly Way[] {
   const [path = '/'] = (request.path ?? '/').split('?')
   const matching = matchingRules(rules, request.host, path)
@@ -111,7 +122,7 @@ export function ingressWays(input: Input, rules: readonly Rule[], request: Simul
 
 const tls: Guard = { name: 'TLS', text: 'configured' }
 
-/** The way through these listeners of a Gateway; `undefined` if no rule matches. */
+/** Returns the path of a request through the given listeners of a Gateway, or `undefined` if no route rule matches. */
 export function routeWay(
   input: Input,
   gateway: ResolvedGateway & { readonly isAssumed: boolean },
@@ -159,7 +170,8 @@ export function routeWay(
       backendAt(input, { name, namespace }, number),
   )
   const vendorGuards = vendorFilterGuards(input, route, index)
-  // Teams block a path with such a rule. Only a filter of another product could answer in place of a backend.
+  // A rule without backends is a common way to block a path. It counts as served only if a vendor's filter could
+  // respond instead.
   if (backends.length === 0 && vendorGuards.length === 0)
     return { ...common, answer: { outcome: 'out', text: 'answers with an error, as it has no backend', rule, objects } }
   const guards = [
@@ -175,7 +187,7 @@ export function routeWay(
   }
 }
 
-/** The access policies of other products on a rule, its route, its listener or its Gateway. */
+/** Returns a guard for each vendor access policy attached to a rule, its route, its listener or its Gateway. */
 export function policyGuards(
   input: Input,
   gateway: ObjectRef,
@@ -191,14 +203,14 @@ export function policyGuards(
     .map((policy) => ({ name: printRef(refOf(policy)) }))
 }
 
-/** A filter of another product may be a protection. */
+/** Returns a guard for each `extensionRef` filter of a rule, because a vendor's filter may be a protection. */
 export function vendorFilterGuards(input: Input, route: ObjectRef, index: number): readonly Guard[] {
   return filtersOf(input, route, index).flatMap(({ extensionRef }) =>
     extensionRef ? { name: `filter ${extensionRef.kind} ${extensionRef.name}` } : [],
   )
 }
 
-/** The same with the rule's ExternalAuth filter. */
+/** Returns the guards of `vendorFilterGuards`, and one more if the rule has an ExternalAuth filter. */
 export function filterGuards(input: Input, route: ObjectRef, index: number): readonly Guard[] {
   const hasExternalAuth = filtersOf(input, route, index).some(({ externalAuth }) => externalAuth !== undefined)
   return [...vendorFilterGuards(input, route, index), ...(hasExternalAuth ? [{ name: 'filter ExternalAuth' }] : [])]

@@ -1,4 +1,5 @@
-// Whether a way works to its end: the verdict of `explain` as an answer, and whether a Service port has endpoints.
+// Produces the answers for end-to-end checks in `diff`: from the hops that `explain` followed, or from the endpoints of
+// a Service port. Called by access/ways.ts.
 
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { decidingHop, type Hop, verdictOf } from '../../engine/hop.ts'
@@ -8,7 +9,10 @@ import type { Answer } from './answer.ts'
 
 const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: 'out' } as const
 
-/** A doubt about credentials, source ranges or policies is omitted, since a new protection brings one. */
+/**
+ * Converts the hops of a connection into an answer. Uncertainty about credentials, source ranges or policies is not
+ * listed in `doubts`, because adding a protection would then look like a possible cut.
+ */
 export function hopsAnswer(hops: readonly Hop[]): Answer {
   const outcome = outcomes[verdictOf(hops)]
   const doubted = hops.filter(
@@ -24,7 +28,7 @@ export function hopsAnswer(hops: readonly Hop[]): Answer {
   }
 }
 
-/** Whether a side has endpoints for a port of the Service of that name. */
+/** Returns whether the Service of the same name in the given input has usable endpoints for a port. */
 export function endpointsAnswer({ snapshot }: Input, { metadata }: Service, port: number, protocol: string): Answer {
   const objects = [refOf({ metadata: metadata ?? {} }, 'Service')]
   const service = snapshot.services.get(metadata?.name ?? '', metadata?.namespace)

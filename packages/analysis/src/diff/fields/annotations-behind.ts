@@ -1,14 +1,18 @@
-// Which annotations of an Ingress a setting comes from: those without which it would be another. Asked of the families
-// themselves, so that no table ties annotations to what they set.
+// Finds the annotations of an Ingress that produce a setting, so that setting-effects.ts can name the cause of a
+// change. It removes one annotation at a time and checks which settings change, so no table has to map annotations to
+// settings.
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { annotations, ingressFeatures, type Model } from '@kubewire/nginx-gen'
 import { flattenValue } from '../report/flatten-value.ts'
 
-/** The annotations behind a leaf of the settings of an Ingress, for people. */
+/**
+ * Returns a description of the annotations that determine one setting of an Ingress. `leaf` is the setting's path from
+ * `flattenValue`.
+ */
 export type AnnotationsBehind = (ingress: ObjectRef, leaf: string) => readonly string[]
 
-/** Asks about the Ingresses of a snapshot; each is taken apart once. */
+/** Creates the lookup function for the Ingresses of a snapshot. The result for each Ingress is cached. */
 export function createAnnotationsBehind(snapshot: ClusterSnapshot, model: Model): AnnotationsBehind {
   const known = new Map<string, ReadonlyMap<string, readonly string[]>>()
   return (ref, leaf) => {

@@ -1,4 +1,4 @@
-// What DNS answers: every name and type of the cluster zones.
+// Compares the DNS records of two inputs, for every name and type in the cluster's zones. Called by `diffDns`.
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -7,7 +7,10 @@ import type { Effect } from '../report/effect.ts'
 import { diffEffects, type EffectChange } from '../report/effect.ts'
 import { hostnameEffects } from './hostname-effects.ts'
 
-/** The records that differ. What the zones do not list (forwarding, rewrites, TTLs) differs only with the Corefile. */
+/**
+ * Returns the records that differ and, unless `corefile` is given, the changed lines of the CoreDNS ConfigMaps.
+ * Behaviour that a zone listing does not show (forwarding, rewrites, TTLs) can change only with the Corefile.
+ */
 export function dnsChanges(
   before: ClusterSnapshot,
   after: ClusterSnapshot,
@@ -18,13 +21,17 @@ export function dnsChanges(
   const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
     diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
   const forward = changesIn(forwardZones)
-  // PTR records mostly repeat what the forward zones tell.
+  // PTR records mostly repeat the forward zones, so they are compared only if those are equal.
   return [
     ...(corefile === undefined ? configurationChanges(before, after) : []),
     ...(forward.length > 0 ? forward : changesIn(listClusterZones)),
   ]
 }
 
+/**
+ * Returns one change for each differing key of the CoreDNS ConfigMaps, with the lines from the first difference to the
+ * last.
+ */
 function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
   return ['coredns', 'coredns-custom'].flatMap((name) => {
     const [old = {}, now = {}] = [before, after].map(({ configMaps }) => configMaps.get(name, 'kube-system')?.data)
@@ -49,7 +56,7 @@ function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): 
   })
 }
 
-/** Without comments and layout. */
+/** Splits a Corefile into lines, dropping comments, blank lines and extra whitespace. */
 function significantLines(text = ''): string[] {
   return text
     .split('\n')
@@ -57,7 +64,7 @@ function significantLines(text = ''): string[] {
     .filter((line) => line !== '')
 }
 
-/** One effect for each name and type; the order of records does not count. */
+/** Returns one effect for each name and type. Records are sorted, so that their order does not matter. */
 function dnsEffects(snapshot: ClusterSnapshot, corefile: Corefile, zonesOf: typeof forwardZones): readonly Effect[] {
   const { server } = startClusterDns(snapshot, corefile)
   const answers = new Map<string, { readonly subject: string; readonly question: string; readonly data: Set<string> }>()

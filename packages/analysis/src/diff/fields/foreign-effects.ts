@@ -1,4 +1,5 @@
-// Objects that the controller's model does not show in full are compared as they are written, so that no change hides.
+// Lists the raw fields of objects that the ingress controller's model does not fully represent, so that `diffIngress`
+// does not miss a change to them.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type Controller, controllerConfigMaps } from '../../input/find-controller.ts'
@@ -6,7 +7,11 @@ import type { Effect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
-/** Ingresses that are rejected or denied here, perhaps only for want of a Secret or setting; and those of others. */
+/**
+ * Returns effects for the Ingresses that are rejected or deny all requests, perhaps only because the input lacks a
+ * Secret or setting, and for TLS Secrets that are missing. With `includesOthers`, it adds the Ingresses and ConfigMaps
+ * of other controllers.
+ */
 export function foreignEffects(
   { snapshot, translation, others }: Controller,
   includesOthers: boolean,

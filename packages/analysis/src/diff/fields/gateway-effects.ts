@@ -1,4 +1,5 @@
-// What the requests do not show of Gateway API objects: their fields, their faults, and which hosts move to them.
+// Compares the aspects of Gateway API objects that sample requests do not show: their fields, their errors, and which
+// hosts move between Ingresses and routes. Called by `diffIngress`.
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute, gatewayKindOf } from '@kubewire/kube-model/gateway'
@@ -10,19 +11,19 @@ import { diffEffects, type Effect, type EffectChange, leafEffects } from '../rep
 import { withSortedKeys } from '../report/flatten-value.ts'
 import { faultEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
 
-/** The result. */
+/** The result of `diffGateways`. */
 export interface GatewayDiff {
-  /** What is not served as written. */
+  /** Changes in the errors that keep an object from being served as written. */
   readonly faults: readonly EffectChange[]
   readonly fields: readonly EffectChange[]
   readonly notCompared: readonly string[]
-  /** Whether only one side has Ingresses. The requests then cover all hosts. */
+  /** Whether only one side has Ingresses. In that case the sample requests cover all hosts. */
   readonly isConversion: boolean
-  /** Subjects of the hosts that pass between an Ingress and a Gateway. */
+  /** The hosts that move between an Ingress and a Gateway, each as the subject `host NAME`. */
   readonly moved: ReadonlySet<string>
 }
 
-/** `undefined` if neither side has Gateway API objects. */
+/** Compares the Gateway API objects of two sides. Returns `undefined` if neither side has any. */
 export function diffGateways(sides: readonly [Side, Side]): GatewayDiff | undefined {
   const inputs = sides.map(({ input }) => input)
   if (!inputs.some(hasGatewayObjects)) return undefined
@@ -47,7 +48,8 @@ export function diffGateways(sides: readonly [Side, Side]): GatewayDiff | undefi
 }
 
 function specEffects(object: GatewayRoute): readonly Effect[] {
-  // Lists become objects, so that each field is a leaf. A listener is known by its name, whatever its position.
+  // Converts lists to objects, so that each field is compared separately. Listeners are keyed by name, so that
+  // reordering them is not a change.
   const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {
     if (!Array.isArray(value)) return value
     if (key !== 'listeners') return { ...value }

@@ -1,4 +1,5 @@
-// What the requests of a diff with Gateway API objects do not show: objects that are not served, and limits of the comparison.
+// Describes what the sample requests of a diff cannot show about Gateway API objects: the objects that are not served,
+// and the limits of the comparison. Called by gateway-effects.ts.
 
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type GatewayKind, gatewaySchemaFaults } from '@kubewire/kube-model/gateway'
@@ -10,6 +11,7 @@ import type { Input } from '../../input/input.ts'
 import type { Side } from '../answers/sides.ts'
 import type { Effect } from '../report/effect.ts'
 
+// Condition reasons that may only reflect a limitation of ingress-ts.
 const ownLimits = [
   'UnsupportedAddress',
   'UnsupportedProtocol',
@@ -19,7 +21,10 @@ const ownLimits = [
   'ProtocolConflict',
 ]
 
-/** What is not served as written. Missing certificates are assumed to exist. */
+/**
+ * Returns an effect for each error that keeps an object from being served as written. Missing certificates are assumed
+ * to exist.
+ */
 export function faultEffects(
   { snapshot, translation, model, foreign }: Side,
   isConversion: boolean,
@@ -50,7 +55,8 @@ export function faultEffects(
       .filter(({ ref }) => !foreign.has(printRef(ref)))
       .flatMap(({ listeners }) => listeners.flatMap((listener) => listener.routes.map(({ ref }) => printRef(ref)))),
   )
-  // What ingress-ts does not support says nothing about the Gateway of another controller, or its filters and backends.
+  // Another controller may support what ingress-ts does not, so such errors are ignored for its Gateways and for the
+  // filters and backends of their routes.
   const isOwnLimit = (fault: (typeof faults)[number]): boolean => {
     if (!('reason' in fault) || foreign.size === 0) return false
     const name = printRef(fault.object)
@@ -66,7 +72,10 @@ export function faultEffects(
     }))
 }
 
-/** The routes that get no requests, and so are not compared. */
+/**
+ * Returns `notCompared` lines for the routes that receive no requests, because an Ingress has their host or their
+ * Gateway is not programmed.
+ */
 export function unservedRoutes({ model }: Side): readonly string[] {
   const hosts = servedRules(model)
     .map(({ hostname }) => hostname)
@@ -79,7 +88,7 @@ export function unservedRoutes({ model }: Side): readonly string[] {
   ]
 }
 
-/** What is not compared where hosts pass between Ingresses and routes. */
+/** Returns `notCompared` lines for what cannot be compared when hosts move between Ingresses and routes. */
 export function limitsOf(sides: readonly Side[], inputs: readonly Input[], isConversion: boolean): readonly string[] {
   const isPolicy = (
     one: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },

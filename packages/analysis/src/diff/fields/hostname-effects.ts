@@ -1,11 +1,15 @@
-// What the k8s_gateway plugin answers. Its zones cannot be listed, so each hostname that an object declares is queried.
+// Lists the records of the k8s_gateway DNS plugin for dns-effects.ts. The plugin's zones cannot be enumerated, so every
+// hostname that an object declares is queried.
 
 import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { routesOf } from '../../input/gateway-input.ts'
 import type { Effect } from '../report/effect.ts'
 
-/** One effect for each hostname in the plugin's zones. One without an address counts too, since manifests have no status. */
+/**
+ * Returns one effect for each hostname in the plugin's zones. A hostname without an address is included, because
+ * addresses come from `status`, which manifests lack.
+ */
 export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly Effect[] {
   const effects = new Map<string, Effect>()
   for (const listener of listeners) {
@@ -17,7 +21,7 @@ export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnaps
         const isInZone = isUnder(zone, `${hostname}.`)
         const subject = isInZone ? `${hostname}.` : `${hostname}.${zone}`
         const records = [rrType.A, rrType.AAAA].flatMap((type) => {
-          // Only a forwarded query waits, and nothing is forwarded offline.
+          // Only a forwarded query returns a promise, and offline nothing is forwarded.
           const answer = listener.answer(queryOf(subject, type))
           return answer instanceof Promise || answer.kind !== 'reply' ? [] : answer.reply.answer
         })

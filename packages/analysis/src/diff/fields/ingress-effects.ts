@@ -1,4 +1,5 @@
-// Who serves requests, and with which settings: every path of every host, over HTTP and, where the host has TLS, HTTPS.
+// Compares two ingress controller models: the backend and settings of every path of every host, over HTTP and, if the
+// host has TLS, over HTTPS. Called by `diffIngress`.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
@@ -12,7 +13,7 @@ import type { Effect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
 
-/** Compares the models; hosts that are the same in both are not looked at further. */
+/** Returns the differences between two controllers' models. Hosts that are equal in both are skipped. */
 export function ingressChanges(before: Controller, after: Controller): readonly EffectChange[] {
   return diffEffects(effectsAgainst(before, after), effectsAgainst(after, before))
 }
@@ -25,7 +26,8 @@ function effectsAgainst(
   const changed = model.servers.filter(
     (server) => !deepEqual(hostFacts(model, server), hostFacts(other, twins.get(server.host))),
   )
-  // A backend that comes or goes shows in the route or setting that names it.
+  // Only backends on both sides are compared. An added or removed one appears as a change of the route or setting that
+  // refers to it.
   const kept = model.backends.filter(({ name }) => backendsByName(other).has(name))
   return [
     ...hostEffects(snapshot, { ...model, servers: changed }),
@@ -48,7 +50,7 @@ function hostFacts(model: Model, server: Server | undefined): unknown {
   return [server, names.map((name) => backends.get(name))]
 }
 
-/** The routes and settings of a model's hosts, and a sample request for each scheme and path. */
+/** Returns effects for the routes and settings of a model's hosts, and for sample requests to each scheme and path. */
 function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Effect[] {
   return [...model.servers.flatMap(routeEffects), ...requestEffects(model), ...settingEffects(snapshot, model)]
 }
@@ -75,7 +77,7 @@ function requestEffects(model: Model): readonly Effect[] {
         const request = { scheme, host: name, path }
         const { trace, decision } = askIngresses(model, request)
         const { backends: serving } = decision
-        // The certificate is that of the host, whatever the path.
+        // Passes `http` to omit the certificate, which belongs to the host and would be repeated for every path.
         const behind = explainDataPlane(model, serving, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,
@@ -90,7 +92,10 @@ function requestEffects(model: Model): readonly Effect[] {
   })
 }
 
-/** Request paths that a rule's path is about: itself, and something below a prefix; of an expression its plain start. */
+/**
+ * Returns sample request paths for a rule: its own path and, unless the match is exact, a path below it. For a regex,
+ * the literal prefix is used.
+ */
 function examplesOf(path: string, match: Model['servers'][number]['locations'][number]['route']['match']): string[] {
   if (match === 'exact') return [path]
   if (match === 'prefix') return [path, `${path.replace(/\/$/, '')}/below`]

@@ -1,4 +1,5 @@
-// The fields of NetworkPolicies, and of workloads where they decide what a name resolves to.
+// Lists the fields of NetworkPolicies, and the name resolution fields of workloads, for the `changes` section of
+// `diff`.
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
@@ -8,7 +9,7 @@ import { networkPolicies } from '../../policy/policy-index.ts'
 import { type Effect, leafEffects } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
-/** The selector and the rules of each policy. */
+/** Returns effects for the Pod selector and the rules of each NetworkPolicy. */
 export function policyEffects({ objects }: Input): readonly Effect[] {
   return networkPolicies(objects).flatMap((policy) => {
     const rules = (['ingress', 'egress'] as const).map((direction) => [
@@ -22,7 +23,7 @@ export function policyEffects({ objects }: Input): readonly Effect[] {
   })
 }
 
-/** What else decides where a workload's names lead. */
+/** Returns effects for `dnsConfig` and `hostAliases` of each workload that `other` also contains. */
 export function resolverEffects({ objects }: Input, other: Input): readonly Effect[] {
   const shared = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
   return podIndex(objects)

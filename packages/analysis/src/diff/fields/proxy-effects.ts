@@ -1,5 +1,6 @@
-// Where packets go: every front end of every Service port, asked by a pod and from outside, in both families; and what a
-// Service port says that no single packet shows: affinity, ranges, policies.
+// Compares how kube-proxy handles the Services of two inputs. Called by `diffProxy`. It simulates a packet to every
+// address of every Service port, from a Pod and from outside, in both IP families. It also compares the settings that
+// one packet does not show: affinity, source ranges and traffic policies.
 
 import { buildRuleset, type PortView, type ProxyOptions, simulatePacket } from '@kubewire/iptables-gen'
 import {
@@ -25,7 +26,7 @@ import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts
 import { flattenValue, nothing } from '../report/flatten-value.ts'
 import { balancerEffects } from '../uncompared/not-modelled.ts'
 
-/** Compares the Services that differ, or all of them if the node does. */
+/** Returns the changes for the Services that differ. If a Node or ServiceCIDR differs, all Services are compared. */
 export function proxyChanges(
   before: ClusterSnapshot,
   after: ClusterSnapshot,
@@ -63,7 +64,10 @@ function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readon
   return [...nodes, ...[...snapshot.serviceCidrs].flatMap((one) => leafEffects(printRef(refOf(one)), one.spec))]
 }
 
-/** One effect for each front end and sort of client, and for each policy; without a Node at one without endpoints. */
+/**
+ * Returns one effect for each Service address and kind of client, and one for each Service setting. If the input has no
+ * Node, the packets arrive at an assumed node without local endpoints.
+ */
 function proxyEffects(
   snapshot: ClusterSnapshot,
   values: ProxySettings,
@@ -74,7 +78,8 @@ function proxyEffects(
     return { options, node: nodeFor(snapshot, values, options.nodeIp, family) }
   })
   return services.flatMap((service) => {
-    // Rules of one Service at a time: a packet would walk past those of all others.
+    // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
+    // all Services.
     const alone = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
     const spec = { trafficDistribution: service.spec?.trafficDistribution, ...unknownTargets(snapshot, service) }
     return [
@@ -85,7 +90,10 @@ function proxyEffects(
   })
 }
 
-/** Where endpoints run and which hints they have, if that decides: the packets are sent at one node only. */
+/**
+ * Returns the node, state and hints of each endpoint for which they affect routing. Packets are simulated on only one
+ * node, so they would not show these.
+ */
 function placement(snapshot: ClusterSnapshot, service: Service): object {
   const isLocal = service.spec?.externalTrafficPolicy === 'Local' || service.spec?.internalTrafficPolicy === 'Local'
   const entries = slicesOf(snapshot, service).flatMap(({ endpoints = [], ports = [] }) =>
@@ -135,9 +143,10 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: A
   return [...packets, ...ports.flatMap((view) => policyEffects(view, family))]
 }
 
+/** The node on which packets are simulated. */
 interface AskedNode {
   readonly ip: Ip | undefined
-  /** After `node port 30080 of`. */
+  /** The text that follows `node port 30080 of` in the report. */
   readonly name: string
   readonly localAddresses: ReturnType<typeof localAddresses>
 }
@@ -159,7 +168,10 @@ function nodeFor(
   return { ip, name: node?.metadata?.name ?? 'a node without endpoints', localAddresses: [...known, ...own] }
 }
 
-/** Facts of a Service port as people know them; one that is not here is told by its own name. */
+/**
+ * The names under which a Service port's settings are reported. A setting that is not listed is reported under its
+ * property name.
+ */
 const fieldNames: { readonly [fact: string]: string } = {
   affinitySeconds: 'session affinity of a client address, seconds',
   sourceRanges: 'spec.loadBalancerSourceRanges',
@@ -169,7 +181,7 @@ const fieldNames: { readonly [fact: string]: string } = {
 }
 
 function policyEffects({ facts }: PortView, family: IpFamily): readonly Effect[] {
-  // Names and front ends are in the packets' effects.
+  // Omits the names and addresses, which the effects of the packets already cover.
   const { id, key, service, namespace, serviceName, portName, protocol, ...others } = facts
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
   const ranges = sourceRanges.map(({ text }) => text)

@@ -1,5 +1,6 @@
-// What holds for the requests of a location, a host, or everywhere, besides who serves them: every setting of the model,
-// leaf by leaf. A new annotation or key is compared without a word here.
+// Lists every setting of an ingress controller's model (per location, per host and global) as an effect for
+// ingress-effects.ts. The model is flattened generically, so a new annotation or ConfigMap key is compared without any
+// change to this file.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -9,7 +10,10 @@ import { leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
 import { type AnnotationsBehind, createAnnotationsBehind } from './annotations-behind.ts'
 
-/** One effect for each setting of each location and host, and for each key of the ConfigMap. */
+/**
+ * Returns one effect for each setting of each location and host, each ConfigMap key and flag, each www redirect and
+ * each TCP/UDP service.
+ */
 export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonly Effect[] {
   const behind = createAnnotationsBehind(snapshot, model)
   const ofLocation = locationReader(snapshot, model, behind)
@@ -33,7 +37,7 @@ type LocationReader = (server: Server, location: Location) => readonly Effect[]
 
 function locationReader(snapshot: ClusterSnapshot, model: Model, behind: AnnotationsBehind): LocationReader {
   const defaults = flattenValue(model.plain)
-  // Thousands of locations share a handful of settings.
+  // The flattened settings are cached, because thousands of locations share a few settings objects.
   const known = new Map<Location['features'], ReadonlyMap<string, string>>()
   const canaries = canariesOf(snapshot, model)
   return ({ host }, { features, denied, route }) => {
@@ -62,18 +66,18 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, behind: Annotat
   }
 }
 
-/** Without the names that a family gives itself: they decide nothing. */
+/** Flattens a location's settings, omitting the `id` fields of annotation families, which do not affect behaviour. */
 function settingLeaves(features: Location['features']): ReadonlyMap<string, string> {
   return new Map([...flattenValue(features)].filter(([leaf]) => !leaf.endsWith('.id')))
 }
 
 interface AttachedCanary {
   readonly leaves: ReadonlyMap<string, string>
-  /** Canary Ingresses that name the backend. */
+  /** Returns the Ingresses that refer to the canary's Service. */
   readonly ingresses: () => readonly ObjectRef[]
 }
 
-/** Canaries by the backend that they are an alternative of. */
+/** Returns the canaries, keyed by the name of their primary backend. */
 function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string, AttachedCanary> {
   const byName = new Map(model.backends.map((backend) => [backend.name, backend]))
   return new Map(
