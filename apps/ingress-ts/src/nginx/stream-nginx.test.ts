@@ -24,11 +24,11 @@ async function start() {
   writeFileSync(binary, script, { mode: 0o755 })
   const files = { ...createStreamFiles(directory), removeSockets: vi.fn() }
   const written = () => withoutConfigId(readFileSync(files.configFile, 'utf8'))
-  const world = { loads: true, nowMs: 0 }
+  const world = { loads: true, runningId: 0, nowMs: 0 }
   const clock = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => world.nowMs)
   const worker = createServer((_request, response) => {
     if (!world.loads) world.nowMs += 60_000
-    response.end(`configuration-${world.loads ? written().id : 0}`)
+    response.end(`configuration-${world.loads ? written().id : world.runningId}`)
   })
   await once(worker.listen(join(files.runDir, 'control/id.sock')), 'listening')
   const busy = { has: (port) => port === 'TCP 22', find: vi.fn() }
@@ -70,4 +70,13 @@ it.each([
   world.loads = true
   await nginx.load(config(3))
   expect(nginx.loaded).toBe(config(3))
+})
+
+it('treats the loaded configuration as unknown if an unconfirmed reload took effect before a port was busy', async () => {
+  const { nginx, world, written } = await start()
+  world.loads = false
+  await expect(nginx.load(config(2))).rejects.toThrow('did not load')
+  world.runningId = written().id
+  await expect(nginx.load(config(22))).rejects.toThrow('did not load')
+  expect(nginx.loaded).toBeUndefined()
 })

@@ -36,6 +36,8 @@ export function createStreamNginx(
   const { runDir, configFile } = files
   let loaded = found?.config
   let confirmed = loaded
+  // The configurations that were sent to nginx since then. Any of them may have taken effect late.
+  const unconfirmedIds = new Set<string | undefined>()
   const nginx = createNginxProcess({ ...options, runDir }, found?.pid)
   return {
     files,
@@ -54,6 +56,7 @@ export function createStreamNginx(
       await writeAtomic(configFile, config.text, { mode: 0o600 })
       // Until it is confirmed, the reload may or may not have taken effect.
       loaded = undefined
+      unconfirmedIds.add(config.id)
       if (nginx.pid === undefined) {
         files.removeSockets()
         await nginx.start(configFile)
@@ -63,12 +66,13 @@ export function createStreamNginx(
         if (running !== undefined) await busyPorts.find(text, running)
         // If a busy port caused the failure, nginx still runs the previous configuration. Record that: once the port is
         // omitted, the desired configuration may be the same, and a needless reload would end the UDP sessions.
-        if (listensOf(text).some(({ port }) => busyPorts.has(port)) && (await runningConfigId(runDir)) !== config.id)
-          loaded = confirmed
+        const hasBusyPort = listensOf(text).some(({ port }) => busyPorts.has(port))
+        if (hasBusyPort && !unconfirmedIds.has(await runningConfigId(runDir))) loaded = confirmed
         throw error
       })
       loaded = text
       confirmed = text
+      unconfirmedIds.clear()
     },
     isAnswering: async () => (await runningConfigId(runDir)) !== undefined,
     status: () => askSocket(files.statusSocket),
