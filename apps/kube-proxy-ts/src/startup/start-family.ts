@@ -11,26 +11,20 @@ import {
   type EndpointSlice,
   type IpFamily,
   objectKey,
-  parseCidrSloppy,
   type Service,
   type ServiceCidr,
 } from '@kubewire/kube-model'
-import { createHealthPorts } from '../health/health-ports.ts'
-import { healthQueued, healthUpdated, isHealthy } from '../health/proxy-health.ts'
+import { healthQueued, healthUpdated } from '../health/proxy-health.ts'
 import { chooseConntrack } from '../kernel/choose-conntrack.ts'
-import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
-import { mayBeActive } from '../kernel/cleanup-table.ts'
 import { interfaceAddresses } from '../kernel/interface-addresses.ts'
-import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { lacksNfacctMatch } from '../kernel/nfacct.ts'
-import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
-import { recordEvent } from '../report/events.ts'
 import type { Shared } from '../shared.ts'
 import { createFamilyProxier, type FamilyProxier } from '../sync/family-proxier.ts'
-import { createLeftoverRemoval, removingAfterApply } from '../sync/leftover-removal.ts'
 import { createRunner, type Runner } from '../sync/runner.ts'
+import { createBackend } from './create-backend.ts'
+import { startHealthPorts } from './start-health-ports.ts'
 
 const fullIntervalMs = 3_600_000
 const digest = (text: string): string => hash('sha256', text, 'binary')
@@ -72,7 +66,7 @@ export interface RunningFamily {
 
 /** Creates the components of one IP family. No sync is started until `syncNow` or `request` is called. */
 export function startFamily(shared: Shared, usable: UsableFamily, watched: Watched): RunningFamily {
-  const { options, cluster, clock, metrics, nodeInformer, nodeIps, nodeName, state } = shared
+  const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = shared
   const { configuration, log, shutdown } = options
   const { family } = usable
   const name = familyName(family)
@@ -91,60 +85,18 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
       },
       family,
     )
-  let serving = generatorOptions().nodePortAddresses
-  const anyAddress = family === 4 ? '0.0.0.0' : '::'
-  const healthPorts = createHealthPorts({
-    get addresses() {
-      return serving.kind === 'all' ? [anyAddress] : serving.addresses.map((ip) => ip.text)
-    },
-    isProxyHealthy: () => isHealthy(state.health, clock.nowMs(), configuration.syncPeriodMs),
-    log,
-    onListenFailure: (service, message) => {
-      log.error('Failed to listen on the healthCheckNodePort; retrying', {
-        service: `${service.namespace}/${service.name}`,
-        err: message,
-        fix: "stop the process on this port, or change the Service's healthCheckNodePort",
-      })
-      const regarding = { kind: 'Service', ...service }
-      void recordEvent(
-        cluster,
-        nodeName,
-        { type: 'Warning', reason: 'FailedToStartServiceHealthcheck', action: 'Listen', note: message, regarding },
-        Date.now(),
-        log,
-      )
+  let nodePortAddresses = generatorOptions().nodePortAddresses
+  const healthPorts = startHealthPorts(shared, family, () => nodePortAddresses)
+  const flows = createUdpFlowTracker()
+  const { backend, removal } = createBackend(shared, usable, {
+    serviceCidrs: watched.serviceCidrs,
+    flows,
+    onStaleFlows: () => proxier.cleaner.markDirty(),
+    onNatReadable: () => {
+      proxier.forceFull()
+      runner.request()
     },
   })
-  shutdown.defer(`health check node ports ${name}`, () => healthPorts.close())
-  const flows = createUdpFlowTracker()
-  let areOldRulesActive = true
-  let mayHaveObsoleteChains = true
-  const removal = createLeftoverRemoval(async () => {
-    const listings: string[] = []
-    const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
-    if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
-      if (leftovers.length === 0)
-        log.info('Removed the rules of another proxy mode or iptables variant', { family: name })
-      // Until now, the old rules could send new UDP flows to endpoints that no longer exist, so clean up conntrack
-      // again.
-      if (areOldRulesActive) {
-        for (const listing of listings) flows.inherit(listing)
-        proxier.cleaner.markDirty()
-      }
-    }
-    areOldRulesActive = mayBeActive(leftovers)
-    return leftovers
-  }, shared)
-  const resync = (): void => {
-    proxier.forceFull()
-    runner.request()
-  }
-  const onFirstListing = (listing: string): void => {
-    flows.inherit(listing)
-    mayHaveObsoleteChains = listsObsoleteChains(listing)
-  }
-  const listeners = { onFirstListing, onNatReadable: resync }
-  const backend = removingAfterApply(backendOf(shared, usable, watched, listeners), removal)
   let onSuccess = (): void => {}
   const firstSuccess = new Promise<void>((resolve) => {
     onSuccess = resolve
@@ -167,7 +119,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     snapshot: () => ({ services: watched.services.store, endpointSlices: watched.slices.store }),
     options: () => {
       const current = generatorOptions()
-      serving = current.nodePortAddresses
+      nodePortAddresses = current.nodePortAddresses
       return current
     },
     onSuccess: () => {
@@ -184,16 +136,17 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     hasNfacct = false
     return proxier.sync()
   }
-  let turn: Promise<boolean> = Promise.resolve(true)
+  // Syncs run one at a time.
+  let lastSync: Promise<boolean> = Promise.resolve(true)
   const sync = (): Promise<boolean> => {
-    turn = turn.then(async () => {
+    lastSync = lastSync.then(async () => {
       if (await syncRules()) return healthPorts.isComplete
       // After a failure, a sync counts as pending for `/healthz`, whatever triggered this one.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
       if (!proxier.hasServices()) onUnusedFailure()
       return false
     })
-    return turn
+    return lastSync
   }
   const { minSyncPeriodMs: minIntervalMs, syncPeriodMs: retryMs } = configuration
   const runner = createRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: fullIntervalMs }, clock)
@@ -216,34 +169,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     async syncNow() {
       if (!(await sync())) runner.request()
     },
-    haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, serving),
+    haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, nodePortAddresses),
     leftoversRemoved: Promise.race([removal.done, unusedFailure]),
   }
-}
-
-function backendOf(
-  { options, clock }: Shared,
-  usable: UsableFamily,
-  { serviceCidrs }: Watched,
-  { onFirstListing, onNatReadable }: { onFirstListing: (listing: string) => void; onNatReadable: () => void },
-): RuleBackend {
-  const { family } = usable
-  if (usable.kind === 'iptables')
-    return createIptablesBackend({ ...usable, log: options.log, clock, onFirstListing, onNatReadable })
-  const cidrs = () =>
-    [...(serviceCidrs?.store ?? [])]
-      .flatMap((object) => object.spec?.cidrs ?? [])
-      .flatMap((text) => parseCidrSloppy(text) ?? [])
-      .filter((cidr) => cidr.family === family)
-  const { nft, takesRulesInChains, deletesChainsAtOnce } = usable
-  return createNftBackend({
-    family,
-    nft,
-    takesRulesInChains,
-    deletesChainsAtOnce,
-    serviceCidrs: cidrs,
-    clock,
-    layout: options.nftablesLayout,
-    onFirstListing,
-  })
 }

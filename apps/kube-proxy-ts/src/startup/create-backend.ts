@@ -1,0 +1,84 @@
+// Creates the iptables or nftables backend of one IP family, for `startFamily`. After its first successful sync, the
+// backend removes the rules of the other proxy modes.
+
+import type { Informer } from '@kubewire/informer'
+import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
+import { parseCidrSloppy, type ServiceCidr } from '@kubewire/kube-model'
+import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
+import { mayBeActive } from '../kernel/cleanup-table.ts'
+import { createIptablesBackend } from '../kernel/iptables-backend.ts'
+import { createNftBackend } from '../kernel/nft-backend.ts'
+import { familyName, type UsableFamily } from '../kernel/platform.ts'
+import type { RuleBackend } from '../kernel/rule-backend.ts'
+import type { Shared } from '../shared.ts'
+import { createLeftoverRemoval, type LeftoverRemoval, removingAfterApply } from '../sync/leftover-removal.ts'
+
+export interface BackendParts {
+  /** Only set in nftables mode. */
+  readonly serviceCidrs: Informer<ServiceCidr> | undefined
+  /** Learns which UDP endpoints the rules of an earlier proxy had. */
+  readonly flows: UdpFlowTracker
+  /** Called when conntrack may have UDP flows that the removed rules created. */
+  readonly onStaleFlows: () => void
+  /** Called when a nat table that was unreadable can be read, so that a full sync can delete its stale chains. */
+  readonly onNatReadable: () => void
+}
+
+export function createBackend(
+  shared: Shared,
+  usable: UsableFamily,
+  parts: BackendParts,
+): { readonly backend: RuleBackend; readonly removal: LeftoverRemoval } {
+  const { flows, onStaleFlows } = parts
+  const { log } = shared.options
+  let areOldRulesActive = true
+  let mayHaveObsoleteChains = true
+  const removal = createLeftoverRemoval(async () => {
+    const listings: string[] = []
+    const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
+    if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
+      if (leftovers.length === 0)
+        log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
+      // Until now, the old rules could send new UDP flows to endpoints that no longer exist, so clean up conntrack
+      // again.
+      if (areOldRulesActive) {
+        for (const listing of listings) flows.inherit(listing)
+        onStaleFlows()
+      }
+    }
+    areOldRulesActive = mayBeActive(leftovers)
+    return leftovers
+  }, shared)
+  const backend = backendOf(shared, usable, parts, (listing) => {
+    flows.inherit(listing)
+    mayHaveObsoleteChains = listsObsoleteChains(listing)
+  })
+  return { backend: removingAfterApply(backend, removal), removal }
+}
+
+function backendOf(
+  { options, clock }: Shared,
+  usable: UsableFamily,
+  { serviceCidrs, onNatReadable }: BackendParts,
+  onFirstListing: (listing: string) => void,
+): RuleBackend {
+  const { family } = usable
+  if (usable.kind === 'iptables')
+    return createIptablesBackend({ ...usable, log: options.log, clock, onFirstListing, onNatReadable })
+  const cidrs = () =>
+    [...(serviceCidrs?.store ?? [])]
+      .flatMap((object) => object.spec?.cidrs ?? [])
+      .flatMap((text) => parseCidrSloppy(text) ?? [])
+      .filter((cidr) => cidr.family === family)
+  const { nft, takesRulesInChains, deletesChainsAtOnce } = usable
+  return createNftBackend({
+    family,
+    nft,
+    takesRulesInChains,
+    deletesChainsAtOnce,
+    serviceCidrs: cidrs,
+    clock,
+    layout: options.nftablesLayout,
+    onFirstListing,
+  })
+}

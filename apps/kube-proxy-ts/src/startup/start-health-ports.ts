@@ -1,0 +1,44 @@
+// Wires up the health check node ports of one IP family, for `startFamily`.
+
+import type { ProxyOptions } from '@kubewire/iptables-gen'
+import type { IpFamily, Service } from '@kubewire/kube-model'
+import { createHealthPorts, type HealthPorts } from '../health/health-ports.ts'
+import { isHealthy } from '../health/proxy-health.ts'
+import { familyName } from '../kernel/platform.ts'
+import { recordEvent } from '../report/events.ts'
+import type { Shared } from '../shared.ts'
+
+/** Creates the ports' servers, which listen on the addresses that serve NodePorts, and closes them at shutdown. */
+export function startHealthPorts(
+  { options, cluster, clock, nodeName, state }: Shared,
+  family: IpFamily,
+  nodePortAddresses: () => ProxyOptions['nodePortAddresses'],
+): HealthPorts {
+  const { configuration, log, shutdown } = options
+  const anyAddress = family === 4 ? '0.0.0.0' : '::'
+  const healthPorts = createHealthPorts({
+    get addresses() {
+      const current = nodePortAddresses()
+      return current.kind === 'all' ? [anyAddress] : current.addresses.map((ip) => ip.text)
+    },
+    isProxyHealthy: () => isHealthy(state.health, clock.nowMs(), configuration.syncPeriodMs),
+    log,
+    onListenFailure: (service, message) => {
+      log.error('Failed to listen on the healthCheckNodePort; retrying', {
+        service: `${service.namespace}/${service.name}`,
+        err: message,
+        fix: "stop the process on this port, or change the Service's healthCheckNodePort",
+      })
+      const regarding = { kind: 'Service', ...service }
+      void recordEvent(
+        cluster,
+        nodeName,
+        { type: 'Warning', reason: 'FailedToStartServiceHealthcheck', action: 'Listen', note: message, regarding },
+        Date.now(),
+        log,
+      )
+    },
+  })
+  shutdown.defer(`health check node ports ${familyName(family)}`, () => healthPorts.close())
+  return healthPorts
+}
