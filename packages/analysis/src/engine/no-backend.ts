@@ -1,7 +1,7 @@
 // Explains why a Service port has no ready endpoint: a wrong selector, a workload without Pods, a Pod that is not
 // ready, or a mismatched port name. Used by `explain` and `--probe`.
 
-import { type KubeObject, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
+import { type KubeObject, type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { howToKnow } from '../input/knows.ts'
 import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index.ts'
 import { printLabels, selectorMiss } from '../input/selector-miss.ts'
@@ -15,80 +15,118 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
   const object = refOf(service, 'Service')
   const { namespace = 'default' } = object
   const { selector = {}, ports = [] } = service.spec ?? {}
-  const what = `${printRef(object)} has no ready endpoint`
-  const portField = `spec.ports[${port === undefined ? 0 : ports.indexOf(port)}]`
-  const slices = slicesOf(scene.snapshot, service)
-  const notKnown = (kind: string, message: string): Hop =>
-    unknown('backend', {
-      what: `the endpoints of ${printRef(object)} are not known`,
-      object,
-      field: kind === 'Pod' ? 'spec.selector' : '',
-      message,
-      fix: howToKnow(scene.input, kind, namespace),
-    })
-  if (Object.keys(selector).length === 0) {
-    if (slices.length === 0 && !scene.knows('EndpointSlice', namespace))
-      return notKnown('EndpointSlice', 'it has no selector, and its EndpointSlices are not in the input')
-    return readyEndpoints(slices).length > 0
-      ? fails('backend', {
-          what,
-          object,
-          field: `${portField}.name`,
-          message: `no EndpointSlice has a port named "${port?.name ?? ''}"`,
-          fix: 'give the port the same name in both',
-        })
-      : fails('backend', {
-          what,
-          object,
-          field: 'spec.selector',
-          message: 'it has no selector and no ready endpoint in an EndpointSlice',
-          fix: 'add a selector or an EndpointSlice',
-        })
+  const subject: UnservedPort = {
+    scene,
+    service,
+    port,
+    object,
+    namespace,
+    what: `${printRef(object)} has no ready endpoint`,
+    portField: `spec.ports[${port === undefined ? 0 : ports.indexOf(port)}]`,
   }
-  const hidesSlices = scene.input.isCluster === true && !scene.knows('EndpointSlice', namespace)
-  if (hidesSlices && !scene.knows('Pod', namespace))
-    return notKnown('EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
+  if (Object.keys(selector).length === 0) return explainWithoutSelector(subject)
+  if (areSlicesUnreadable(subject) && !scene.knows('Pod', namespace))
+    return notKnown(subject, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
   const selected = scene.pods.select(namespace, { matchLabels: selector })
   const ready = selected.find(({ isReady }) => isReady)
-  if (ready !== undefined) {
-    const names = declaredPorts(ready).flatMap(({ name, protocol }) =>
-      protocol === (port?.protocol ?? 'TCP') ? (name ?? []) : [],
-    )
-    if (typeof port?.targetPort === 'string' && !names.includes(port.targetPort)) {
-      const { targetPort, protocol = 'TCP' } = port
-      let fix = "use the port's number, or name the container's port"
-      if (names.length > 0) fix = `use one of its port names (${names.join(', ')}) or a number`
-      else if (declaredPorts(ready).some(({ name }) => name === targetPort))
-        fix = `declare the container's port with protocol: ${protocol}, or use its number`
-      return fails('backend', {
+  if (ready !== undefined) return explainReadyPod(subject, ready)
+  return explainUnreadyPods(subject, selected) ?? explainSelector(subject, selected.length > 0)
+}
+
+/** The Service port to explain, with the values that the hops of all causes share. */
+interface UnservedPort {
+  readonly scene: Scene
+  readonly service: Service
+  readonly port: ServicePort | undefined
+  readonly object: ObjectRef
+  readonly namespace: string
+  /** The summary of a failing hop. */
+  readonly what: string
+  /** The path of the port in the Service. */
+  readonly portField: string
+}
+
+function notKnown({ scene, object, namespace }: UnservedPort, kind: string, message: string): Hop {
+  return unknown('backend', {
+    what: `the endpoints of ${printRef(object)} are not known`,
+    object,
+    field: kind === 'Pod' ? 'spec.selector' : '',
+    message,
+    fix: howToKnow(scene.input, kind, namespace),
+  })
+}
+
+function areSlicesUnreadable({ scene, namespace }: UnservedPort): boolean {
+  return scene.input.isCluster === true && !scene.knows('EndpointSlice', namespace)
+}
+
+/** Explains a Service whose EndpointSlices are written by the user. */
+function explainWithoutSelector(subject: UnservedPort): Hop {
+  const { scene, service, port, object, namespace, what, portField } = subject
+  const slices = slicesOf(scene.snapshot, service)
+  if (slices.length === 0 && !scene.knows('EndpointSlice', namespace))
+    return notKnown(subject, 'EndpointSlice', 'it has no selector, and its EndpointSlices are not in the input')
+  return readyEndpoints(slices).length > 0
+    ? fails('backend', {
         what,
         object,
-        field: `${portField}.targetPort`,
-        message: `${printRef(ready.ref)} ${whyNoNamedPort(ready, targetPort, protocol)}`,
-        fix,
-        edits: (names.length === 1 ? names : []).map((name) => ({
-          text: `use its port name ${name}, or a number`,
-          object: withField(service, `${portField}.targetPort`, name),
-        })),
+        field: `${portField}.name`,
+        message: `no EndpointSlice has a port named "${port?.name ?? ''}"`,
+        fix: 'give the port the same name in both',
       })
-    }
-    if (hidesSlices) return notKnown('EndpointSlice', 'its EndpointSlices cannot be read')
-    // The EndpointSlices in the files, or the EndpointSlice controller, are out of date with the Pods.
-    const message = `${printRef(ready.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
-    if (ready.ref.kind === 'Pod')
-      return fails('backend', {
+    : fails('backend', {
         what,
         object,
-        message,
-        fix: "check the EndpointSlice controller, and the Service's ipFamilies",
+        field: 'spec.selector',
+        message: 'it has no selector and no ready endpoint in an EndpointSlice',
+        fix: 'add a selector or an EndpointSlice',
       })
+}
+
+/** Explains why a selected, ready Pod is not an endpoint: usually it lacks the named target port. */
+function explainReadyPod(subject: UnservedPort, ready: KnownPod): Hop {
+  const { service, port, object, what, portField } = subject
+  const names = declaredPorts(ready).flatMap(({ name, protocol }) =>
+    protocol === (port?.protocol ?? 'TCP') ? (name ?? []) : [],
+  )
+  if (typeof port?.targetPort === 'string' && !names.includes(port.targetPort)) {
+    const { targetPort, protocol = 'TCP' } = port
+    let fix = "use the port's number, or name the container's port"
+    if (names.length > 0) fix = `use one of its port names (${names.join(', ')}) or a number`
+    else if (declaredPorts(ready).some(({ name }) => name === targetPort))
+      fix = `declare the container's port with protocol: ${protocol}, or use its number`
     return fails('backend', {
       what,
-      object: ready.ref,
-      message: 'none of its Pods is ready',
-      fix: `see kubectl describe ${command(ready)}`,
+      object,
+      field: `${portField}.targetPort`,
+      message: `${printRef(ready.ref)} ${whyNoNamedPort(ready, targetPort, protocol)}`,
+      fix,
+      edits: (names.length === 1 ? names : []).map((name) => ({
+        text: `use its port name ${name}, or a number`,
+        object: withField(service, `${portField}.targetPort`, name),
+      })),
     })
   }
+  if (areSlicesUnreadable(subject)) return notKnown(subject, 'EndpointSlice', 'its EndpointSlices cannot be read')
+  // The EndpointSlices in the files, or the EndpointSlice controller, are out of date with the Pods.
+  const message = `${printRef(ready.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
+  if (ready.ref.kind === 'Pod')
+    return fails('backend', {
+      what,
+      object,
+      message,
+      fix: "check the EndpointSlice controller, and the Service's ipFamilies",
+    })
+  return fails('backend', {
+    what,
+    object: ready.ref,
+    message: 'none of its Pods is ready',
+    fix: `see kubectl describe ${command(ready)}`,
+  })
+}
+
+/** Explains selected Pods that are not ready, or a selected workload without Pods. Returns undefined for other causes. */
+function explainUnreadyPods({ scene, namespace, what }: UnservedPort, selected: readonly KnownPod[]): Hop | undefined {
   const pod = selected.find(({ ref }) => ref.kind === 'Pod')
   if (pod !== undefined)
     return fails('backend', {
@@ -98,22 +136,29 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       message: `the Pod is not ready: ${stateOf(pod.object)}`,
       fix: `see kubectl describe ${command(pod)}, and its logs`,
     })
-  const [idle] = selected
-  if (idle !== undefined && (idle.object as { spec?: { replicas?: number } }).spec?.replicas === 0)
+  const [workload] = selected
+  if (workload !== undefined && (workload.object as { spec?: { replicas?: number } }).spec?.replicas === 0)
     return fails('backend', {
       what,
-      object: idle.ref,
+      object: workload.ref,
       field: 'spec.replicas',
       message: 'it is scaled to 0',
       fix: 'scale it up',
     })
-  if (idle !== undefined && scene.input.isCluster && scene.knows('Pod', namespace))
+  if (workload !== undefined && scene.input.isCluster && scene.knows('Pod', namespace))
     return fails('backend', {
       what,
-      object: idle.ref,
+      object: workload.ref,
       message: 'it has no Pod',
-      fix: `see the events in kubectl describe ${command(idle)}`,
+      fix: `see the events in kubectl describe ${command(workload)}`,
     })
+  return undefined
+}
+
+/** Explains a selector that matches no Pod, and suggests the labels of a Pod that it nearly matches. */
+function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
+  const { scene, service, object, namespace, what } = subject
+  const { selector = {} } = service.spec ?? {}
   const miss = selectorMiss(scene.pods, service)
   const message = `the selector ${printLabels(selector)} matches no Pod${miss ? `; ${miss.text}` : ''}`
   const isUnlabelled = miss?.selector !== undefined && Object.keys(miss.selector).length === 0
@@ -131,7 +176,7 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       message: `${message}, but such labels are often set at run time`,
       fix: 'ask a cluster',
     })
-  if (scene.knows('Pod', namespace) || (miss?.isCertain && idle === undefined)) {
+  if (scene.knows('Pod', namespace) || (miss?.isCertain && !selectsWorkload)) {
     const fix = isUnlabelled
       ? `label ${printRef(miss.pod.ref)} with ${printLabels(selector)}`
       : isSetLater
@@ -139,14 +184,14 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
         : 'correct the selector, or deploy the Pods'
     return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
   }
-  if (scene.input.isCluster && slices.length > 0)
+  if (scene.input.isCluster && slicesOf(scene.snapshot, service).length > 0)
     return fails('backend', {
       what,
       object,
       field: 'spec.selector',
       fix: `to see why, ${howToKnow(scene.input, 'Pod', namespace)}`,
     })
-  return notKnown('Pod', `${message}; an operator or another repository may create its Pods`)
+  return notKnown(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }
 
 function command({ ref }: KnownPod): string {
