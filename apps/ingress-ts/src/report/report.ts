@@ -10,10 +10,11 @@ import type { Accepted, Pipeline, Quarantined, SyncReport } from '@kubewire/ngin
 import { createExpiryReport } from '../certificates/expiry-report.ts'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
+import { createClusterMetrics } from './cluster-metrics.ts'
 import { eventObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
-import { certificateFact, certificateFacts, orphansOf, servedSeries } from './model-facts.ts'
-import { createProblemReporter, isRejectedSetting } from './problem-reporter.ts'
+import { certificateFact, certificateFacts } from './model-facts.ts'
+import { createProblemReporter } from './problem-reporter.ts'
 import { deniedPaths } from './rejections.ts'
 
 interface Base {
@@ -40,19 +41,12 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
   const expiries = createExpiryReport(log)
   const problemReporter = createProblemReporter(base, pipeline, systemClock.nowMs)
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }
-  // COMPAT: requests to the catch-all server `_` count as requests for an undefined host.
-  const hosts = {
-    has: (host: string) =>
-      host !== '_' && (pipeline.outputs.hosts.get(host) ?? pipeline.gateway.hostnames.get(host)) !== undefined,
-  }
   let hasAccepted = false
-  let isStale = false
-  let isServed: Parameters<RequestMetrics['sweep']>[0] = () => true
-  requestMetrics?.countHosts(hosts)
+  const clusterMetrics = createClusterMetrics(metrics, pipeline, requestMetrics)
   const accepted = ({ ingresses, problems, certificates }: Accepted): void => {
     if (!hasAccepted) log.info('initial sync is complete', { ingresses: ingresses.length })
     hasAccepted = true
-    isStale = true
+    clusterMetrics.invalidate()
     metrics.accepted()
     expiries(certificates.map(certificateFact), wallMs(), true)
     problemReporter.add(problems)
@@ -130,23 +124,9 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
   }
   const refresh = (): void => {
     if (!hasAccepted) return
-    const { quarantine, outputs } = pipeline
     const model = pipeline.model()
-    if (isStale) {
-      metrics.certificates(certificateFacts(model))
-      metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
-      if (requestMetrics !== undefined) isServed = servedSeries(model)
-    }
-    isStale = false
+    clusterMetrics.update(model)
     expiries(certificateFacts(model), wallMs())
-    requestMetrics?.sweep(isServed)
-    metrics.forgetChecks((key) => quarantine.lastGood.ingresses.has(key))
-    metrics.quarantined(quarantine.list('ingress').map(({ ingress }) => nameOf(ingress)))
-    const invalid = outputs.problems
-      .values()
-      .filter(isRejectedSetting)
-      .map(({ path }) => path.slice('data["'.length, -2))
-    metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalid])
   }
   return { report, refresh, poll: problemReporter.poll }
 }
@@ -190,10 +170,6 @@ function reportPendingAccess(
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
-}
-
-function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly ingress: string } {
-  return { namespace: metadata?.namespace ?? '', ingress: metadata?.name ?? '' }
 }
 
 // Computes the 32-bit FNV-1a hash, for the `config_hash` metric.

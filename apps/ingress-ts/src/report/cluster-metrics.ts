@@ -1,0 +1,57 @@
+// Updates the metrics that describe the whole cluster, such as certificates and quarantined Ingresses, and removes the
+// series of deleted objects. The reporter calls it before each scrape, so that a single change does not pay for it.
+
+import type { KubeObject } from '@kubewire/kube-model'
+import type { Model } from '@kubewire/nginx-gen'
+import type { Pipeline } from '@kubewire/nginx-gen/internal'
+import type { ControllerMetrics } from '../metrics/metrics.ts'
+import type { RequestMetrics } from '../metrics/request-metrics.ts'
+import { certificateFacts, orphansOf, servedSeries } from './model-facts.ts'
+import { isRejectedSetting } from './problem-reporter.ts'
+
+export interface ClusterMetrics {
+  /** Marks the metrics that are derived from the model as out of date. */
+  invalidate(): void
+  update(model: Model): void
+}
+
+export function createClusterMetrics(
+  metrics: ControllerMetrics,
+  pipeline: Pipeline,
+  requestMetrics: RequestMetrics | undefined,
+): ClusterMetrics {
+  // COMPAT: requests to the catch-all server `_` count as requests for an undefined host.
+  const hosts = {
+    has: (host: string) =>
+      host !== '_' && (pipeline.outputs.hosts.get(host) ?? pipeline.gateway.hostnames.get(host)) !== undefined,
+  }
+  requestMetrics?.countHosts(hosts)
+  let isStale = false
+  let isServed: Parameters<RequestMetrics['sweep']>[0] = () => true
+  return {
+    invalidate() {
+      isStale = true
+    },
+    update(model) {
+      const { quarantine, outputs } = pipeline
+      if (isStale) {
+        metrics.certificates(certificateFacts(model))
+        metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
+        if (requestMetrics !== undefined) isServed = servedSeries(model)
+      }
+      isStale = false
+      requestMetrics?.sweep(isServed)
+      metrics.forgetChecks((key) => quarantine.lastGood.ingresses.has(key))
+      metrics.quarantined(quarantine.list('ingress').map(({ ingress }) => nameOf(ingress)))
+      const invalid = outputs.problems
+        .values()
+        .filter(isRejectedSetting)
+        .map(({ path }) => path.slice('data["'.length, -2))
+      metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalid])
+    },
+  }
+}
+
+function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly ingress: string } {
+  return { namespace: metadata?.namespace ?? '', ingress: metadata?.name ?? '' }
+}

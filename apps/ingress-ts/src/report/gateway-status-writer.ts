@@ -1,0 +1,97 @@
+// Writes the statuses of Gateway API objects, for gateway-writer.ts. Only the routes that may have changed are checked,
+// so that the cost does not grow with the cluster.
+
+import type { Log } from '@kubewire/daemon-kit'
+import { wallMs } from '@kubewire/daemon-kit/internal'
+import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
+import { gatewayResource } from '@kubewire/informer/resources'
+import { deepEqual, type KubeObject, keyOf, type LoadBalancerIngress, printRef, refOf } from '@kubewire/kube-model'
+import type { StatusUpdate } from '@kubewire/kube-model/gateway'
+import { planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
+import type { Pipeline } from '@kubewire/nginx-gen/internal'
+import { createWriteLoop } from './write-loop.ts'
+
+export interface StatusWriterParts {
+  readonly cluster: Cluster
+  readonly log: Log
+  readonly pipeline: Pipeline
+  readonly isLeader: () => boolean
+}
+
+export interface GatewayStatusWriter {
+  /**
+   * Schedules a check of these routes, given as `KIND namespace/name`, or of all routes if `keys` is undefined. Objects
+   * of other kinds are checked every time.
+   */
+  check(keys: readonly string[] | undefined): void
+  setAddresses(addresses: readonly LoadBalancerIngress[]): void
+  /** Reports whether this writer has updated the status of this cached version of an object. */
+  hasWritten(object: KubeObject): boolean
+  close(): Promise<void>
+}
+
+export function createGatewayStatusWriter({
+  cluster,
+  log,
+  pipeline,
+  isLeader,
+}: StatusWriterParts): GatewayStatusWriter {
+  let addresses: readonly LoadBalancerIngress[] | undefined
+  /** The routes whose status may be out of date, as `KIND namespace/name`. `undefined` means all routes. */
+  let routes: Set<string> | undefined
+  /**
+   * The last status written for each cached version of an object, keyed by its `metadata`. It prevents duplicate writes
+   * while the cache lags behind.
+   */
+  const sent = new WeakMap<object, string>()
+  const check = (keys: readonly string[] | undefined): void => {
+    if (keys === undefined || !isLeader()) routes = undefined
+    for (const key of keys ?? []) routes?.add(key)
+    if (isLeader()) loop.markDirty()
+  }
+  const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
+    const { metadata = {}, apiVersion = '' } = object
+    if (!isLeader()) return
+    const path = resourcePath(gatewayResource(kind, apiVersion.split('/')[1] ?? ''), {
+      ...metadata,
+      subresource: 'status',
+    })
+    await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
+      if (error instanceof WatchError && error.status?.code === 409) check([`${kind} ${keyOf(object)}`])
+      throw error
+    })
+    sent.set(metadata, textOf(object.status))
+  }
+  const loop = createWriteLoop('a Gateway API status', log, (queue) => {
+    const checked = routes
+    const state = pipeline.acceptedState(checked)
+    if (state === undefined) return
+    routes = new Set()
+    const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
+    const writes = [...planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)].flatMap((update) => {
+      const { object, kind } = update
+      const text = textOf(object.status)
+      if (sent.get(object.metadata ?? {}) === text) return []
+      return {
+        object: refOf(object, kind),
+        content: `${object.metadata?.resourceVersion} ${text}`,
+        send: () => writeStatus(update),
+      }
+    })
+    queue.replace(writes, (object) => !object.kind.endsWith('Route') || (checked?.has(printRef(object)) ?? true))
+  })
+  return {
+    check,
+    setAddresses(found) {
+      if (!deepEqual(addresses, found)) check([])
+      addresses = found
+    },
+    hasWritten: ({ metadata = {} }) => sent.has(metadata),
+    close: loop.close,
+  }
+}
+
+/** Serializes a status for comparison, without the transition times. */
+function textOf(status: object): string {
+  return JSON.stringify(status, (key, value: unknown) => (key === 'lastTransitionTime' ? undefined : value))
+}
