@@ -2,7 +2,7 @@
 // and render the *base configuration*, or frame: nginx.conf without its settings classes. A settings class is a named
 // location that all paths with equal settings share. A change to the base configuration needs a reload.
 
-import { compareText, deepEqual, type Problem } from '@kubewire/kube-model'
+import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
 import { notesPassthrough } from '../../generate/nginx-conf/sessions.ts'
@@ -11,23 +11,18 @@ import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderFrame, withClasses } from '../../generate/routing/frame.ts'
 import { routingOf } from '../../generate/routing/routing.ts'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
-import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
 import type { DictionarySizes } from '../../generate/shared-memory/dictionary-sizes.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { defaultBackend, externalTargets, withEndpoints } from '../../read/translate/backends.ts'
 import { type Hosts, modelOf } from '../../read/translate/model-parts.ts'
-import { compareAges } from '../../read/translate/select.ts'
-import { streamServices } from '../../read/translate/stream.ts'
 import type { Stage, Table } from '../graph/graph.ts'
 import { defaultCertificateFile, type StateRendererOptions } from '../quarantine/state-options.ts'
-import { diagnoseConfigMaps, diagnoseEndpoints, diagnoseStreams } from './diagnostics.ts'
+import { addBackendStages } from './backend-stages.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
-import type { BackendClaim } from './outputs.ts'
 import type { StageParts } from './stage-parts.ts'
 import { addStreamStage, type WantedStreams } from './stream-stage.ts'
 
@@ -66,39 +61,9 @@ export function addFrameStages(
   },
 ): FrameStages {
   const { graph, outputs, settings } = parts
-  const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
+  const { flagStage, streams } = addBackendStages(parts)
   const frames = graph.table<WantedFrame>({ hasJournal: true })
   const staticRenderer = createRenderer()
-
-  // Translates the Services that flags name: the default backend, and those in the TCP and UDP ConfigMaps.
-  const flagStage = graph.stage('flag-services', () => {
-    const { context, slicesOf } = settings()
-    const problems: Problem[] = []
-    const backend = defaultBackend(context, slicesOf, problems)
-    outputs.claims.put(backend.name, { backend, hasEndpoints: true })
-    const exposed = streamServices(context, slicesOf, problems)
-    streams.put('', exposed)
-    outputs.putProblems(problems)
-    outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
-  })
-  // One cell for each backend. Several Ingresses and routes may define the same backend, and `wins` picks one
-  // definition.
-  const backendStage = graph.stage('backends', (name) => {
-    const claims = outputs.claims.peek(name)
-    if (claims.length === 0) return
-    const { context, slicesOf, resolve, model } = settings()
-    const claim = claims.reduce((best, one) => (wins(one, best) ? one : best))
-    const backend = claim.hasEndpoints ? claim.backend : withEndpoints(claim.backend, context, slicesOf)
-    outputs.backends.put(name, backend)
-    outputs.putDiagnostics(diagnoseEndpoints(backend, claim.origin?.key, context, resolve))
-    for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
-      outputs.data.backends.put(key, text)
-    outputs.putProblems(
-      forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
-    )
-    for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
-  })
-  outputs.onClaim = (name) => backendStage.dirty.add(name)
 
   const join = (hosts: Hosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
     ...modelOf(settings(), hosts),
@@ -168,16 +133,4 @@ export function addFrameStages(
       return { ...model, tls: { ...model.tls, certificates } }
     },
   }
-}
-
-/**
- * Reports whether the first definition of a backend takes precedence over the second, and so decides its load
- * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
- * Ingress wins.
- */
-function wins({ origin: one }: BackendClaim, { origin: other }: BackendClaim): boolean {
-  if (one === undefined || other === undefined) return false
-  if (one.isClaim !== other.isClaim) return one.isClaim
-  const isOlder = compareAges(one, other) < 0
-  return one.isClaim ? !isOlder : isOlder
 }

@@ -1,0 +1,63 @@
+// The pipeline stages that give each backend its endpoints, so that an EndpointSlice change recomputes only that backend.
+// frame-stages.ts adds them. ../graph/graph.ts explains stages, cells and tables.
+
+import { deepEqual, type Problem } from '@kubewire/kube-model'
+import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
+import type { Model } from '../../read/model/model.ts'
+import { defaultBackend, externalTargets, withEndpoints } from '../../read/translate/backends.ts'
+import { compareAges } from '../../read/translate/select.ts'
+import { streamServices } from '../../read/translate/stream.ts'
+import type { Stage, Table } from '../graph/graph.ts'
+import { diagnoseConfigMaps, diagnoseEndpoints, diagnoseStreams } from './diagnostics.ts'
+import type { BackendClaim } from './outputs.ts'
+import type { StageParts } from './stage-parts.ts'
+
+/** Adds the stages `flag-services` and `backends`. `streams` has the ports of the TCP and UDP ConfigMaps. */
+export function addBackendStages({ graph, outputs, settings }: StageParts): {
+  readonly flagStage: Stage
+  readonly streams: Table<Model['stream']>
+} {
+  const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
+  // Translates the Services that flags name: the default backend, and those in the TCP and UDP ConfigMaps.
+  const flagStage = graph.stage('flag-services', () => {
+    const { context, slicesOf } = settings()
+    const problems: Problem[] = []
+    const backend = defaultBackend(context, slicesOf, problems)
+    outputs.claims.put(backend.name, { backend, hasEndpoints: true })
+    const exposed = streamServices(context, slicesOf, problems)
+    streams.put('', exposed)
+    outputs.putProblems(problems)
+    outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
+  })
+  // One cell for each backend. Several Ingresses and routes may define the same backend, and `wins` picks one
+  // definition.
+  const backendStage = graph.stage('backends', (name) => {
+    const claims = outputs.claims.peek(name)
+    if (claims.length === 0) return
+    const { context, slicesOf, resolve, model } = settings()
+    const claim = claims.reduce((best, one) => (wins(one, best) ? one : best))
+    const backend = claim.hasEndpoints ? claim.backend : withEndpoints(claim.backend, context, slicesOf)
+    outputs.backends.put(name, backend)
+    outputs.putDiagnostics(diagnoseEndpoints(backend, claim.origin?.key, context, resolve))
+    for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
+      outputs.data.backends.put(key, text)
+    outputs.putProblems(
+      forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
+    )
+    for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
+  })
+  outputs.onClaim = (name) => backendStage.dirty.add(name)
+  return { flagStage, streams }
+}
+
+/**
+ * Reports whether the first definition of a backend takes precedence over the second, and so decides its load
+ * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
+ * Ingress wins.
+ */
+function wins({ origin: one }: BackendClaim, { origin: other }: BackendClaim): boolean {
+  if (one === undefined || other === undefined) return false
+  if (one.isClaim !== other.isClaim) return one.isClaim
+  const isOlder = compareAges(one, other) < 0
+  return one.isClaim ? !isOlder : isOlder
+}
