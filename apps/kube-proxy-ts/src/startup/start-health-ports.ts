@@ -1,7 +1,7 @@
 // Wires up the health check node ports of one IP family, for `startFamily`.
 
 import type { ProxyOptions } from '@kubewire/iptables-gen'
-import type { IpFamily, Service } from '@kubewire/kube-model'
+import type { IpFamily } from '@kubewire/kube-model'
 import { createHealthPorts, type HealthPorts } from '../health/health-ports.ts'
 import { isHealthy } from '../health/proxy-health.ts'
 import { familyName } from '../kernel/platform.ts'

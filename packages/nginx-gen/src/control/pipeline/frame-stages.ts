@@ -1,5 +1,5 @@
-// The last stages of the pipeline (../graph/graph.ts explains stages and tables). They add endpoints to each backend,
-// and render the *base configuration*, or frame: nginx.conf without its settings classes. A settings class is a named
+// The last stages of the pipeline (../graph/graph.ts explains stages and tables). They
+// render the *base configuration*, or frame: nginx.conf without its settings classes. A settings class is a named
 // location that all paths with equal settings share. A change to the base configuration needs a reload.
 
 import { compareText } from '@kubewire/kube-model'
