@@ -1,4 +1,4 @@
-// The two ways in which an analysis cannot run at all. Everything else is returned as a `Problem`.
+// The two errors that are thrown when an analysis cannot run at all. Every other error is returned as a `Problem`.
 
 /** An argument is malformed, or names an object that is not in the input. */
 export class ArgumentError extends Error {

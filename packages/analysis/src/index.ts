@@ -1,4 +1,5 @@
-// From manifests to an answer in one call, as the kubewire command line gives it.
+// The public API of @kubewire/analysis. Each main function takes manifests and returns the same result as the
+// corresponding `kubewire` command.
 
 // Why a connection works or fails
 
@@ -25,7 +26,7 @@ export { type AuditResult, audit } from './audit/audit.ts'
 export type { AuditEntry } from './audit/audit-entry.ts'
 export { printAudit } from './audit/print-audit.ts'
 
-// One query, packet or request through one layer
+// Tracing one DNS query, packet or HTTP request through one component
 
 export { type DnsLookup, explainDns } from './trace/explain-dns.ts'
 export { explainIngress, type HttpRequest } from './trace/explain-ingress.ts'

@@ -1,5 +1,6 @@
-// The cluster as it would be once files are applied: what the files say, with what the server has filled in before, and
-// everything else as it is. Nothing is removed, as `kubectl apply` removes nothing.
+// Computes the objects that a cluster would have after `kubectl apply` of some files, for `diff --live`. Applied
+// objects keep the fields that the API server had filled in. As with `kubectl apply`, objects that are not in the files
+// remain.
 
 import {
   deepEqual,
@@ -11,11 +12,12 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 
-/** The objects of `live` with those of `files` in their places. */
+/** Returns the `live` objects, with those of `files` added or replacing their live versions. */
 export function overlayObjects(live: readonly KubeObject[], files: readonly KubeObject[]): readonly KubeObject[] {
   const known = new Map(live.map((object) => [idOf(object), object]))
   const merged = new Map(known)
-  // Slices of a Service that now selects other pods are those of yesterday; they are assumed anew.
+  // If a Service's selector changes, its EndpointSlices are out of date. They are dropped, so that they are inferred
+  // again.
   const stale = new Set<string>()
   for (const file of files.map(withDefaultNamespace)) {
     const before = known.get(idOf(file))
@@ -48,7 +50,7 @@ function applied(before: KubeObject, file: KubeObject): KubeObject {
   return file.kind === 'Service' ? appliedService(before, object) : object
 }
 
-/** Addresses and node ports stay what the server once gave. */
+/** Keeps the cluster IPs and node ports that the API server allocated to the live Service. */
 function appliedService({ spec: old = {} }: Service, service: Service): Service {
   const { spec = {} } = service
   const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = old

@@ -1,4 +1,6 @@
-// `reaches` means that the configuration allows a connection. This is what it cannot show, with a command for each.
+// Lists the assumptions behind a `reaches` verdict of `explain`, each with a command that checks it. The verdict only
+// means that the configuration allows the connection: manifests cannot show, for example, that a process listens on the
+// port.
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
@@ -6,7 +8,10 @@ import type { Scene } from '../engine/scene.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { shellWord } from '../report/escape.ts'
 
-/** The most likely first: in reports of unreachable Services, most faults that objects do not show are in the process. */
+/**
+ * Returns the assumptions, with the one most likely to be false first. In reports of unreachable Services, most causes
+ * that the objects do not show are in the backend's process.
+ */
 export function assumptionsOf(
   scene: Scene,
   question: Question,
@@ -43,7 +48,10 @@ export function assumptionsOf(
   return all.filter((one) => typeof one === 'object')
 }
 
-/** Files do not show whether a readiness probe passes. Peers that need each other to pass it never start. */
+/**
+ * Returns the assumption that the backend passes its readiness probe, which manifests cannot show. If the client is a
+ * peer of the backend, it adds a warning: Pods that must reach each other to become ready never start.
+ */
 function readiness(
   { input, snapshot, pods }: Scene,
   clients: ReturnType<typeof readClients>,

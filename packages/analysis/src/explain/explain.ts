@@ -1,4 +1,6 @@
-// One connection from a client to a URL or port, across DNS, Service rules, policies and routes.
+// Implements `explain`, which follows one connection from a client to a URL or port through DNS, Service rules,
+// NetworkPolicies and routes. The individual hops are in engine/. This file runs them for each environment, and adds
+// fixes, lint notes and assumptions.
 
 import { type KubeObject, printRef } from '@kubewire/kube-model'
 import { diagnosisOf, followQuestion, withUnread } from '../engine/diagnosis.ts'
@@ -14,10 +16,11 @@ import { lintNotes } from './lint-notes.ts'
 import { withTriedFixes } from './try-fixes.ts'
 
 /**
- * Says whether a client reaches a URL or port, and if not, which object to fix. It follows the search list and DNS,
- * kube-proxy's rules, NetworkPolicy, Ingresses and routes of any class, and the backend's Pods. Nothing is sent.
+ * Determines whether a client reaches a URL or port and, if not, which object to fix. It simulates the DNS search list
+ * and lookup, kube-proxy's rules, NetworkPolicy, Ingresses and routes of any class, and the backend's Pods. No traffic
+ * is sent. Use `printDiagnosis` to format the result.
  *
- * @throws ArgumentError when the question is malformed, or its client is not in the input
+ * @throws ArgumentError when `question` is malformed, or its client is not in the input
  * @example
  * const { verdict, cause, fix } = await explain(manifests, { from: 'deploy/shop/web', to: 'http://api/cups' })
  */
@@ -30,7 +33,9 @@ export async function explain(source: Source, question: Question, options: Expla
   return { ...diagnosis, assumptions: assumptionsOf(deciding, question, diagnosis) }
 }
 
-/** What `explain` concludes, without the advice that takes most of its time: tried fixes and the notes of lint. */
+/**
+ * Returns the verdict of `explain` faster, by omitting the verification of fixes, the lint notes and the assumptions.
+ */
 export async function explainVerdict(
   source: Source,
   question: Question,
@@ -44,7 +49,10 @@ function conclude(scene: Scene, { from, to }: Question, hops: readonly Hop[]): D
   return diagnosisOf(scene, `${from || 'a client outside'} → ${to}`, withUnread(scene.input, hops))
 }
 
-/** The hops in each environment that defines them. `deciding` is the scene whose hops these are. */
+/**
+ * Follows the connection in each environment that defines its objects, and combines the hops. `deciding` is the context
+ * of the environment that the returned hops come from.
+ */
 async function followEverywhere(
   source: Source,
   question: Question,
@@ -59,7 +67,7 @@ async function followEverywhere(
     try {
       followed.push({ scene: own, hops: await followQuestion(own, question) })
     } catch (error) {
-      // An environment may lack the client.
+      // Skips an environment that does not contain the client.
       if (!(error instanceof ArgumentError)) throw error
     }
   }
@@ -71,14 +79,17 @@ async function followEverywhere(
     'the directories that define these objects differ',
     'name one of them with -f or -k',
   )
-  // Where the environments differ, the hops are those of none, and have no fix to try.
+  // If the environments disagree, the combined hops belong to none of them and have no fix to verify.
   const deciding = followed.find((one) => one.hops === hops)?.scene ?? scene
   return { scene: { ...scene, arrivals: followed.flatMap((one) => one.scene.arrivals) }, deciding, hops }
 }
 
 const mostEnvironments = 20
 
-/** If several directories define an object of the path or of the host: the input with only one of them, for each. */
+/**
+ * Returns one input per environment if several directories define an object on the path or for the host. Otherwise
+ * returns an empty list.
+ */
 function environmentsOf({ input, notes }: Scene, hops: readonly Hop[], host: string): readonly Input[] {
   const repeated = repeatedNames(input)
   if (repeated.size === 0) return []
@@ -94,11 +105,12 @@ function environmentsOf({ input, notes }: Scene, hops: readonly Hop[], host: str
   const rivals = directoriesWith(input, involved)
   if (rivals.length < 2) return []
   const distinct = [...new Map(rivals.map((one) => [one.cluster ?? one.directory, one])).values()]
-  // A host belongs to the environments that name it.
+  // Prefers the environments whose Ingresses or routes name the host.
   const serving = rivals.filter(({ objects }) => objects.some(namesHost))
   const chosen = (serving.length > 0 ? serving : distinct).slice(0, mostEnvironments)
   notes.add(`their directories: ${chosen.map(({ directory }) => directory).join(', ')}`)
-  // What only the other directories define is still needed, as when an Ingress has a directory of its own.
+  // Only conflicting directories are excluded. The others are still needed, for example if an Ingress has its own
+  // directory.
   const conflicting = (one: Input): readonly Input[] =>
     directoriesWith(input, new Set(one.objects.map(nameOfObject).filter((name) => involved.has(name))))
   return chosen.map((one) => environmentOf(input, one, conflicting(one)))

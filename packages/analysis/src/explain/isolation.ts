@@ -1,5 +1,5 @@
-// Whether a client has any way to the Pods of a Service or workload: on any port, by any address or route, and with or
-// without DNS.
+// Determines whether a client is isolated from a Service or workload. Unlike `explain`, which follows one connection,
+// it tries every port, address and route, and does not require DNS.
 import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { namedService } from '../engine/destination.ts'
 import { diagnosisOf } from '../engine/diagnosis.ts'
@@ -21,7 +21,8 @@ import { type Source, toInput } from '../input/to-input.ts'
 import { type Peer, rulesOf } from '../policy/network-policy.ts'
 
 /**
- * The most open way from a client to `svc/NAMESPACE/NAME` or a workload. The verdict `fails` means that there is none.
+ * Returns the diagnosis of the most open network path from a client to `svc/NAMESPACE/NAME` or a workload. The verdict
+ * `fails` means that there is no path.
  *
  * @throws ArgumentError when either end is malformed or not in the input
  */
@@ -57,7 +58,7 @@ function peersNamed(scene: Scene, name: string): readonly Peer[] {
   return peers
 }
 
-/** The Pods or addresses that are meant, and every Service that leads to one of them. */
+/** Resolves `to` into Pods or addresses, and finds every Service that leads to one of them. */
 function destinationOf(
   scene: Scene,
   client: Peer,
@@ -78,7 +79,9 @@ function destinationOf(
   return { ends, services: [...direct, ...aliases] }
 }
 
-/** Also the Pods that are not ready: they may be tomorrow. */
+/**
+ * Returns the Pods or addresses behind a Service. Pods that are not ready are included, because they may become ready.
+ */
 function endsOf(scene: Scene, service: Service): readonly Peer[] {
   const { selector = {}, ports = [] } = service.spec ?? {}
   const selected =
@@ -95,7 +98,7 @@ function followed(scene: Scene, plan: Plan): Followed {
   return { hops: follow(own, plan), arrivals: own.arrivals }
 }
 
-/** To the address of a Pod, or of its node. */
+/** Returns the paths directly to a Pod's address or, with `hostNetwork` or host ports, to its node. */
 function directWays(scene: Scene, from: Peer, to: Peer): readonly Way[] {
   const pod = to.kind === 'pod' ? to.pod : undefined
   const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
@@ -106,7 +109,10 @@ function directWays(scene: Scene, from: Peer, to: Peer): readonly Way[] {
   return openPorts(scene, from, to, isSelf)
 }
 
-/** What policies allow is a union of ranges, so if two of them overlap, they do at the start of one. */
+/**
+ * Returns a path for each port worth testing. Each end's policies allow a union of port ranges, and two ranges that
+ * overlap do so at the start of one, so the listed start ports, the declared ports and port 80 are enough.
+ */
 function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly Way[] {
   const listed = (
     [
@@ -164,7 +170,10 @@ function serviceWays(scene: Scene, from: Peer, service: Service): readonly Way[]
   })
 }
 
-/** Inside the cluster, a client can pass the controller's load balancer by. */
+/**
+ * Follows a request sent directly to the ingress controller's Pods. A client inside the cluster can bypass the load
+ * balancer this way.
+ */
 function throughControllerPods(scene: Scene, from: Peer, question: Question): Followed {
   const request = requestTo(from, readTarget(question))
   const entrances = entrancesFor(scene, request)
@@ -181,7 +190,10 @@ function throughControllerPods(scene: Scene, from: Peer, question: Question): Fo
   return mostOpen(ways) ?? followPublished(scene, from, question)
 }
 
-/** What was not read, or is hidden by another definition, may hold a route or a policy that allows more. */
+/**
+ * Returns a path with the verdict `unknown` if part of the input is unrendered or overridden by another definition.
+ * That part may contain a route or policy that allows more.
+ */
 function unreadWays({ input, options }: Scene): readonly Way[] {
   const unread = options.isComplete
     ? undefined

@@ -1,10 +1,11 @@
-// What lint knows about the Ingresses and Services of a path, and no hop decides.
+// Runs some lint rules on the Ingresses and Services of a connection, so that `explain` can mention misconfigurations
+// that none of its hops detects.
 import { printRef, refOf, snapshotOf } from '@kubewire/kube-model'
 import type { Hop } from '../engine/hop.ts'
 import type { Scene } from '../engine/scene.ts'
 import { lint } from '../lint/lint.ts'
 
-/** Rules that need no other Ingress than those of the path. */
+/** The lint rules that give correct results with only the Ingresses on the connection's path. */
 const only = [
   'annotation-unknown',
   'annotation-refused',
@@ -17,7 +18,7 @@ const only = [
   'source-ranges-one-family',
 ]
 
-/** One note for each finding. */
+/** Returns one note for each unsuppressed finding about an object in `hops`. */
 export function lintNotes({ input, snapshot, options }: Scene, hops: readonly Hop[]): readonly string[] {
   const names = new Set(hops.flatMap(({ objects }) => objects.map(printRef)))
   const near = [...snapshot.ingresses, ...snapshot.services].filter((object) => names.has(printRef(refOf(object))))

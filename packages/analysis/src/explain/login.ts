@@ -1,4 +1,5 @@
-// Whether a URL needs a login. The matcher, scenarios, the starter and the map all ask here.
+// Determines whether a URL requires authentication, by following a request without credentials. Used by the test
+// matchers, by scenarios, by `currentRules` and by the map in the UI.
 
 import { printRef } from '@kubewire/kube-model'
 import { atAnyAge } from '../engine/any-age.ts'
@@ -12,13 +13,17 @@ import { ArgumentError } from '../errors.ts'
 import { repeatedNames } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 
-/** The answer, and what becomes of the request without credentials. */
+/** Whether authentication is required, and the diagnosis of the request without credentials. */
 export interface LoginAnswer {
   readonly login: 'required' | 'absent' | 'unknown'
   readonly diagnosis: Diagnosis
 }
 
-/** @throws ArgumentError when the question is malformed, or its client is not in the input */
+/**
+ * Follows a request without credentials, and reports whether the controller rejects it for that reason.
+ *
+ * @throws ArgumentError when the request is malformed, or its client is not in the input
+ */
 export function explainLogin(source: Source, asked: Question, options: ExplainOptions = {}): LoginAnswer {
   const question = { ...asked, credentials: ['none'] }
   const target = readTarget(question)
@@ -48,7 +53,10 @@ export function explainLogin(source: Source, asked: Question, options: ExplainOp
   }
 }
 
-/** What the path of a client without credentials says about a login. A doubt behind the controller does not count. */
+/**
+ * Infers from the hops of a request without credentials whether authentication is required. Uncertain hops behind the
+ * ingress controller are ignored.
+ */
 function loginOf(hops: readonly Hop[]): LoginAnswer['login'] {
   const atController = hops.filter(({ stage }) => stage === 'route')
   if (atController.some(({ verdict, needsLogin }) => verdict === 'fails' && needsLogin)) return 'required'

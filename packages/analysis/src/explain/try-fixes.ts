@@ -1,4 +1,5 @@
-// Each fix that changes an object is applied in memory before it is offered: it must cure the fault and cut nothing.
+// Verifies the fixes that `explain` suggests. Each fix that changes an object is applied in memory, and must remove the
+// failure without cutting another connection or removing a workload's isolation.
 
 import { type KubeObject, serviceNameLabel } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -15,7 +16,10 @@ import { nameOfObject } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 
-/** The hops, each with its first harmless fix, or else with its first fix and what is wrong with that. */
+/**
+ * Sets the `fix` of each hop to its first candidate that passes verification. If none does, uses the first candidate,
+ * prefixed with the reason why it failed.
+ */
 export async function withTriedFixes(
   scene: Scene,
   question: Question,
@@ -37,6 +41,7 @@ export async function withTriedFixes(
   return tried
 }
 
+/** Applies an edit in memory. Returns why it is harmful or insufficient, or `undefined` if it works. */
 async function objectionTo(
   edit: Edit,
   { input, options }: Scene,
@@ -56,13 +61,17 @@ async function objectionTo(
   if (doubtful.length > 0) return `this may cut ${listed(doubtful)}`
   if (lostIsolation.length > 0) return `this would no longer restrict ${listed(lostIsolation)}`
   const hops = await followQuestion(sceneOf(changed, options, question), question)
-  // A fault further on is another one, and shows once this is fixed.
+  // Only this hop's stage is checked. A failure at a later stage is a separate problem, which appears once this one is
+  // fixed.
   const left = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
   if (left === undefined) return undefined
   return `${left.verdict === 'unknown' ? 'this may not be enough' : 'this is not enough'} (${left.what})`
 }
 
-/** The input with an object replaced or added. The endpoints of a changed Service follow from the Pods again. */
+/**
+ * Returns the input with an object replaced or added. The endpoints of a changed Service are inferred from the Pods
+ * again.
+ */
 function applied(input: Input, object: KubeObject): Input {
   const { name, namespace } = object.metadata ?? {}
   const isService = object.kind === 'Service'

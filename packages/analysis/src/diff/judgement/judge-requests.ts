@@ -1,4 +1,5 @@
-// Puts the same requests and clients to both sides, and hands each pair of answers to the classifier.
+// Sends the same requests from the same clients to both sides of a diff, and passes each pair of answers to `judge` for
+// classification. Used by `diff` and `ingress compare`.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
@@ -8,7 +9,7 @@ import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostQuestions } from '../questions/sample-requests.ts'
 import { type Circumstances, type Finding, judge } from './judge.ts'
 
-/** A finding with the question and the answers that it comes from. */
+/** A finding, with the request, the client and the two answers that produced it. */
 export interface JudgedRequest {
   readonly hostname: string
   readonly request: SimulatedRequest
@@ -16,20 +17,26 @@ export interface JudgedRequest {
   readonly old: Answer
   readonly now: Answer
   readonly finding: Finding
-  /** Another class or Gateway also serves the URL by a rule of its own, so the answers hold only at one address. */
+  /**
+   * Another Ingress class or Gateway also serves the URL with its own rule, so the answers apply at only one of the
+   * addresses.
+   */
   readonly isAtOneAddress: boolean
-  /** Those of both sides. */
+  /** The network paths that were compared, from both sides. */
   readonly ways: readonly Way[]
 }
 
-/** One request on one socket, with what each side makes of it. */
+/** One request to one scheme and port, with the entry points that receive it on each side. */
 interface Sent {
   readonly request: SimulatedRequest
   readonly old: Entrances
   readonly now: Entrances
 }
 
-/** All findings about one host; the plainest request and client of each kind come first. */
+/**
+ * Returns all findings for one host. Each request is sent from every client that the protections distinguish. The
+ * simplest requests and clients come first.
+ */
 export function judgeHost(
   { hostname, sockets, requests }: HostQuestions,
   [askOld, askNew]: readonly [AskRequest, AskRequest],
@@ -55,12 +62,15 @@ export function judgeHost(
   )
 }
 
-/** The addresses that the source ranges of these ways tell apart. */
+/** Returns one client address for each group of addresses that the source ranges of these paths treat alike. */
 export function addressesFor(ways: readonly Way[]): readonly string[] {
   return addressesAround(ways.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied]))
 }
 
-/** The clients at one address that these ways tell apart, those with the least proof first. */
+/**
+ * Returns the clients at one address that these paths distinguish, by network and credentials. Within a network, those
+ * with the fewest credentials come first.
+ */
 export function clientsAt(address: string, ways: readonly Way[]): readonly Client[] {
   const networks = ways.some(({ isInternal }) => isInternal) ? [false, true] : [false]
   const sets = credentialSets(ways.flatMap(({ demands = [] }) => demands))
@@ -85,7 +95,8 @@ function judgeRequest(
       client,
     )
   const schemes = { isSecure: request.scheme === 'https', oldOther: otherAnswer('old'), newOther: otherAnswer('now') }
-  // A client can choose its entrance, so each one counts, and an open one must not hide what happens at another.
+  // A client can choose its entry point, so each is compared separately. Otherwise an open one would hide a change at
+  // another.
   const kept = [...old.keys()].filter((name) => now.has(name))
   const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
   if (kept.length < old.size || kept.length < now.size) pairs.push([waysOf(old), waysOf(now)])
@@ -109,7 +120,11 @@ function judgeRequest(
   ]
 }
 
-/** Another entrance has another address. It replaces a deleted rule only if it was written to, as in a migration. */
+/**
+ * Reports whether a path through another entry point replaces a deleted rule. That entry point has a different address,
+ * so it counts only if it looks like a migration: a route or a rule with the same path, which leads to the same
+ * Service.
+ */
 function takesOver({ answer }: Way, deleted: readonly Way[]): boolean {
   return deleted.some(({ answer: { rule, backends } }) => {
     const hasService = backends?.some(({ service }) => answer.backends?.some((one) => one.service === service) ?? true)

@@ -1,47 +1,60 @@
-// The one classifier: what it means that two sides answer the same question differently.
+// Classifies the difference between the old and the new answer to one access check. This is the only code that decides
+// whether a change is reported as exposed, a lost protection, cut or opened. Every comparison in diff/access uses it.
 
 import { type Answer, type Backend, type Guard, guardLike, mayGetIn } from '../answers/answer.ts'
 import { printBackend } from '../answers/backends.ts'
 
-/** One thing that a difference means. */
+/** One consequence of a difference between two answers. */
 export interface Finding {
-  /** A `doubtful` connection may be cut. The others are the sections of a diff. */
+  /**
+   * The section of the diff. `doubtful` is not a section: it marks a connection that may be cut, but the input does not
+   * show whether it is.
+   */
   readonly section: 'exposed' | 'lostProtections' | 'cut' | 'opened' | 'doubtful' | 'changes'
-  /** The protection that is lost or new. */
+  /** The protection that was lost or added. */
   readonly protection?: string | undefined
   readonly before: string
   readonly after: string
-  /** The new side lacks the guard altogether. */
+  /** The guard was removed rather than weakened. */
   readonly isGone?: boolean
-  /** Only headers, settings or new guards differ. */
+  /** Only headers or settings differ, or guards were added. */
   readonly isDetail?: boolean
-  /** Tells the findings of one rule apart: the guard and its level, or the names of the details. */
+  /**
+   * A key that distinguishes the findings for one rule: the guard's ID and levels, or the names of the changed details.
+   */
   readonly about?: readonly unknown[]
   readonly show?: Guard['show']
 }
 
-/** What is known about a question besides its two answers. */
+/** The information that `judge` needs in addition to the two answers. */
 export interface Circumstances {
   /**
-   * `entry` asks whether somebody outside is let in, and `policy` whether NetworkPolicy allows a connection. `function`
-   * asks whether a way works to its end; that one begins to work protects nobody less.
+   * The kind of check. `entry`: whether an external client is admitted. `policy`: whether NetworkPolicy allows a
+   * connection. `function`: whether a connection works end to end; if it starts working, that is not a loss of
+   * protection.
    */
   readonly kind: 'entry' | 'policy' | 'function'
-  /** For `policy`: the client stands for everybody, or for those whom the old side names as an exception. */
+  /**
+   * For `policy`: the client represents any client, or those that the old side explicitly excluded. Admitting it is a
+   * lost protection.
+   */
   readonly isUnwelcome?: boolean
-  /** Two refusals that differ are a change, although the client stays out. */
+  /** Report two different denials as a change, even though the client is denied on both sides. */
   readonly isExact?: boolean
-  /** For a request: its scheme, and what the same client gets with the other one, before and after. */
+  /** For a request: whether it uses HTTPS, and the old and new answers for the same client with the other scheme. */
   readonly schemes?: { readonly isSecure: boolean; readonly oldOther: Answer; readonly newOther: Answer }
-  /** Whether something of the new side that is not rendered or evaluated may take what no rule takes. */
+  /** Reports whether an unrendered or unevaluated part of the new side might serve a request that matches no rule. */
   readonly mayBeServedUnseen?: () => boolean
-  /** The new answer is that of another class or Gateway, which does not replace the old one. */
+  /**
+   * The old entry point no longer serves the request, and the new answer comes from another Ingress class or Gateway
+   * that does not replace it.
+   */
   readonly isEntranceGone?: boolean
-  /** The workloads of the old side, with their ports. */
+  /** Returns the workloads of the old side, with their ports. */
   readonly oldWorkloads?: () => ReadonlyMap<string, ReadonlySet<number>>
 }
 
-/** Empty if the answers mean the same. */
+/** Classifies the difference between two answers. Returns an empty list if they are equivalent. */
 export function judge(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
   const finding = (section: Finding['section'], protection?: string): Finding => {
     const [before, after] = [old.ranges ?? old.text, now.ranges ?? now.text]
@@ -64,7 +77,7 @@ export function judge(old: Answer, now: Answer, circumstances: Circumstances): r
     if (hasLostRedirect(old, now)) return cut()
     const isSameKind = old.status === now.status && old.redirect === now.redirect
     const details = isSameKind && involvesRoute(old, now) ? changedDetails(old, now) : []
-    // Clients follow a redirect, so its target and status matter even if it also protects.
+    // Clients follow redirects, so a changed target or status matters even if the redirect is also a protection.
     const isComparedInFull = isExact || (involvesRoute(old, now) && old.redirect && now.redirect)
     const isSameRefusal = old.text === now.text || (!isComparedInFull && (old.barrier ?? now.barrier) !== undefined)
     return isSameRefusal ? details : [finding('changes'), ...details]
@@ -83,27 +96,36 @@ export function judge(old: Answer, now: Answer, circumstances: Circumstances): r
   return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
 }
 
-/** A client of plain HTTP still gets in by a redirect, or may by that of a Gateway which is not in the input. */
+/**
+ * Reports whether a plain HTTP client is still served over HTTPS: after a redirect, or possibly after a redirect by a
+ * Gateway that is not in the input.
+ */
 function hasMovedToTls(now: Answer, { isSecure, newOther }: NonNullable<Circumstances['schemes']>): boolean {
   if (isSecure) return false
   if (now.redirect === 'https') return mayGetIn(newOther)
   return now.rule === undefined && newOther.rule?.isOnAssumedGateway === true
 }
 
-/** A redirect to HTTPS is not missed if it led to no rule, or if a protection refuses the client under both schemes. */
+/**
+ * Reports whether a redirect that clients rely on was removed. A redirect to HTTPS does not count if no rule matched
+ * the request, or if a protection now denies the client.
+ */
 function hasLostRedirect(old: Answer, now: Answer): boolean {
   if (old.redirect === undefined || now.redirect !== undefined) return false
   return old.redirect === 'elsewhere' || (old.rule !== undefined && now.barrier === undefined)
 }
 
-/** An Ingress without a `tls` section also answers HTTPS, and a listener for HTTP does not. Nobody relies on that. */
+/**
+ * Reports whether the only difference is HTTPS with the default certificate. An Ingress without a `tls` section also
+ * answers HTTPS, whereas an HTTP listener does not, and clients are assumed not to rely on this.
+ */
 function isOnlyDefaultCertificate(old: Answer, now: Answer, schemes: NonNullable<Circumstances['schemes']>): boolean {
   if (now.rule === undefined)
     return old.rule?.lacksCertificate === true && (mayGetIn(schemes.oldOther) || !mayGetIn(old))
   return old.rule === undefined && now.rule.lacksCertificate === true && (mayGetIn(schemes.newOther) || !mayGetIn(now))
 }
 
-/** The client gets in on both sides. */
+/** Classifies two answers that both admit the client, by comparing their guards, backends and details. */
 function judgeAdmitted(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
   const texts = { before: old.text, after: now.text }
   const lost = weakenedGuards(old, now).map((one): Finding => ({ section: 'lostProtections', ...one }))
@@ -114,7 +136,8 @@ function judgeAdmitted(old: Answer, now: Answer, circumstances: Circumstances): 
   if (reachesMore(old, now, circumstances)) sections.push('exposed')
   if (sections.length === 0 && old.text !== now.text) sections.push('changes')
   const shown = old.text === now.text ? { before: printWithPods(old), after: printWithPods(now) } : texts
-  // Two Ingresses are also compared field by field. With a route, nothing else would report a lost setting.
+  // Two Ingresses are also compared field by field. If a route is involved, only this comparison would report a lost
+  // setting.
   const details = sections.length === 0 || involvesRoute(old, now) ? changedDetails(old, now) : []
   return [...lost, ...sections.map((section) => ({ section, ...shown })), ...details]
 }
@@ -123,6 +146,7 @@ function involvesRoute(old: Answer, now: Answer): boolean {
   return old.rule?.isRoute === true || now.rule?.isRoute === true
 }
 
+/** Returns the guards of `old` that `now` lacks or has at a more permissive level. */
 function weakenedGuards(old: Answer, now: Answer): readonly Omit<Finding, 'section'>[] {
   const isWeakened = (guard: Guard): boolean => {
     const twin = guardLike(guard, now)
@@ -140,7 +164,10 @@ function weakenedGuards(old: Answer, now: Answer): readonly Omit<Finding, 'secti
   }))
 }
 
-/** Of two rules with the same path and conditions, that of another object was hidden, such as one for a wildcard host. */
+/**
+ * Reports whether `rule` is less specific than `than`. If both have the same path length and number of conditions, a
+ * rule of another object counts as broader, because it was shadowed before, as a rule for a wildcard host is.
+ */
 function isBroader(rule: Answer['rule'], than: Answer['rule']): boolean {
   if (rule?.source === undefined || than === undefined) return false
   const difference = than.path.length - rule.path.length || (than.conditions ?? 0) - (rule.conditions ?? 0)
@@ -152,7 +179,7 @@ function printWithPods({ text, backends = [] }: Answer): string {
   return `${text}, on ${[...ends].join(' or ') || 'no Pod'}`
 }
 
-/** Whether the second answer has a Pod, a port or a forwarded path that the first lacks. */
+/** Reports whether `second` reaches a workload, a port or a backend path that `first` does not. */
 function reachesMore(first: Answer, second: Answer, { oldWorkloads }: Pick<Circumstances, 'oldWorkloads'>): boolean {
   const present = ({ backends = [] }: Answer): readonly Backend[] => backends.filter(({ isAbsent }) => !isAbsent)
   return present(second).some((backend) => isOtherBackend(backend, present(first), oldWorkloads))
@@ -167,11 +194,12 @@ function isOtherBackend(
   const newEnds = backend.ends.filter(
     ({ workload, port }) => !oldEnds.some((one) => one.workload === workload && one.port === port),
   )
-  // A Service that is renamed still leads to the same Pods.
+  // A renamed Service is the same backend if it leads to the same Pods.
   const same = backends.filter((one) => isSamePort(one, backend) || (backend.ends.length > 0 && newEnds.length === 0))
   const isOtherPath = ({ path }: Backend): boolean => path !== undefined && (backend.path ?? path) !== path
   if (same.every(isOtherPath)) return true
-  // A workload that is renamed, or that moves to another port, was not there before.
+  // A workload that was renamed or moved to a new port exposes nothing that existed before, so only existing workloads
+  // and ports count.
   return newEnds.some(({ workload, port }) => {
     const ports = oldWorkloads?.().get(workload)
     const wasBehind = oldEnds.some((one) => one.workload === workload)
@@ -183,13 +211,17 @@ function isSamePort(a: Backend, b: Backend): boolean {
   return a.port === undefined || b.port === undefined ? a.service === b.service : printBackend(a) === printBackend(b)
 }
 
-/** The headers and settings that differ, and the guards that are new or stricter. */
+/**
+ * Returns one finding that lists the changed headers and settings and the new or stricter guards, or none if there are
+ * none.
+ */
 function changedDetails(old: Answer, now: Answer): readonly Finding[] {
   const gained = weakenedGuards(now, old)
   const [was, is] = [old.details ?? {}, now.details ?? {}]
   const names = Object.keys({ ...was, ...is }).filter((name) => {
     const [before = '', after = ''] = [was[name], is[name]]
-    // A listener may list the certificates of several hosts, and an Ingress may rely on that of another.
+    // Secrets differ only if both sides name some and have none in common: a listener may list the certificates of
+    // several hosts, and an Ingress may rely on another's certificate.
     if (name === 'TLS Secret')
       return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
     const bothAsk = [old, now].every(({ guards = [] }) => guards.some((one) => one.name === 'external authentication'))
@@ -201,7 +233,7 @@ function changedDetails(old: Answer, now: Answer): readonly Finding[] {
       ...names.map((name) => `${name}: ${details[name] || 'not set'}`),
       ...gained.map((one) => `${one.protection}: ${one[side]}`),
     ].join('; ')
-  // `gained` was found by comparing backwards.
+  // `gained` was computed with the sides swapped, so its `before` and `after` are swapped too.
   return [
     {
       section: 'changes',

@@ -1,4 +1,5 @@
-// What proves an entry of a diff: a client, its request, both answers, and the fields that changed.
+// Builds the example (`Witness`) that demonstrates an entry of a diff: a client, its request, both answers, the fields
+// that changed, and a command to reproduce it. Used by diff/access and `ingress compare`.
 
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -12,7 +13,9 @@ import { differingObjects, objectsByName } from '../questions/workloads.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
 
-/** A question in words, and as the arguments of `kubewire explain` if that can ask it. */
+/**
+ * A client and its request as text, with the arguments of `kubewire explain` if that command can reproduce the request.
+ */
 export interface Asked {
   readonly client: string
   readonly request: string
@@ -21,7 +24,11 @@ export interface Asked {
 
 const mostFields = 5
 
-/** @param suspects - further objects that may decide, for the case that none of the answers' own has changed */
+/**
+ * Builds the example for a pair of answers, with up to five changed fields of the objects involved.
+ *
+ * @param suspects - further objects to examine if none of the objects in the answers has changed
+ */
 export function witnessOf(
   inputs: readonly [Input, Input],
   { client, request, explain }: Asked,
@@ -41,7 +48,7 @@ export function witnessOf(
   }
 }
 
-/** A request in words, as a URL, as a curl command, and as the arguments of `kubewire explain`. */
+/** Formats a request as a description, a URL, a curl command and the arguments of `kubewire explain`. */
 export function printRequest(request: SimulatedRequest): {
   readonly request: string
   readonly url: string
@@ -62,7 +69,11 @@ export function printRequest(request: SimulatedRequest): {
   }
 }
 
-/** `explain` tells the private network by the address. `undefined` if no address that it takes so fares as the client does. */
+/**
+ * Returns the address to pass to `explain --from` for a client, or `undefined` if none would get the same result.
+ * `explain` infers from the address whether a client is on the private network, so the address must agree with
+ * `isOnPrivateNetwork` as well as with the source ranges.
+ */
 export function addressToExplain({ address, isOnPrivateNetwork }: Client, ways: readonly Way[]): string | undefined {
   if (!ways.some(({ isInternal }) => isInternal)) return address
   const lists = ways.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied])
@@ -73,7 +84,7 @@ export function addressToExplain({ address, isOnPrivateNetwork }: Client, ways: 
   )
 }
 
-/** A workload as `--from` names it. */
+/** Formats a workload as an argument of `--from`, such as `deployment/shop/web`. */
 export function clientWord({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase()}/${namespace}/${name}`
 }
@@ -81,7 +92,10 @@ export function clientWord({ kind, namespace, name }: ObjectRef): string {
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
 const shellWord = (word: string): string => (/^[\w./:=-]+$/.test(word) ? word : quoted(word))
 
-/** Each as `Ingress shop/web spec.tls[0].hosts[0]`. Values are never shown, since one may be a Secret's. */
+/**
+ * Returns the changed fields of the objects, each like `Ingress shop/web spec.tls[0].hosts[0]`. Values are never shown,
+ * because they may come from a Secret.
+ */
 function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef[]): readonly string[] {
   const differing = differingObjects(inputs)
   return [...new Set(refs.map(printRef))]
@@ -99,6 +113,7 @@ const harmlessNames = new Set([
   ...Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [key] : [])),
 ])
 
+/** Returns the fields of an object that can affect access. */
 function relevantPart(object: KubeObject & { readonly spec?: unknown; readonly data?: object }): unknown {
   const template = podTemplateOf(object)
   if (template !== undefined) {

@@ -1,4 +1,5 @@
-// Which hosts of Ingresses may answer differently. Asking about the others would only cost time.
+// Finds the Ingress hosts whose behaviour may differ between the two sides of a diff, so that access/requests.ts sends
+// sample requests only to those.
 
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -8,13 +9,16 @@ import type { Input } from '../../input/input.ts'
 import { hostnameOf } from './sample-requests.ts'
 import { endsOf, workloadsOf } from './workloads.ts'
 
-/** One side: its input, and the model of each controller that is simulated. */
+/** One side of a diff: its input, and the model of each simulated controller. */
 export interface Hosts {
   readonly input: Input
   readonly models: readonly Model[]
 }
 
-/** The hostnames whose own facts differ. It is `*` alone if something differs that applies to all hosts. */
+/**
+ * Returns the hostnames whose servers, backends or Ingresses differ. Returns only `*` if a setting that applies to all
+ * hosts differs.
+ */
 export function changedHostnames(old: Hosts, now: Hosts): ReadonlySet<string> {
   const [oldFacts, newFacts] = [old, now].map(({ input, models }) => models.map((model) => globalFacts(input, model)))
   if (!deepEqual(oldFacts, newFacts)) return new Set([hostnameOf('')])
@@ -22,7 +26,10 @@ export function changedHostnames(old: Hosts, now: Hosts): ReadonlySet<string> {
   return new Set([...was.keys(), ...is.keys()].filter((name) => !deepEqual(was.get(name), is.get(name))))
 }
 
-/** Whether a server has a name that is no plain host, so that it may take any request. */
+/**
+ * Reports whether a server is the catch-all or has a regex or trailing-wildcard alias, so that it may receive a request
+ * for any host.
+ */
 export function hasPatternName({ host, aliases }: Server): boolean {
   return host === '_' || aliases.some((alias) => alias.startsWith('~') || alias.endsWith('*'))
 }

@@ -1,4 +1,5 @@
-// Where packets for a Service port are sent, and who sends them from outside.
+// Lists the source and destination addresses of the sample packets with which `diffProxy` and `proxy compare` test a
+// Service port.
 
 import type { PortView } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, joinHostPort, parseIp } from '@kubewire/kube-model'
@@ -10,7 +11,10 @@ export interface FrontEnd {
   readonly name: string
 }
 
-/** The cluster IP, the external and load balancer IPs, and the node port at the address of `node`. */
+/**
+ * Returns the addresses of a Service port: its cluster IP, its external and load balancer IPs, and its node port on
+ * `node`.
+ */
 export function frontEnds(
   { facts }: PortView,
   node: { readonly ip: Ip | undefined; readonly name: string },
@@ -21,7 +25,7 @@ export function frontEnds(
   return [...atPort, { ip: node.ip, port: nodePort, name: `node port ${nodePort} of ${node.name}` }]
 }
 
-/** A client outside the cluster, in a range that is reserved for documentation. */
+/** Returns the address of a sample client outside the cluster, from a range that is reserved for documentation. */
 export function outsideAddress(family: IpFamily): Ip {
   return parseIp(family === 4 ? '198.51.100.254' : '2001:db8:ffff::fe') as Ip
 }

@@ -1,4 +1,5 @@
-// Requests as they arrive from a load balancer that terminates TLS.
+// Generates sample requests as they arrive from a load balancer that terminates TLS and sets `X-Forwarded-Proto`. Used
+// by access/requests.ts.
 
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { isListed } from '../../engine/client.ts'
@@ -7,7 +8,7 @@ import type { HostQuestions } from './sample-requests.ts'
 
 const schemeHeader = 'x-forwarded-proto'
 
-/** One address for each group of proxies whose forwarded scheme some of these models trust. */
+/** Returns one address for each group of proxies from which at least one of the models trusts `X-Forwarded-Proto`. */
 export function trustedProxies(models: readonly Model[]): readonly string[] {
   const lists = models.flatMap(({ settings, gateway }) => [
     ...(settings['use-forwarded-headers'] ? [settings['proxy-real-ip-cidr']] : []),
@@ -18,7 +19,10 @@ export function trustedProxies(models: readonly Model[]): readonly string[] {
   return addressesAround(lists).filter((address) => lists.some((list) => isListed(list, address)))
 }
 
-/** Adds each request as those proxies send it. One that a header match has given a scheme is sent only by them. */
+/**
+ * Adds a copy of each request as each of the proxies would forward it. A sample that already has `X-Forwarded-Proto`,
+ * because a route matches on that header, is sent only through the proxies.
+ */
 export function withOffloadedRequests(questions: HostQuestions, proxies: readonly string[]): HostQuestions {
   if (proxies.length === 0) return questions
   const direct = questions.requests.filter(({ headers }) => headers?.[schemeHeader] === undefined)
@@ -32,7 +36,7 @@ export function withOffloadedRequests(questions: HostQuestions, proxies: readonl
   return { ...questions, requests: [...direct, ...firstOfEach(offloaded, (request) => request)] }
 }
 
-/** Whether the client has used HTTPS at a proxy. */
+/** Reports whether the request comes through a proxy to which the client connected with HTTPS. */
 export function isOffloaded({ proxyAddress, headers }: SimulatedRequest): boolean {
   return proxyAddress !== undefined && headers?.[schemeHeader] === 'https'
 }

@@ -1,5 +1,6 @@
-// One Pod for each class that a selector of a NetworkPolicy tells apart: a workload of the input where there is one,
-// and otherwise a Pod that has just the labels asked for.
+// Chooses the sample Pods for comparing NetworkPolicies: a few from each group of Pods that the policies' selectors
+// distinguish. It uses workloads of the input where possible, and otherwise a synthetic Pod with exactly the selected
+// labels. Called by policy-questions.ts.
 
 import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/pod-index.ts'
@@ -10,23 +11,28 @@ import type { Workloads } from './workloads.ts'
 /** One end of a connection. */
 export interface Party {
   readonly name: string
-  /** As the old and the new side have it. */
+  /** This end on the old and on the new side. */
   readonly peers: readonly [Peer, Peer]
-  /** The labels of its namespace, if that is made up too. */
+  /** The labels of the Pod's namespace, if the namespace is synthetic too. */
   readonly namespaceLabels?: Labels | undefined
-  /** It stands for everybody, or for those whom the old side names as an exception. */
+  /**
+   * The party represents any client, or those that the old side explicitly excluded. Admitting it is a lost protection.
+   */
   readonly isUnwelcome?: boolean
 }
 
-/** Both sides. */
+/** The workloads of the old and the new side. */
 export type Sides = readonly [old: Workloads, now: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
 const unnamed = '(another)'
-/** More workloads of one class say nothing new. */
+/** The maximum number of workloads per group and side. More would give the same results. */
 const mostExamples = 5
 
-/** A workload of the new side. The old side is asked about its own version, if it has one. */
+/**
+ * Returns the party for a workload of the new side. On the old side, the workload's old version is used if there is
+ * one.
+ */
 export function workloadParty([old]: Sides, pod: KnownPod): Party {
   const name = printRef(pod.ref)
   return {
@@ -38,7 +44,11 @@ export function workloadParty([old]: Sides, pod: KnownPod): Party {
   }
 }
 
-/** @param portNames - it declares these, so that a rule with a named port matches it */
+/**
+ * Creates a party for a synthetic Pod with the given namespace and labels.
+ *
+ * @param portNames - the port names that the Pod declares, so that rules with named ports match it
+ */
 export function madeUpParty(
   namespace: string,
   labels: Labels,
@@ -65,7 +75,10 @@ export function madeUpParty(
   return { name, peers: [peer, peer], namespaceLabels }
 }
 
-/** The Pods that these peers of a namespace's policies tell apart. `oldPeers` are among `peers`. */
+/**
+ * Returns sample Pods for each group that the `peers` of a namespace's policies distinguish. `oldPeers` is the subset
+ * of `peers` that comes from the old side.
+ */
 export function podClasses(
   sides: Sides,
   namespace: string,
@@ -92,7 +105,7 @@ export function podClasses(
     const examples = [...kept.slice(0, mostExamples), ...is.slice(0, mostExamples)].map((pod) =>
       workloadParty(sides, pod),
     )
-    // A selector that drops a label admits more, even if no workload of the input profits.
+    // A selector that drops a label allows more Pods, even if no workload of the input is among them.
     const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
     const isVague = was.length + is.length === 0 || Object.keys(labels).length === 0
     return isVague || isWider || isUnwelcome ? [...examples, madeUp] : examples
@@ -134,7 +147,10 @@ function namespacesOf(
   })
 }
 
-/** Labels that a selector matches, one set for each value that it lists, and those that it names as exceptions. */
+/**
+ * Returns sample label sets for a selector: one that matches it, and one for each value in its `matchExpressions`.
+ * Those for `NotIn` and `DoesNotExist` do not match and are marked `isException`.
+ */
 export function labelSets({
   matchLabels = {},
   matchExpressions = [],

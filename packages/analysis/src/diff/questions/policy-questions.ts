@@ -1,5 +1,6 @@
-// What to ask the NetworkPolicies of one workload: each class of Pod and each region of addresses that they tell apart,
-// on each port that they tell apart. It also covers workloads that no Service leads to.
+// Chooses the sample connections for comparing the NetworkPolicies of one workload: one for each combination of Pod
+// group or address range and port that the policies distinguish. Unlike service-pairs.ts, it also covers workloads
+// without a Service. Called by access/connections.ts.
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
 import { isListed } from '../../engine/client.ts'
@@ -10,24 +11,27 @@ import { addressesAround, firstOfEach } from './clients.ts'
 import { labelSets, madeUpParty, type Party, podClasses, type Sides, workloadParty } from './pod-classes.ts'
 import { policyProfile } from './service-pairs.ts'
 
-/** The questions about one direction of one Pod. */
+/** The connections to check for one Pod in one direction. */
 export interface PolicyQuestions {
   readonly subject: Party
   readonly direction: Direction
   readonly connections: readonly Connection[]
 }
 
-/** A connection between the subject and another party. */
+/** A connection between the Pod under test and another party. */
 export interface Connection {
   readonly other: Party
   readonly protocol: string
-  /** On the old and the new side. They differ if the destination has moved a port. */
+  /** The port on the old and on the new side. They differ if the destination changed the number of a port. */
   readonly ports: readonly [number, number]
 }
 
 const directions = ['ingress', 'egress'] as const
 
-/** For each workload whose policies or labels differ, and for the Pods of a changed policy that the input lacks. */
+/**
+ * Returns the connections to check for each workload whose policies or labels differ, and for the Pods that a changed
+ * policy selects but the input lacks.
+ */
 export function policyQuestions(sides: Sides): readonly PolicyQuestions[] {
   const [old, now] = sides
   if (old.scene.policies.all.length + now.scene.policies.all.length === 0) return []
@@ -48,7 +52,10 @@ export function policyQuestions(sides: Sides): readonly PolicyQuestions[] {
   }))
 }
 
-/** A remote chart or an operator may create the Pods that a policy selects. */
+/**
+ * Returns synthetic Pods for the changed policies that select no Pod of the input. A remote chart or an operator may
+ * create such Pods.
+ */
 function absentSubjects(sides: Sides): readonly Party[] {
   const [was, is] = sides.map(({ scene }) => new Map(scene.policies.all.map((policy) => [keyOf(policy), policy])))
   const changed = sides.flatMap(({ scene }) =>
@@ -106,7 +113,10 @@ interface Port {
   readonly port: number
 }
 
-/** One port of each group that the rules tell apart by number, including those that they do not list. */
+/**
+ * Returns one port from each group of port numbers that the rules treat alike, including the ports that they do not
+ * list.
+ */
 function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
   const ranges = rules
     .flatMap(({ ports }) => ports)
@@ -127,7 +137,10 @@ function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
   )
 }
 
-/** The ports that the destination declares come first. One that it has moved is asked for by its number on each side. */
+/**
+ * Returns the ports to check on a destination: its declared ports first, then those in `listed`. A port whose number
+ * changed is checked with its old number on the old side and its new number on the new side.
+ */
 function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<Connection, 'other'>[] {
   const [was = [], is = []] = peers.map((peer) => (peer.kind === 'pod' ? declaredPorts(peer.pod) : []))
   const isIn = (ports: readonly Port[], { protocol, port }: Port): boolean =>

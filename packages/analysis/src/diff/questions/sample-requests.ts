@@ -1,5 +1,5 @@
-// One set of requests for both sides of a diff: each path with its near misses, each condition met and unmet, on each
-// host and port that either side serves.
+// Generates the sample HTTP requests that `diff` and `ingress compare` send to both sides. They cover each rule's path
+// and similar paths, with and without its match conditions, on every host and port that either side serves.
 
 import { groupBy, type Ingress } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedMatch, type ValueMatch } from '@kubewire/kube-model/gateway'
@@ -9,17 +9,17 @@ import type { ServedRule } from '../../input/gateway-input.ts'
 import { regexExample } from '../../layers/regex-example.ts'
 import { firstOfEach } from './clients.ts'
 
-/** What a rule matches. */
+/** The host, ports, paths and conditions that one rule matches. */
 export interface Sample {
   readonly hostname: string
   readonly sockets: readonly Socket[]
   readonly paths: readonly string[]
   readonly conditions: readonly Conditions[]
-  /** Set for an exact match of a route, which hides its path from other rules. */
+  /** True for an Exact match of a route, which shadows other rules for that path. */
   readonly isExact?: boolean
 }
 
-/** Where a request is sent. */
+/** The scheme and port to which a request is sent. */
 export interface Socket {
   readonly scheme: 'http' | 'https'
   readonly port: number
@@ -27,19 +27,22 @@ export interface Socket {
 
 type Conditions = Pick<SimulatedRequest, 'method' | 'headers'> & { readonly query?: string }
 
-/** The questions about one hostname. Each request is sent to each socket. */
+/** The sample requests for one hostname. Each request is sent to each socket. */
 export interface HostQuestions {
   readonly hostname: string
   readonly sockets: readonly Socket[]
-  /** For each rule the plainest comes first. */
+  /** For each rule, the simplest request comes first. */
   readonly requests: readonly SimulatedRequest[]
 }
 
 const plain: Socket = { scheme: 'http', port: 80 }
-/** The usual port of HTTPS. */
+/** HTTPS on its default port. */
 export const secure: Socket = { scheme: 'https', port: 443 }
 
-/** The questions about each hostname of these samples that `isWanted`. */
+/**
+ * Expands the samples into requests, for each hostname that `isWanted` accepts. A hostname also gets the samples of the
+ * wildcards that cover it.
+ */
 export function sampleRequests(
   all: readonly Sample[],
   isWanted: (hostname: string) => boolean = () => true,
@@ -74,19 +77,25 @@ export function sampleRequests(
     })
 }
 
-/** A controller serves an Ingress under both schemes. The one that it is written for comes first. */
+/**
+ * Returns the sample for an Ingress path. A controller serves an Ingress over both schemes, so both are included, with
+ * HTTPS first if the Ingress has TLS.
+ */
 export function pathSample(host: string, path: string, isRegex: boolean, hasTls: boolean): Sample {
   const sockets = hasTls ? [secure, plain] : [plain, secure]
   return { hostname: hostnameOf(host), sockets, paths: pathsOf(path, isRegex), conditions: [] }
 }
 
-/** The name under which a server name of nginx is sampled. For a pattern that is an example. */
+/**
+ * Converts an nginx server name to the hostname of its samples. A regex or trailing wildcard is replaced by an example
+ * that matches it.
+ */
 export function hostnameOf(name: string): string {
   if (name === '' || name === '_') return anyHostname
   return name.startsWith('~') ? regexExample(name.slice(1)).toLowerCase() : name.replace(/\.\*$/, '.any')
 }
 
-/** The rules of an Ingress as they are written, whoever serves it. */
+/** Returns samples for the rules of an Ingress from its spec alone, regardless of which controller serves it. */
 export function writtenSamples(ingress: Ingress): readonly Sample[] {
   const hasTls = (ingress.spec?.tls ?? []).length > 0
   return rulesIn([ingress]).map(({ host, path }) =>
@@ -94,6 +103,7 @@ export function writtenSamples(ingress: Ingress): readonly Sample[] {
   )
 }
 
+/** Returns paths that resemble `path`, to detect changes in how it is matched. */
 function nearMisses(path: string): readonly string[] {
   const bare = path.replace(/\/$/, '')
   return ['/', `${bare}/`, `${bare}/below?a=1`, ...(bare === '' ? [] : [bare, `${bare}x`, bare.toUpperCase()])]
@@ -106,7 +116,7 @@ function pathsOf(path: string, isRegex: boolean): readonly string[] {
   )
 }
 
-/** An origin that no rule names. */
+/** A CORS origin that no rule lists. */
 export const unknownOrigin = 'https://unknown.invalid'
 
 function corsConditions(cors: unknown): readonly Conditions[] {
@@ -118,7 +128,10 @@ function corsConditions(cors: unknown): readonly Conditions[] {
   ])
 }
 
-/** The locations of the servers that `isWanted`, with their aliases, canaries and origins. */
+/**
+ * Returns samples for the locations of the servers that `isWanted` accepts, covering their aliases, canaries and CORS
+ * origins, and for the www redirects.
+ */
 export function serverSamples(model: Model, isWanted: (server: Server) => boolean = () => true): readonly Sample[] {
   const backends = backendsByName(model)
   const on = (host: string, path: string, isRegex: boolean): Sample =>
@@ -151,7 +164,7 @@ function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
   ])
 }
 
-/** The matches of routes, each on the port of its listener. */
+/** Returns a sample for each match of a route, on the port of its listener. */
 export function routeSamples(rules: readonly ServedRule[]): readonly Sample[] {
   return rules.map(({ route, listener: { object }, hostname, match, target }) => ({
     hostname,

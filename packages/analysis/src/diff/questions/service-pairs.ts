@@ -1,4 +1,5 @@
-// The connections from workloads to Service ports that a change may affect. Both ends exist on both sides.
+// Chooses the connections from workloads to Service ports that a change of NetworkPolicies or labels may affect. Only
+// workloads and ports that exist on both sides are paired. Called by access/connections.ts.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { commonCallees } from '../../engine/connections.ts'
@@ -6,18 +7,20 @@ import { peerOf } from '../../engine/scene.ts'
 import type { Direction, Peer } from '../../policy/network-policy.ts'
 import type { Workloads } from './workloads.ts'
 
-/** A callee's key and a client's name. */
+/** The key of a Service port in `Workloads.callees`, and the name of a client. */
 export type Pair = readonly [key: string, name: string]
 
 const outside = 'clients outside the cluster'
-/** The name of the client that stands for the Pods which the input does not have. */
+/** The name of the client that represents the Pods that are not in the input. */
 export const elsewhere = 'Pods of other namespaces'
 const fewestPartners = 10
 
 /**
- * The pairs of which an end has changed. `limit` is set if only so many partners of each were taken.
+ * Returns the pairs in which at least one end has changed. If the pairs had to be sampled, `limit` is the number of
+ * partners taken for each changed end.
  *
- * @param pairBudget - all pairs are quadratic; beyond this many, each changed workload is paired with its nearest few
+ * @param pairBudget - limits the number of pairs, which grows quadratically. Beyond it, each changed end gets only some
+ * partners, preferably from its own namespace.
  */
 export function servicePairs(
   old: Workloads,
@@ -59,7 +62,10 @@ export function servicePairs(
   }
 }
 
-/** All that policies depend on at one end. */
+/**
+ * Returns everything about one end of a connection that affects policy evaluation, for comparison between the two
+ * sides.
+ */
 export function policyProfile({ scene: { policies } }: Workloads, peer: Peer, direction: Direction): unknown {
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod
@@ -72,7 +78,7 @@ export function policyProfile({ scene: { policies } }: Workloads, peer: Peer, di
   ]
 }
 
-/** The client of a pair, as one side has it. */
+/** Resolves the client name of a pair on one side. */
 export function clientIn({ clients }: Workloads, name: string): Peer {
   const pod = clients.get(name)
   if (name === elsewhere) return { kind: 'unseen', name }

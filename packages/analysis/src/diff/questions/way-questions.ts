@@ -1,5 +1,5 @@
-// The ways that `explain` follows to their end on both sides: each published URL, each Service port, and each
-// workload's use of DNS.
+// Chooses the connections that `diff` follows end to end on both sides with the engine of `explain`: each published
+// URL, each Service port, and each workload's use of cluster DNS. Called by access/ways.ts.
 
 import { keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
@@ -15,7 +15,7 @@ import { usesClusterDns } from '../../layers/pod-resolver.ts'
 import { firstOfEach } from './clients.ts'
 import { differingObjects, workloadsOf } from './workloads.ts'
 
-/** A connection that exists on both sides. */
+/** A connection that exists on both sides, with a function that follows it on one side. */
 export interface WayQuestion {
   readonly subject: string
   readonly question: string
@@ -27,7 +27,12 @@ export interface WayQuestion {
   follow(scene: Scene): readonly Hop[]
 }
 
-/** @param urlBudget - each URL costs a pass over all Ingresses; beyond this many, those near a change are taken */
+/**
+ * Returns the connections to follow, and the number of URLs in changed namespaces that were skipped.
+ *
+ * @param urlBudget - the maximum number of URLs, since each costs a pass over all Ingresses. Those closest to a changed
+ * object are preferred.
+ */
 export function wayQuestions(
   inputs: readonly [Input, Input],
   urlBudget: number,
@@ -63,7 +68,7 @@ export function wayQuestions(
   }
 }
 
-/** The ports that have endpoints on both sides, each to the process behind it. */
+/** Returns a connection to the endpoints of each Service port in `namespaces` that has endpoints on both sides. */
 function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<string>): readonly WayQuestion[] {
   const from = { kind: 'unseen', name: 'a Pod' } as const
   return [...inputs[1].snapshot.services]

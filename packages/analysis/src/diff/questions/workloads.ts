@@ -1,4 +1,5 @@
-// The workloads and Service ports of one side, and which objects differ between two.
+// Cached indexes that the comparisons of `diff` share: the workloads and Service ports of one input, and the objects
+// that differ between two inputs.
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { type Callee, calleesOf, clientsOf } from '../../engine/connections.ts'
@@ -8,20 +9,23 @@ import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import type { KnownPod } from '../../input/pod-index.ts'
 
-/** The workloads and Service ports of one side, by name. */
+/** The workloads (`clients`) and Service ports (`callees`) of one input, by name. */
 export interface Workloads {
   readonly scene: Scene
   readonly clients: ReadonlyMap<string, KnownPod>
   readonly callees: ReadonlyMap<string, Callee>
 }
 
-/** Built once for each input. */
+/** Returns the workloads and Service ports of an input. The result is cached. */
 export const workloadsOf: (input: Input) => Workloads = oncePer((input: Input) => {
   const scene = sceneOf(input, {})
   return { scene, clients: clientsOf(scene), callees: calleesOf(scene) }
 })
 
-/** The workloads behind a Service port. Pods that are only assumed from its selector are known by their labels. */
+/**
+ * Returns the workloads behind a Service port, with their target ports. Pods that are only assumed from the Service's
+ * selector are named by their labels.
+ */
 export function endsOf({ ends }: Callee): readonly { readonly workload: string; readonly port: number }[] {
   return ends.flatMap(({ peer, port }) => {
     if (peer.kind !== 'pod') return []
@@ -31,7 +35,10 @@ export function endsOf({ ends }: Callee): readonly { readonly workload: string; 
   })
 }
 
-/** The objects of an input by `printRef`; of several definitions, the last. */
+/**
+ * Returns the objects of an input, keyed by `printRef`. If an object is defined several times, the last definition is
+ * used.
+ */
 export const objectsByName: (input: Input) => ReadonlyMap<string, KubeObject> = oncePer(
   ({ objects }: Input) => new Map(objects.map((one) => [nameOfObject(one), one])),
 )
@@ -43,12 +50,15 @@ const changedBetween = oncePer((before: Input) =>
   }),
 )
 
-/** The objects that are added, removed or changed, by `printRef`. */
+/** Returns the objects that were added, removed or changed, keyed by `printRef`. */
 export function differingObjects([before, after]: readonly [Input, Input]): ReadonlyMap<string, KubeObject> {
   return changedBetween(before)(after)
 }
 
-/** The parts that may hold Services and routes, and that only `input` has without rendering them. */
+/**
+ * Returns the IDs of the unrendered parts, such as remote charts, that `input` has and `other` does not. They may
+ * contain Services and routes.
+ */
 export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
   const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
   return skipped

@@ -1,15 +1,21 @@
-// A value of a model as its leaves: what differs between two of them can then be told one by one, whatever their type.
+// Flattens a nested value into paths and strings, so that `diff` can compare and report two values of any type field by
+// field.
 
 import { jsonValue } from '../../report/escape.ts'
 
-/** The leaves by their path, `cookie.maxAgeSeconds`; what is not set has none. Lists are leaves. */
+/**
+ * Returns the leaves of a value as text, keyed by paths such as `cookie.maxAgeSeconds`. Unset fields are omitted, and a
+ * list is a single leaf.
+ */
 export function flattenValue(value: unknown, path = ''): ReadonlyMap<string, string> {
   const leaves = new Map<string, string>()
   collect(value, path, leaves)
   return leaves
 }
 
-/** A copy of what a user wrote, so that the order of its keys does not count where it is printed as JSON. */
+/**
+ * Returns a deep copy with sorted keys, so that the key order in a manifest does not affect the JSON that is compared.
+ */
 export function withSortedKeys<T>(value: T): T {
   if (Array.isArray(value)) return value.map(withSortedKeys) as T
   if (typeof value !== 'object' || value === null) return value
@@ -33,14 +39,14 @@ function leafText(value: unknown): string {
   return value.every(isScalar) ? value.map(leafText).join(', ') : JSON.stringify(value, jsonValue)
 }
 
-/** What an empty list is as a leaf. */
+/** The text of a leaf that is an empty list. */
 export const nothing = 'none'
 
 function isScalar(value: unknown): boolean {
   return typeof value !== 'object' || value === null
 }
 
-// One line, and what is empty can be seen.
+// Quotes a string that is empty or has control characters, so that it is visible and stays on one line.
 function plainText(text: string): string {
   return text === '' || /[\u0000-\u001f\u007f\u2028\u2029]/.test(text) ? JSON.stringify(text) : text
 }

@@ -1,5 +1,6 @@
-// The ConfigMaps, variables and flags of applications, whose effect is not known. Each changed ConfigMap is named. Most
-// settings are not about access, so only one whose name suggests it counts as a change that was not compared.
+// Reports changes to the ConfigMaps, environment variables and flags of applications, whose effect `diff` cannot
+// evaluate. Every changed ConfigMap is listed. Most settings do not affect access, so only one whose name suggests that
+// it does counts as an uncompared change.
 
 import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -11,7 +12,11 @@ import { accessKeys, suggestsAccess } from './may-be-harmless.ts'
 import { contentOf } from './not-modelled.ts'
 import { configMapName, configuresProxy } from './uncompared.ts'
 
-/** @param compared - the subjects of the changes that a model has shown */
+/**
+ * Returns the report lines for changed application settings.
+ *
+ * @param compared - the subjects of the changes that are already reported; these ConfigMaps are skipped
+ */
 export function applicationChanges(
   [before, after]: readonly [Input, Input],
   compared: ReadonlySet<string>,
@@ -38,7 +43,7 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
   return new Map(objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [configMapName(one), one]))
 }
 
-/** The workloads that the other side has too. */
+/** Returns the access-related container settings of each workload that `other` also contains. */
 function keptWorkloads({ objects }: Input, other: Input): readonly Valued[] {
   const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
   const kept = new Set(other.objects.filter(isWorkload).map(nameOfObject))
@@ -47,7 +52,10 @@ function keptWorkloads({ objects }: Input, other: Input): readonly Valued[] {
     .map(([name, definitions]) => [name, containerSettings(definitions)])
 }
 
-/** By paths such as `env.BASIC_AUTH` and `args.--anonymous-auth`. Several containers may have the same path. */
+/**
+ * Returns digests of the variables and flags whose names suggest access control, keyed by paths such as
+ * `env.BASIC_AUTH` and `args.--anonymous-auth`. Values of several containers with the same path are combined.
+ */
 function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
   const digests: Record<string, string> = {}
   const add = (path: string, value: unknown): void => {
@@ -55,7 +63,7 @@ function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
   }
   const containers = definitions.flatMap((one) => podTemplateOf(one)?.spec?.containers ?? [])
   for (const { env, command, args } of containers) {
-    // Reading a manifest does not check these fields, so they may have any shape.
+    // These fields are not validated when a manifest is read, so they may have any type.
     for (const variable of [env ?? []].flat()) add(`env.${variable?.name}`, variable)
     let flag = ''
     for (const word of [command ?? [], args ?? []].flat().map(String)) {
@@ -66,7 +74,10 @@ function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
   return digests
 }
 
-/** The keys of the ingress controller are left to its simulation. */
+/**
+ * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's keys are
+ * skipped, because their effect is simulated.
+ */
 function accessSettings({ data }: ConfigMap): Valued[1] {
   return Object.fromEntries(
     Object.entries(data ?? {})
@@ -76,7 +87,10 @@ function accessSettings({ data }: ConfigMap): Valued[1] {
   )
 }
 
-/** One key holds a value, a YAML or JSON file, or lines that each begin with a name, perhaps in INI or TOML sections. */
+/**
+ * Splits the value of one ConfigMap key into settings. The value may be a scalar, a YAML or JSON file, or lines that
+ * each start with a name, optionally in INI or TOML sections.
+ */
 function settingsIn(key: string, text: string): readonly (readonly [path: string, digest: string])[] {
   const meaning = /\.(?:ya?ml|json)$/.test(key) ? meaningOf(text) : text
   if (typeof meaning !== 'string')

@@ -1,4 +1,5 @@
-// Templates and manifests that nothing renders. They may not parse, so they are judged by their text.
+// Detects changes to templates and manifests that produce no rendered output, so that `diff` can list them as not
+// compared. They may not parse, so they are classified by matching their text.
 import { groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { isOfOtherApi } from '../../input/vendor-objects.ts'
@@ -9,13 +10,16 @@ const networkingKind =
   /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
 const helmComment = /^ *\{\{(?:- )?\/\*(?:(?!\*\/).)*\*\/(?: -)?\}\} *$/gms
 
-/** The kinds of the objects in a manifest or template that may affect networking. */
+/** Returns the kinds in the text of a manifest or template that may affect networking. */
 export function networkingKindsIn(text: string): readonly string[] {
   const known = [...text.matchAll(networkingKind)].map(([, kind = '']) => kind)
   return [...known, ...text.split(/^---/m).flatMap((document) => unmodelledKind(document) ?? [])]
 }
 
-/** The kind of a custom resource, or of a proxy or its settings. A change of those would count if they were rendered. */
+/**
+ * Returns the document's kind if it is a custom resource, a proxy or a proxy's configuration. `diff` would flag a
+ * change to these if they were rendered.
+ */
 function unmodelledKind(text: string): string | undefined {
   // KYAML puts the whole document in braces.
   const document = /^\{\r?$/m.test(text) ? text.replaceAll(/^ {2}/gm, '') : text
@@ -28,7 +32,10 @@ function unmodelledKind(text: string): string | undefined {
   return isOfProxy || isOfOtherApi({ apiVersion, kind, metadata: { name } }) ? kind : undefined
 }
 
-/** The templates that differ, and of which no rendering of the new side has any output. A change is harmless without networking objects, or if it is only of comments and images. */
+/**
+ * Returns the IDs of the changed templates that produce no output in any rendering of the new side. A change is
+ * harmless if the template has no networking objects, or if only comments and images changed.
+ */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
@@ -44,6 +51,7 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
   return result
 }
 
+/** Removes comments, blank lines and `image:` lines from a template. */
 function essenceOf(id: string, text = ''): string {
   return (id.split('/').includes('templates') ? text.replaceAll(helmComment, '') : text)
     .split('\n')

@@ -1,4 +1,5 @@
-// Which changed values a report may propose for `diff.harmlessValues`. A team can still list any other by hand.
+// Decides from its name whether a changed value may affect access, and therefore whether `diff` may suggest it for
+// `diff.harmlessValues`. A team can still list any value by hand.
 
 import { annotations, settings } from '@kubewire/nginx-gen'
 
@@ -11,16 +12,19 @@ export const accessKeys: ReadonlySet<string> = new Set([
 const accessWords =
   /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|oidc|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
 
-/** Whether the name of a setting says that it decides who gets in. */
+/** Reports whether the name of a setting suggests that it controls access. */
 export function suggestsAccess(path: string): boolean {
   return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
 }
 
-/** These are too common to fail a gate, but a report must not call them harmless. */
+/** These words are too common to fail a CI check, but a path that contains one is never suggested as harmless. */
 const doubtfulWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
 
-/** False if the path names a setting that affects access, or has a word that suggests one. */
+/**
+ * Reports whether a path may be suggested as harmless: it names no setting that affects access, and has no word that
+ * suggests one.
+ */
 export function mayBeHarmless(path: string): boolean {
   if (suggestsAccess(path) || doubtfulWords.test(path)) return false
   return !path.split(/[^\w-]+/).some((key) => accessKeys.has(key))

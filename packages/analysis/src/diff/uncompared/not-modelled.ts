@@ -1,4 +1,5 @@
-// Changes that no model shows: load balancer settings, which the cloud reads, and the objects of other products.
+// Helpers with which `diff` detects changes that Kubewire has no model for, such as the objects of other products and
+// the Service fields that a cloud load balancer reads.
 
 import { type KubeObject, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
@@ -8,20 +9,20 @@ import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-object
 import { type Effect, leafEffects } from '../report/effect.ts'
 import { changedValues, type Valued } from './changed-values.ts'
 
-/** A name with one of its definitions. */
+/** An object's name, and the content of one of its definitions. */
 export type Version = readonly [name: string, content: unknown]
 
-/** Each name whose definitions differ, as `name (added)`. */
+/** Returns each name whose definitions differ, followed by `(added)`, `(removed)` or `(changed)`. */
 export function changedNames(before: readonly Version[], after: readonly Version[]): readonly string[] {
   return changedValues(before.map(asOneValue), after.map(asOneValue)).differing
 }
 
-/** A definition that is compared as a whole. */
+/** Converts a definition for `changedValues`, so that it is compared as a whole. */
 export function asOneValue([name, content]: Version): Valued {
   return [name, { '': digestOf(content) }]
 }
 
-/** An object without its status and bookkeeping. */
+/** Returns an object without its `apiVersion`, status and metadata, but with the annotations that affect traffic. */
 export function contentOf(object: KubeObject): unknown {
   const {
     metadata: _metadata,
@@ -32,7 +33,7 @@ export function contentOf(object: KubeObject): unknown {
   return { ...content, annotations: trafficAnnotations(object) }
 }
 
-/** Each object that `isWanted` and differs, as `Kind namespace/name (added)`. */
+/** Returns the objects that `isWanted` accepts and that differ, each like `Kind namespace/name (added)`. */
 export function changedObjects(
   [before, after]: readonly [Input, Input],
   isWanted: (object: KubeObject) => boolean,
@@ -42,7 +43,9 @@ export function changedObjects(
   return changedNames(versions(before), versions(after))
 }
 
-/** What a load balancer's controller reads of a Service. */
+/**
+ * Returns effects for the fields and annotations of a LoadBalancer Service that the load balancer's controller reads.
+ */
 export function balancerEffects(service: Service): readonly Effect[] {
   const { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges } = service.spec ?? {}
   if (type !== 'LoadBalancer') return []

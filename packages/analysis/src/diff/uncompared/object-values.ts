@@ -1,4 +1,5 @@
-// Values of objects that can affect access and that no simulation shows, compared as they are written.
+// Compares, as written, object fields and annotations that can affect access but whose effect is not simulated. Used by
+// uncompared.ts and unsimulated.ts.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { nginx } from '../../engine/ingress-rules.ts'
@@ -9,13 +10,16 @@ import type { Input } from '../../input/input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
 import { type ChangedValues, changedValues, type Valued } from './changed-values.ts'
 
-/** An object with those values, by the name under which a team can declare them harmless. */
+/** An object and the values to compare, keyed by the path that `diff.harmlessValues` would list. */
 export interface ObjectValues {
   readonly object: KubeObject
   readonly values: { readonly [path: string]: unknown }
 }
 
-/** An object that comes or goes is compared with one that has no values, and one that is renamed with its former self. */
+/**
+ * Compares the values of the objects on both sides. An added or removed object is compared with one that has no values.
+ * An object that was only renamed is not a change.
+ */
 export function changedObjectValues(
   before: readonly ObjectValues[],
   after: readonly ObjectValues[],
@@ -48,11 +52,14 @@ function digests(values: ObjectValues['values']): Valued[1] {
   return Object.fromEntries(given.map(([path, value]) => [path, digestOf(value)]))
 }
 
-/** The ends of other controllers' annotations that only tune what a client gets once it is in. */
+/** Matches the annotations of other controllers that only tune how an admitted client is served. */
 const knownHarmless =
   /timeouts?(?:-\w+)?$|health-?check|health-probe|threshold-count$|success-codes$|body-size$|buffer|affinity|sticky|[/-]tags$|target-type$|cross-zone|connection-draining|access-log|\/load-balance$|\/description$/
 
-/** The annotations of Services, Ingresses, Gateways and routes that ingress-nginx does not read. */
+/**
+ * Compares the annotations of Services, Ingresses, Gateways and routes that are read by controllers other than
+ * ingress-nginx.
+ */
 export function foreignAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>
     objects

@@ -1,11 +1,15 @@
-// The version of a kustomization's remote base is part of its URL, so a new version would look like another base.
+// Matches the remote bases of kustomizations between the two sides of a diff, for uncompared.ts. The version is part of
+// the URL, so an upgrade would otherwise look like one base removed and another added.
 
 import type { Skipped } from '../../input/input.ts'
 
 const asSegmentOrRef = /(?<=[^/]\/|[?&]ref=)v?\d+\.\d+(?:\.\d+)?(?=[/&]|$)/g
 const inFileName = /(?<=-)v?\d+\.\d+\.\d+(?=\.ya?ml$)/
 
-/** The name by which the two sides' parts are paired. It leaves out a version that is among the part's values. */
+/**
+ * Returns the name by which a skipped part is matched with the other side. If its version is compared as the value
+ * `base.version`, the version in the URL is replaced by a placeholder.
+ */
 export function pairedName({ name, id = name, values }: Skipped): string {
   if (values?.['base.version'] === undefined) return id
   return id.replace(/^\S+/, (url) => url.replaceAll(asSegmentOrRef, 'VERSION').replace(inFileName, 'VERSION'))

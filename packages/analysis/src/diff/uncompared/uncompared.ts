@@ -1,4 +1,6 @@
-// What differs between two inputs, may affect networking, and is in no model. A diff that cannot know must say so.
+// Finds differences between two inputs that may affect networking but that Kubewire has no model for, such as custom
+// resources and unrendered charts. `diff` lists them as not compared, so that it never reports "no difference" when it
+// cannot know.
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from '../../input/api-versions.ts'
@@ -14,7 +16,10 @@ import { asOneValue, contentOf, type Version } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
 import { pairedName } from './remote-bases.ts'
 
-/** The parts of an input that are only compared as they are written. `whole` has the objects of both sides. */
+/**
+ * The parts of an input that are compared only as written, keyed by their title in the report. `whole` contains the
+ * objects of both sides.
+ */
 const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Valued[] } = {
   'objects of other APIs': ({ objects }) =>
     objects
@@ -30,17 +35,21 @@ const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObje
 
 const uncomparedBetween = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
 
-/** `uncomparedChanges`, once for the same inputs: `diff` asks for each area. */
+/** Returns the result of `uncomparedChanges`, cached because `diff` needs it for each component. */
 export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedValues {
   return uncomparedBetween(before)(after)
 }
 
-/** One line for each sort of difference, with every name. The old side says which values are harmless. */
+/**
+ * Returns one report line for each kind of difference, with all affected names. The list of harmless values comes from
+ * the old side.
+ */
 export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
   const whole = [...before.objects, ...given.objects]
   const [after, unasked] = splitByAsked(given, before.wasAskedFor)
   const unknown = unasked ? Object.values(parts).flatMap((of) => of(unasked, whole).map(([name]) => name)) : []
-  // Where a release is not rendered, its source is among the values that are compared.
+  // The source of an unrendered release is already among its compared values, so a changed source is not reported
+  // twice.
   const isComparedByValues = (id: string): boolean =>
     [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
   const moved = [...(before.origins ?? [])].filter(
@@ -53,7 +62,7 @@ export function uncomparedChanges([before, given]: readonly [Input, Input]): Cha
     })),
     { title: 'annotations that other controllers act on', ...foreignAnnotationChanges(before, after) },
   ]
-  // A side without charts has no template to compare with.
+  // Templates are compared only if both sides have charts.
   const templates = unrenderedChanges(
     before.templates?.length && after.templates?.length ? [before.templates, after.templates] : [[], []],
   )
@@ -78,7 +87,7 @@ export function uncomparedChanges([before, given]: readonly [Input, Input]): Cha
   }
 }
 
-/** The lines about changed templates and manifests that nothing renders. */
+/** Returns the report lines for changed templates and manifests that produce no rendered output. */
 export function unrenderedChanges([before, after]: readonly [Input['templates'], Input['templates']]): ChangedValues {
   const { differing, harmless } = changedTemplates(before, after)
   return {
@@ -88,12 +97,15 @@ export function unrenderedChanges([before, after]: readonly [Input['templates'],
   }
 }
 
-/** Without the hash of the content that kustomize appends. */
+/** Returns the name of a ConfigMap without the content hash that kustomize appends. */
 export function configMapName(object: KubeObject): string {
   return nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, '')
 }
 
-/** What a cluster was asked for, and the rest: objects of other kinds, and whatever was not rendered. */
+/**
+ * Splits an input into the objects that can be compared with a cluster, because their kind and namespace were listed
+ * there, and the rest, including everything unrendered.
+ */
 function splitByAsked(input: Input, wasAskedFor: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
   if (wasAskedFor === undefined) return [input]
   return [
@@ -102,7 +114,10 @@ function splitByAsked(input: Input, wasAskedFor: Input['wasAskedFor']): readonly
   ]
 }
 
-/** The configuration of a product that publishes or guards others, known by a name, an image or its directives. */
+/**
+ * Returns the object's configuration if it belongs to a proxy or network plugin, as recognized by a name, an image or
+ * typical directives.
+ */
 function proxySettings(object: KubeObject): readonly Version[] {
   if (!isReadKind(object) || object.kind === 'Pod') return []
   if (object.kind === 'ConfigMap')
@@ -115,9 +130,9 @@ function proxySettings(object: KubeObject): readonly Version[] {
   return settings.length > 0 ? [[nameOfObject(object), settings]] : []
 }
 
-/** Whether a ConfigMap is among the settings of proxies and network plugins. */
+/** Reports whether a ConfigMap appears to configure a proxy or network plugin. */
 export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
-  // The ConfigMaps of ingress-nginx are modelled.
+  // The ConfigMaps of ingress-nginx and ingress-ts are compared through the controller's model.
   if (/ingress-(?:nginx|ts)/.test(name)) return false
   return (
     (proxies.test(name) && !name.includes('dashboard')) || Object.values(data).some((text) => proxyDirective.test(text))
@@ -126,7 +141,10 @@ export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: Con
 
 const meshLabel = /istio|linkerd|kuma\.io|cilium/
 
-/** The labels of Namespaces and Pod templates whose key a mesh reads, or a policy that is not evaluated for them names. */
+/**
+ * Returns the labels of Namespaces and Pod templates that a service mesh or a vendor's policy may select by, and the
+ * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
+ */
 function selectedLabels(objects: readonly KubeObject[], whole: readonly KubeObject[]): readonly Version[] {
   const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
     new Set(policies.flatMap((one) => JSON.stringify(contentOf(one)).split(/[^\w./-]+/)))

@@ -1,5 +1,6 @@
-// The settings of ingress-nginx and Gateway API that can affect access, where no request has shown how. The registry
-// says which can. What it does not know can.
+// Finds changed ingress-nginx and Gateway API settings that can affect access but whose effect no sample request has
+// shown. `diff` lists them as not compared. The annotation and ConfigMap registries of nginx-gen say which settings can
+// affect access, and an unknown setting is assumed to.
 
 import { type ConfigMap, type Ingress, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -21,18 +22,28 @@ const annotationAccess = new Map(
 )
 const settingAccess = new Map(Object.entries(settings).map(([key, { access }]) => [key, access] as const))
 
-/** What the requests of both sides have left open. */
+/** Describes which objects the sample requests did and did not exercise. */
 interface Coverage {
-  /** An object that only one side has is exposed or cut as a whole, so its class says nothing more. */
+  /**
+   * Reports whether both sides have the object. An added or removed object is already reported as exposed or cut, so
+   * its class need not be compared.
+   */
   isOnBothSides(object: KubeObject): boolean
-  /** Whether no request was simulated through some rule of it, on some side. */
+  /** Reports whether, on either side, the object is not simulated or has a rule that no request matched. */
   isMissed(object: KubeObject): boolean
   hasUnreachedRule(object: KubeObject): boolean
-  /** Whether both sides have this Gateway, and neither has a route for it. No request then asks its listeners. */
+  /**
+   * Reports whether both sides have this Gateway and neither has a route for it, so that no request reaches its
+   * listeners.
+   */
   hasRoutesElsewhere(gateway: Gateway): boolean
 }
 
-/** @param reachedRules - the `source` of each rule that took a request */
+/**
+ * Returns the report lines for changed settings whose effect on access was not simulated.
+ *
+ * @param reachedRules - the `source` of every rule that matched a request
+ */
 export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: ReadonlySet<string>): ChangedValues {
   const inputs = [sides[0].input, sides[1].input] as const
   const changed = differingObjects(inputs)
@@ -67,7 +78,7 @@ export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: R
   return {
     differing: listed('settings that can affect access, and whose effect is not simulated', differing),
     harmless: listed('settings that are declared harmless', harmless),
-    // None is proposed as harmless: each can affect access.
+    // No path is suggested as harmless, because each can affect access.
     paths: [],
   }
 }
@@ -78,7 +89,10 @@ function parentKeys({ metadata, spec }: GatewayRoute): readonly string[] {
   return (spec?.parentRefs ?? []).map(({ name, namespace = metadata?.namespace }) => `${namespace}/${name}`)
 }
 
-/** A request may miss a rule whose regex is beyond the samples, or that another rule hides. */
+/**
+ * Returns the changed Ingresses, and all routes, that have a rule that no request matched. This happens if no sample
+ * matches the rule's regex, or if another rule shadows it.
+ */
 function unreachedObjects(
   { snapshot }: Input,
   reached: ReadonlySet<string>,
@@ -95,7 +109,10 @@ function unreachedObjects(
   return [...ofIngresses.map(({ ingress }) => ingress), ...ofRoutes].map(nameOf)
 }
 
-/** The entries that can affect access unseen, each with the ConfigMap or the CA that its value names. */
+/**
+ * Returns the entries that can affect access in ways that were not simulated. Each value is combined with the ConfigMap
+ * data or CA certificate that it refers to, so that a change there is detected too.
+ */
 function openValues(
   { snapshot }: Input,
   { metadata }: KubeObject,
@@ -122,14 +139,19 @@ function ingressValues({ input, model }: Side, ingress: Ingress, coverage: Cover
     object: ingress,
     values: {
       ...openValues(input, ingress, entries, accessOf, coverage.isMissed(ingress)),
-      // Another class is another load balancer, and only its name says who can reach that.
+      // A different class means a different load balancer, and only its name suggests which clients can reach it.
       'spec.ingressClassName': coverage.isOnBothSides(ingress) ? classOf(ingress) : undefined,
       'spec.rules': coverage.hasUnreachedRule(ingress) ? ingress.spec?.rules : undefined,
     },
   }
 }
 
-/** @param attached - the ConfigMaps that a simulated controller reads, by `namespace/name` */
+/**
+ * Returns the unsimulated values of the controllers' settings ConfigMaps, and of TCP/UDP ConfigMaps that no simulated
+ * controller reads.
+ *
+ * @param attached - the ConfigMaps that a simulated controller reads, as `namespace/name`
+ */
 function settingsValues({ input, model }: Side, attached: ReadonlySet<string | undefined>): readonly ObjectValues[] {
   const all = [...input.snapshot.configMaps]
   const ofSettings = new Set([
@@ -150,7 +172,7 @@ function settingsValues({ input, model }: Side, attached: ReadonlySet<string | u
   return [...ofSettings, ...ofStreams.filter((one) => !attached.has(keyOf(one)))].map(read)
 }
 
-/** The filters whose effect on access shows in the answer to a request. */
+/** The filter types whose effect on access the sample requests show. */
 const simulatedFilters = ['RequestRedirect', 'CORS']
 
 function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[] {
