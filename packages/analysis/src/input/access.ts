@@ -1,13 +1,14 @@
-// Who can connect to a load balancer, class or Gateway, as far as names and annotations say.
+// Infers from names, annotations and parameters which clients can connect to a load balancer, Ingress class or Gateway.
+// Cloud load balancers are not simulated, so `explain` and `diff` rely on these heuristics.
 
 import type { Ingress, Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 
-/** Whether the name of a class or Gateway says that it is not public. */
+/** Reports whether the name of a class or Gateway suggests that it is not public. */
 export const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
 
-/** Whether a cloud's annotation asks for a load balancer on the private network. */
+/** Reports whether a cloud provider's annotation requests a load balancer on the private network. */
 function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
   return Object.entries(annotations).some(
     ([key, value]) =>
@@ -17,7 +18,7 @@ function hasInternalAnnotation(annotations: { readonly [key: string]: string } =
   )
 }
 
-/** Whether the load balancer of a Service is on a private network, by its class or annotations. */
+/** Reports whether a Service's class or annotations put its load balancer on a private network. */
 export function isInternalBalancer({ metadata, spec }: Service): boolean {
   return isInternalName(spec?.loadBalancerClass) || hasInternalAnnotation(metadata?.annotations)
 }
@@ -25,36 +26,40 @@ export function isInternalBalancer({ metadata, spec }: Service): boolean {
 /** Whether a load balancer is on a private network. */
 export interface Privacy {
   readonly isInternal: boolean
-  /** A setting says so, and not only a name or a default. */
+  /** True if an annotation makes it internal explicitly, rather than a name or a default suggesting it. */
   readonly isDeclared: boolean
 }
 
-/** By the class and the annotations of an Ingress. */
+/** Infers from its class and annotations whether an Ingress is served only on a private network. */
 export function ingressPrivacy(ingress: Ingress): Privacy {
   const annotations = ingress.metadata?.annotations ?? {}
   const name = classOf(ingress)
   const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
-  // Charts often carry the annotations of several controllers, and nginx has no load balancer for each Ingress.
+  // The annotations are ignored for nginx classes: charts often set those of several controllers, and nginx does not
+  // create a load balancer per Ingress.
   const isDeclared = !name?.includes('nginx') && hasInternalAnnotation(annotations)
   return { isInternal: isDeclared || isInternalName(name) || isPrivateAlb, isDeclared }
 }
 
-/** Whether an annotation or setting lists the clients that may connect. */
+/** Reports whether an annotation or setting is an allowlist of source ranges. */
 export const isRangeKey = (key: string): boolean =>
   /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
 
-/** Whether an allow list has the whole IP family of a client. One whose address is not known is taken to use IPv4. */
+/**
+ * Reports whether an allowlist contains the client's entire IP family. A client with an unknown address is assumed to
+ * use IPv4.
+ */
 export const admitsAll = (ranges: readonly string[], client: { readonly family: number } | undefined): boolean =>
   ranges.includes(client?.family === 6 ? '::/0' : '0.0.0.0/0')
 
-/** Who can reach the routes of a Gateway. Empty lists bar nobody. */
+/** Which clients can reach the routes of a Gateway. An empty list imposes no restriction. */
 interface GatewayAccess extends Privacy {
-  /** Those of its load balancer. */
+  /** The source ranges that the Gateway's load balancer allows. */
   readonly ranges: readonly string[]
-  /** The lists that nginx applies. */
+  /** The allowlist that nginx applies. `denied` is its denylist. */
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
-  /** The keys of its parameters that ask for authentication. */
+  /** The keys in the Gateway's parameters that require authentication. */
   readonly authentication: readonly string[]
   readonly satisfiesAny: boolean
 }
@@ -64,7 +69,10 @@ const listOf = (text: unknown = ''): readonly string[] =>
     .split(/[\s,]+/)
     .filter(Boolean)
 
-/** Who can connect to a Gateway, by its names, its annotations and the parameters that ingress-ts reads. */
+/**
+ * Infers which clients can connect to a Gateway from its name, class and annotations, and from the parameters that
+ * ingress-ts reads.
+ */
 export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): GatewayAccess {
   const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>

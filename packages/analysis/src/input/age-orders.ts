@@ -1,4 +1,6 @@
-// Of two Ingresses or routes that conflict, the older wins. Files have no ages, so names decide, which no cluster does.
+// Generates copies of an input with different creation timestamps, so that `explain` can check whether its result
+// depends on them. When two Ingresses or routes conflict, the older one wins. Manifests have no timestamps, so offline
+// the names break the tie, and a real cluster may choose differently.
 import { compareText, creationTimeMs, groupBy, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { claimsOf } from '@kubewire/nginx-gen/internal'
@@ -7,14 +9,17 @@ import { routesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
 import { oncePer } from './knows.ts'
 
-/** An Ingress or route, and where it may conflict with others of its kind. */
+/** An Ingress or route, with the hosts and paths on which it may conflict with others of its kind. */
 interface Contender {
   readonly object: KubeObject
   readonly hosts: readonly string[]
   readonly paths: readonly string[]
 }
 
-/** The Ingresses or routes whose ages may decide about a host, of which at least one has none. */
+/**
+ * Returns the Ingresses, and likewise the routes, that share a host, if there are several and at least one has no
+ * creation timestamp.
+ */
 export function undatedContenders(input: Input, host: string): readonly Contender[] {
   const all = new Set(
     coveringHostnames(host)
@@ -27,8 +32,9 @@ export function undatedContenders(input: Input, host: string): readonly Contende
 }
 
 /**
- * The input with other ages: the order of the names reversed, and each of three or more with one path as the oldest.
- * Empty if age decides nothing about the host.
+ * Returns copies of the input with other creation orders: one that reverses the default precedence and, if three or
+ * more objects share a path, one with each of them as the oldest. Returns an empty list if the order cannot matter for
+ * the host.
  */
 export function otherAgeOrders(input: Input, host: string): readonly Input[] {
   const contenders = undatedContenders(input, host)
@@ -78,7 +84,10 @@ const contendersByHost = oncePer((input: Input) =>
 
 const farFutureMs = 4e12
 
-/** Without an age, an Ingress counts as the oldest and the last name wins; a route counts as the newest and the first name wins. */
+/**
+ * Returns timestamps that reverse the default precedence of undated objects. By default an undated Ingress counts as
+ * the oldest and the last name wins, whereas an undated route counts as the newest and the first name wins.
+ */
 const reversedAges = oncePer((input: Input): ReadonlyMap<string, number> => {
   const undated = contendersIn(input)
     .map(({ object }) => object)

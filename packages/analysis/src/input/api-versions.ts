@@ -1,4 +1,6 @@
-// Which kinds are analysed, and which apiVersions Kubernetes no longer serves.
+// Determines which kinds are analysed, and detects apiVersions and kinds that an API server would reject. Used when
+// manifests are read and throughout the package.
+//
 // Source: the Deprecated API Migration Guide of Kubernetes.
 
 import { isOneEditAway, type KubeObject, quoteFound } from '@kubewire/kube-model'
@@ -35,14 +37,17 @@ export const currentApis: readonly string[] = [
   ...new Set([...builtInVersions, ...otherVersions].flatMap(([kind, version]) => [version, `${version}/${kind}`])),
 ]
 
-/** Whether objects of this group and kind are analysed; a Service of Knative is not. */
+/** Reports whether objects of this group and kind are analysed. A Knative Service, for example, is not. */
 export function isReadKind({ apiVersion = '', kind = '' }: KubeObject): boolean {
   const builtIn = builtInVersions.get(kind)
   if (builtIn === undefined) return customGroups.get(kind) === groupOf(apiVersion)
   return apiVersion === '' || groupOf(builtIn) === groupOf(apiVersion)
 }
 
-/** Why a current API server does not know this apiVersion and kind. Custom resources are not judged, except Gateway API's. */
+/**
+ * Returns an error if a current API server does not serve the object's apiVersion and kind. Custom resources are not
+ * checked, except those of Gateway API.
+ */
 export function typeFault({
   apiVersion = '',
   kind = '',
@@ -51,7 +56,7 @@ export function typeFault({
   if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
   if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
-  // The group of a custom resource has a dot.
+  // The group of a custom resource always contains a dot.
   const isBuiltIn = !group.includes('.') || group === groupOf(current ?? 'networking.k8s.io/')
   if (!isBuiltIn && (!builtInVersions.has(kind) || isOtherGroup({ apiVersion, kind }))) return undefined
   if (kind === 'PodSecurityPolicy')

@@ -1,4 +1,5 @@
-// The policies that other implementations of Gateway API attach to routes and Gateways. None is evaluated.
+// Finds the vendor policies that other Gateway API implementations attach to routes and Gateways. `explain`, `diff` and
+// `lint` report that they exist, but do not evaluate them.
 
 import { type KubeObject, type ObjectRef, withDefaultNamespace } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -25,13 +26,17 @@ const policiesIn = oncePer((objects: readonly KubeObject[]) =>
   objects.filter((object) => !isReadKind(object) && targetsOf(object).length > 0).map(withDefaultNamespace),
 )
 
-/** A route or Gateway as it is written. One that the input lacks has only its name. */
+/** Returns the manifest of a route or Gateway, or a stub with only its name if it is not in the input. */
 export function writtenTarget(snapshot: GatewaySnapshot, ref: ObjectRef): KubeObject {
   const written = ref.kind === 'Gateway' ? snapshot.gateways?.get(ref.name, ref.namespace) : writtenRoute(snapshot, ref)
   return { metadata: ref, ...written, kind: ref.kind }
 }
 
-/** @param section - the name of a listener or rule; default: any */
+/**
+ * Returns the vendor policies that target a route or Gateway.
+ *
+ * @param section - the name of a listener or rule. By default, policies for any section are returned.
+ */
 export function attachedPolicies({ objects, snapshot }: Input, ref: ObjectRef, section?: string): readonly Policy[] {
   const isInSection = ({ sectionName = section }: Target): boolean => section === undefined || sectionName === section
   return policiesIn(objects).filter((policy) =>
@@ -39,14 +44,17 @@ export function attachedPolicies({ objects, snapshot }: Input, ref: ObjectRef, s
   )
 }
 
-/** Its references and selectors. */
+/** Returns the entries of a policy's `targetRef`, `targetRefs` and `targetSelectors`. */
 export function targetsOf({ spec }: Policy): readonly Target[] {
   return [spec?.['targetRef'], spec?.['targetRefs'], spec?.['targetSelectors']]
     .flat()
     .filter((one): one is Target => typeof one === 'object' && one !== null)
 }
 
-/** Implementations name their kinds and fields differently, so this goes by the words in them. */
+/**
+ * Reports whether a vendor policy appears to restrict access. Implementations name their kinds and fields differently,
+ * so this looks for keywords in them.
+ */
 export function isAccessPolicy(object: Policy): boolean {
   if (isReadKind(object) || targetsOf(object).length === 0) return false
   const fields = JSON.stringify(object.spec).match(/"[^"]+":/g) ?? []
@@ -54,7 +62,9 @@ export function isAccessPolicy(object: Policy): boolean {
   return !isOnlyCors && [object.kind ?? '', ...fields].some((word) => restrictsAccess.test(word))
 }
 
-/** By name or by labels. A selector's `matchExpressions` are taken to match. */
+/**
+ * Reports whether a policy's target selects an object, by name or by labels. `matchExpressions` are assumed to match.
+ */
 export function selects(target: Target, policy: Policy, { kind, metadata }: KubeObject): boolean {
   const isNamed =
     target.name !== undefined

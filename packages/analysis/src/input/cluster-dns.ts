@@ -1,5 +1,5 @@
-// A DNS server over objects, with no network: the Corefile that the cluster holds, or that of kubeadm.
-// Pure: the commands and the browser page start it alike.
+// Creates an in-memory DNS server from a set of objects, using the cluster's Corefile or kubeadm's default. It does no
+// I/O, so the command line and the browser page can both use it.
 
 import {
   createDnsServer,
@@ -14,26 +14,29 @@ import { type CorefileSurroundings, serverPlans } from '@kubewire/dns-core/coref
 import { type ClusterSnapshot, type ConfigMap, keyOf, type Problem, serviceNameLabel } from '@kubewire/kube-model'
 import { ArgumentError, InputError } from '../errors.ts'
 
-/** A Corefile and what to call it. */
+/** The text of a Corefile, and the name to use for it in messages. */
 export interface Corefile {
   readonly text: string
   readonly fileName: string
-  /** Plugins that it uses and that are not built in. */
+  /** The definitions of any plugins that the Corefile uses and that are not built in. */
   readonly plugins?: readonly PluginDefinition<unknown>[] | undefined
 }
 
-/** A server made of a Corefile and objects. */
+/** An in-memory DNS server, with the problems found in its Corefile. */
 export interface ClusterDns {
   readonly server: DnsServer
   readonly problems: readonly Problem[]
-  /** The imports, files and environment variables that the Corefile names, and that were not there. */
+  /** The imports, files and environment variables that the Corefile refers to and that were not available. */
   readonly unread: ReadonlySet<string>
 }
 
-/** Texts by absolute path. */
+/** File contents by absolute path. */
 export type MountedFiles = { readonly [path: string]: string }
 
-/** The Corefile of ConfigMap `kube-system/coredns` or of RKE2's, else that of kubeadm. */
+/**
+ * Returns the Corefile from the ConfigMap `kube-system/coredns` or its RKE2 equivalent, or kubeadm's default if there
+ * is neither.
+ */
 export function corefileOf(snapshot: ClusterSnapshot): Corefile {
   const found = corefileConfigMap(snapshot)
   return found
@@ -41,7 +44,7 @@ export function corefileOf(snapshot: ClusterSnapshot): Corefile {
     : { text: kubeadmCorefile, fileName: assumedCorefile }
 }
 
-/** The name of the Corefile that stands in for a missing one. */
+/** The `fileName` of the default Corefile that is used if the input has none. */
 export const assumedCorefile = 'the default kubeadm Corefile'
 
 function corefileConfigMap({ configMaps }: ClusterSnapshot): ConfigMap | undefined {
@@ -50,7 +53,10 @@ function corefileConfigMap({ configMaps }: ClusterSnapshot): ConfigMap | undefin
     .find((one) => one?.data?.['Corefile'] !== undefined)
 }
 
-/** The other keys of the Corefile's ConfigMap, and those of `coredns-custom` where AKS and k3s mount them. */
+/**
+ * Returns the files that CoreDNS would find under /etc/coredns: the other keys of the Corefile's ConfigMap, and those
+ * of `coredns-custom` in `custom/`, where AKS and k3s mount them.
+ */
 export function mountedFiles(snapshot: ClusterSnapshot): MountedFiles {
   const { Corefile: _, ...own } = corefileConfigMap(snapshot)?.data ?? {}
   const custom = Object.entries(snapshot.configMaps.get('coredns-custom', 'kube-system')?.data ?? {})
@@ -58,7 +64,10 @@ export function mountedFiles(snapshot: ClusterSnapshot): MountedFiles {
   return Object.fromEntries(entries.sort().map(([path, text]) => [`/etc/coredns/${path}`, String(text)]))
 }
 
-/** Imports from these files, and adds what is missing to `unread`. */
+/**
+ * Returns the file system and environment for the Corefile parser. Imports are read from `files`. Missing imports and
+ * all environment variables are recorded in `unread`.
+ */
 export function surroundingsOf(files: MountedFiles, unread: Set<string> = new Set()): CorefileSurroundings {
   const read: CorefileSurroundings['files']['read'] = (pattern, importing) => {
     const directory = Object.hasOwn(files, importing) ? importing.replace(/[^/]*$/, '') : '/etc/coredns/'
@@ -77,9 +86,9 @@ export function surroundingsOf(files: MountedFiles, unread: Set<string> = new Se
 }
 
 /**
- * Starts the plugins of a Corefile over the snapshot.
+ * Creates a DNS server that runs the plugins of a Corefile against the snapshot.
  *
- * @throws InputError when it cannot be used, with every problem
+ * @throws InputError when the Corefile has errors; the message lists all of them
  */
 export function startClusterDns(
   snapshot: ClusterSnapshot,
@@ -97,14 +106,17 @@ export function startClusterDns(
     throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)
   const ports = plainPorts({ snapshot, files, localAddresses: ownAddresses(snapshot) })
   const readFile = (path: string): string | undefined => {
-    // Every Pod has its own copy of these two.
+    // Every Pod has these two files, so they are not reported as missing.
     if (!Object.hasOwn(files, path) && !['/etc/resolv.conf', '/etc/hosts'].includes(path)) unread.add(`file ${path}`)
     return ports.readFile(path)
   }
   return { server: createDnsServer(plans, { ...ports, readFile }), problems, unread }
 }
 
-/** Addresses of the pods behind the DNS Service of the cluster: CoreDNS names itself as server of its zones by them. */
+/**
+ * Returns the addresses of the Pods behind the `kube-dns` Service. CoreDNS uses its own addresses to find the name
+ * server records of its zones.
+ */
 function ownAddresses({ endpointSlices }: ClusterSnapshot): readonly string[] {
   const own = [...endpointSlices].filter(
     ({ metadata }) => metadata?.namespace === 'kube-system' && metadata.labels?.[serviceNameLabel] === 'kube-dns',
@@ -113,9 +125,9 @@ function ownAddresses({ endpointSlices }: ClusterSnapshot): readonly string[] {
 }
 
 /**
- * The listener for plain DNS.
+ * Returns the server's listener for plain DNS.
  *
- * @throws ArgumentError when no block of the Corefile listens for it
+ * @throws ArgumentError when no block of the Corefile listens for plain DNS
  */
 export function plainListener(server: DnsServer): Listener {
   const listener = server.listeners.find(({ scheme }) => scheme === 'dns')
@@ -123,7 +135,7 @@ export function plainListener(server: DnsServer): Listener {
   return listener
 }
 
-// What kubeadm writes. The way out is never taken: nothing here has a network.
+// Based on the Corefile that kubeadm installs. `forward` never sends a query, because this server has no network.
 const kubeadmCorefile = `.:53 {
     errors
     kubernetes cluster.local in-addr.arpa ip6.arpa {
@@ -137,7 +149,7 @@ const kubeadmCorefile = `.:53 {
 }
 `
 
-/** The zones that people mean: names, not the reverse trees that hold the same objects once more. */
+/** Returns the cluster's zones without the reverse zones, which list the same objects again. */
 export function forwardZones(server: DnsServer): readonly ListedZone[] {
   return listClusterZones(server).filter(({ zone }) => !/(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone))
 }

@@ -1,4 +1,4 @@
-// What an input leaves out, for people.
+// Formats the files and objects that were skipped while reading an input, for the notes of `lint`, `audit` and `diff`.
 
 import { groupBy } from '@kubewire/kube-model'
 import type { Skipped, SkipReason } from './input.ts'
@@ -18,7 +18,7 @@ const descriptions: { readonly [reason in SkipReason]: string } = {
   template: 'templates not rendered',
 }
 
-/** One line for each reason, with the count and the first `limit` names. */
+/** Returns one line for each skip reason, with the count and the first `limit` names. */
 export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonly string[] {
   return [...groupBy(skipped, ({ reason }) => reason)].map(([reason, items]) => {
     const names = items.map(({ name, why }) => {
@@ -29,12 +29,12 @@ export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonl
   })
 }
 
-/** kubectl and helm put the cause last. */
+/** Shortens a long error message in the middle, because kubectl and helm print the cause last. */
 function shortened(why: string): string {
   return why.length <= 1000 ? why : `${why.slice(0, 300)} … ${why.slice(-700)}`
 }
 
-/** `5 (a, b, c, …)`. */
+/** Formats the count of distinct names and the first `limit` of them, like `5 (a, b, c, …)`. */
 export function listNames(all: readonly string[], limit = 3): string {
   const names = [...new Set(all)]
   return `${names.length} (${names.slice(0, limit).join(', ')}${names.length > limit ? ', …' : ''})`

@@ -1,7 +1,7 @@
-// A short stand-in for content that is only compared with its other version.
+// Computes short, non-cryptographic digests of content that `diff` cannot evaluate and only checks for changes.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 
-/** Two 32-bit FNV-1a hashes of the value as JSON. The order of keys does not count. */
+/** Returns a digest of a value's JSON: its length and two 32-bit FNV-1a hashes. The order of keys does not matter. */
 export function digestOf(value: unknown): string {
   const sorted = (_: string, part: unknown): unknown =>
     typeof part === 'object' && part !== null && !Array.isArray(part)
@@ -16,7 +16,10 @@ export function digestOf(value: unknown): string {
   return [text.length, forward >>> 0, backward >>> 0].map((number) => number.toString(36)).join('-')
 }
 
-/** The digest of each scalar, empty list and empty mapping in a value, by a path such as `ingress.hosts[0]`. */
+/**
+ * Returns the digest of each scalar, empty list and empty mapping in a value, keyed by a path such as
+ * `ingress.hosts[0]`.
+ */
 export function leafDigests(value: unknown): { readonly [path: string]: string } {
   const leaves = new Map<string, string>()
   const visit = (part: unknown, path: string): void => {
@@ -36,7 +39,7 @@ export function leafDigests(value: unknown): { readonly [path: string]: string }
   return Object.fromEntries(leaves)
 }
 
-/** What a YAML or JSON text says; the text itself if it does not parse. */
+/** Parses YAML or JSON text. Returns the text unchanged if it does not parse or a document is a scalar. */
 export function meaningOf(text: string): unknown {
   const documents = decodeDocuments(text)
   const values = documents.flatMap((one) => ('value' in one && typeof one.value === 'object' ? [one.value] : []))

@@ -1,24 +1,28 @@
-// A repository often defines one object several times: in each overlay, or for each cluster. Each is an input of its own.
+// Splits an input into environments. A repository often defines one object several times, in each overlay or for each
+// cluster, so `explain`, `diff` and `lint` analyse each such directory as a separate input.
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Input } from './input.ts'
 import { toInput } from './to-input.ts'
 
-/** The `printRef` of an object. */
+/** Returns `Kind namespace/name` for an object, applying the default namespace. */
 export const nameOfObject = (object: KubeObject): string => printRef(refOf(withDefaultNamespace(object)))
 
-/** The objects that have several definitions, by name. */
+/** Returns the names of the objects that are defined more than once. */
 export function repeatedNames({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code === 'CLI_DUPLICATE_OBJECT').map(({ object }) => printRef(object)))
 }
 
-/** The directories that define any of these objects. */
+/** Returns the directories that define any of the named objects. */
 export function directoriesWith(input: Input, names: ReadonlySet<string>): readonly Input[] {
   return (input.directories?.() ?? []).filter(({ objects }) =>
     objects.some((object) => names.has(nameOfObject(object))),
   )
 }
 
-/** The input as it deploys with one directory: without its rivals, and without what other clusters deploy. */
+/**
+ * Returns the input as it would be deployed with the `chosen` directory. It excludes the directories of other clusters
+ * or, where the cluster is unknown, the conflicting ones in `rivals`.
+ */
 export function environmentOf(input: Input, chosen: Input, rivals: readonly Input[]): Input {
   const isKept = ({ cluster, directory }: Input): boolean =>
     cluster === undefined || chosen.cluster === undefined

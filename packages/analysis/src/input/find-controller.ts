@@ -1,4 +1,5 @@
-// The installation of the ingress controller, as far as the input shows it: its arguments, class and ConfigMap.
+// Infers from an input how the ingress controller is installed (its arguments, class and ConfigMap), and translates the
+// Ingresses as that controller would. Every analysis of Ingresses starts here.
 
 import {
   type ClusterSnapshot,
@@ -20,24 +21,24 @@ import { type IngressOptions, translateInput } from './ingress-input.ts'
 import type { Input } from './input.ts'
 import { oncePer } from './knows.ts'
 
-/** One controller and its view of the input. */
+/** One ingress controller, with its translation of the input. */
 export interface Controller {
-  /** With the controller's IngressClass, if the files lack it. */
+  /** The input's snapshot, with an assumed IngressClass for the controller if the files have none. */
   readonly snapshot: ClusterSnapshot
   readonly translation: Translation
-  /** The options that the translation was made with. */
+  /** The options that were used for the translation. */
   readonly options: IngressOptions
-  /** The options of its container, if that is in the input. */
+  /** The options from the arguments of the controller's container, if the input contains it. */
   readonly args?: IngressOptions | undefined
-  /** The Ingresses that it leaves to other controllers. */
+  /** The Ingresses that this controller ignores because of their class. */
   readonly others: readonly Ingress[]
 }
 
 const controllersIn = oncePer((_: Input): { readonly given: IngressOptions; readonly controller: Controller }[] => [])
 
 /**
- * Options that are given override the arguments of a controller in the input, and those the defaults. An input is
- * translated once for equal options, so all questions about it read the same model.
+ * Returns the main controller of an input. The given options override the arguments of a controller in the input, which
+ * override the defaults. The result is cached per input and options, so all analyses share one model.
  */
 export function findController(input: Input, given: IngressOptions = {}): Controller {
   const known = controllersIn(input)
@@ -58,7 +59,8 @@ function readController(input: Input, given: IngressOptions): Controller {
     installed.find(
       ({ controllerClass }) => given.ingressClass === undefined || (named !== undefined && controllerClass === named),
     )
-  // Requests are addressed to the controller's Service, whatever ports its container listens on.
+  // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
+  // container listens on.
   const { httpPort: _http, httpsPort: _https, ...ownFlags } = own ?? {}
   const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...ownFlags, ...definedOptions(given) }
   const { ingressClasses } =
@@ -82,7 +84,10 @@ function readController(input: Input, given: IngressOptions): Controller {
   return { snapshot, translation, options, others, args: own }
 }
 
-/** The controller of `findController`, and unless a class is given, one for each other class that looks like its kind. */
+/**
+ * Returns the main controller and, unless `ingressClass` is given, one for each other class that appears to be
+ * ingress-nginx.
+ */
 export function controllersOf(input: Input, given: IngressOptions = {}): readonly [Controller, ...Controller[]] {
   const main = findController(input, given)
   const classes = given.ingressClass === undefined ? nginxClasses(main) : []
@@ -90,7 +95,10 @@ export function controllersOf(input: Input, given: IngressOptions = {}): readonl
   return [main, ...classes.map((ingressClass) => findController(input, { ...rest, ingressClass }))]
 }
 
-/** The classes among these Ingresses that look like ingress-nginx's, by controller, name or annotations. */
+/**
+ * Returns the classes of the controller's ignored Ingresses that appear to be ingress-nginx, going by the
+ * IngressClass's controller, the class name or the annotations.
+ */
 export function nginxClasses({ others, snapshot }: Controller): readonly string[] {
   const names = others.flatMap((ingress) => {
     const name = classOf(ingress) ?? ''
@@ -107,7 +115,7 @@ export function nginxClasses({ others, snapshot }: Controller): readonly string[
 
 const otherProduct = /\b(?:alb|gce|azure|traefik|haproxy|kong|istio|cilium|contour|apisix|tailscale|openshift)\b/
 
-/** ConfigMaps that are named or labelled as the charts do it for a controller's settings. */
+/** Returns the ConfigMaps that have the name or labels that the Helm charts give to a controller's settings. */
 export function controllerConfigMaps({ configMaps }: ClusterSnapshot): readonly ConfigMap[] {
   return sortedObjects(configMaps).filter(({ metadata: { name = '', labels = {} } = {} }) => {
     const isLabelled =
@@ -120,7 +128,7 @@ export function controllerConfigMaps({ configMaps }: ClusterSnapshot): readonly 
   })
 }
 
-/** The ConfigMap that `NAMESPACE/NAME` names. */
+/** Looks up a ConfigMap by `NAMESPACE/NAME`. */
 export function configMapNamed({ configMaps }: ClusterSnapshot, key = ''): ConfigMap | undefined {
   const [namespace, name = ''] = key.split('/')
   return configMaps.get(name, namespace)

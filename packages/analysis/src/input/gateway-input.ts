@@ -1,4 +1,5 @@
-// Gateway API objects of an input: their structure, and routes that no handled Gateway takes.
+// Helpers for the Gateway API objects of an input: they validate the objects, list the rules and backends that Gateways
+// serve, and find parentRefs that the controller does not handle. Used by `explain`, `diff` and `lint`.
 
 import { type KubeObject, type ObjectRef, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import {
@@ -21,7 +22,9 @@ import { parseFieldPath } from '@kubewire/kube-model/internal'
 import { isStreamKind, routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
-/** Checks an object against its CRD. One that cannot be resolved is skipped. */
+/**
+ * Validates an object against its CRD. A malformed object is omitted from the result, because it cannot be resolved.
+ */
 export function checkGatewayObject(
   kind: GatewayKind,
   object: KubeObject,
@@ -45,12 +48,12 @@ export function checkGatewayObject(
   return faults.some(({ reason }) => reason === 'Malformed') ? { problems } : { object, problems }
 }
 
-/** The well-formed routes of every kind. */
+/** Returns the well-formed routes of every kind. */
 export function routesOf(snapshot: GatewaySnapshot): readonly GatewayRoute[] {
   return routeKinds.flatMap((kind) => wellFormed(kind, snapshot[gatewayKinds[kind]]))
 }
 
-/** A route as it is written, with its vendor filters and status. */
+/** Returns the manifest of a route, including the vendor filters and status that resolution drops. */
 export function writtenRoute(
   snapshot: GatewaySnapshot,
   { kind, name, namespace }: ObjectRef,
@@ -62,11 +65,14 @@ export function writtenRoute(
 export interface UnhandledParent {
   readonly path: string
   readonly message: string
-  /** Otherwise it belongs to another controller. */
+  /** True if the parent does not exist. Otherwise it belongs to another controller. */
   readonly isMissing: boolean
 }
 
-/** The Gateways and ListenerSets that a route names in vain. */
+/**
+ * Returns the Gateways and ListenerSets in a route's parentRefs that do not exist or that the controller does not
+ * handle.
+ */
 export function unhandledParents(
   snapshot: GatewaySnapshot,
   { ref, object, parents }: ResolvedRoute,
@@ -85,19 +91,19 @@ export function unhandledParents(
   })
 }
 
-/** One backend of one match, on one hostname of a listener. */
+/** One combination of listener, hostname, route match and backend that a Gateway serves. */
 export interface ServedRule {
   readonly route: ObjectRef
   readonly listener: ResolvedListener
   /** The intersection of the route's hostname and the listener's. */
   readonly hostname: string
-  /** The position in `spec.rules`. */
+  /** The index of the rule in `spec.rules`. */
   readonly index: number
   readonly match: ResolvedMatch
   readonly target: RuleTarget
 }
 
-/** Everything that the Gateways of a model serve. */
+/** Returns every combination of listener, hostname, match and backend that the Gateways of a model serve. */
 export function servedRules({
   gateway,
 }: {
@@ -124,11 +130,14 @@ export interface ServedStream {
   readonly port: number | undefined
   /** `*` for any server name. */
   readonly hostname: string
-  /** The backendRef, with its defaults. What it names may not be in the input. */
+  /** The backendRef with defaults applied. The object that it refers to may be missing from the input. */
   readonly backend: ObjectRef & { readonly port: number | undefined }
 }
 
-/** The backends that may get the connections of stream listeners: those with a weight, and a grant if they need one. */
+/**
+ * Returns the backends that can receive connections from a Gateway's TLS, TCP and UDP listeners: those with a positive
+ * weight and, if required, a ReferenceGrant.
+ */
 export function servedStreams(
   { listeners }: Pick<ResolvedGateway, 'listeners'>,
   isAssumed = false,
@@ -157,7 +166,10 @@ export function servedStreams(
   )
 }
 
-/** The backendRefs that get traffic, with their positions; in the order of the rule's `targets`. */
+/**
+ * Returns the backendRefs with a positive weight, each with its index. Their order matches the resolved rule's
+ * `targets`.
+ */
 export function weighted<T extends GatewayReference & { readonly weight?: number }>(
   backendRefs: readonly T[] = [],
 ): readonly { readonly reference: T; readonly at: number }[] {

@@ -1,4 +1,5 @@
-// The ports that a Pod opens on its node.
+// Lists the host ports of a Pod, which `diff`, isolation checks and route snapshots treat as reachable from outside the
+// cluster.
 
 import type { KnownPod } from './pod-index.ts'
 
@@ -8,7 +9,10 @@ interface HostPort {
   readonly protocol?: string
 }
 
-/** Each as `host port 53/UDP on 127.0.0.1`; TCP and any address are the defaults. */
+/**
+ * Describes each host port, like `host port 53/UDP on 127.0.0.1`. The protocol is omitted for TCP, and the address if
+ * `hostIP` is not set.
+ */
 export function hostPortsOf({ containers = [], initContainers = [] }: KnownPod['spec']): readonly string[] {
   return [...containers, ...initContainers]
     .flatMap(({ ports = [] }): readonly HostPort[] => ports)

@@ -1,4 +1,5 @@
-// What the ingress commands share: the controller's flags, as far as they decide about the configuration.
+// Defines the ingress controller options that the offline tools accept, and translates a snapshot with them. Most
+// callers use it through `findController`.
 
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -22,9 +23,10 @@ export function translateInput(snapshot: ClusterSnapshot, options: IngressOption
   return { ...translation, problems: [...translation.problems, ...othersIngresses(snapshot, translation)] }
 }
 
-// A controller leaves these to others without a word; whoever asks about them here should hear why nothing is shown.
+// Returns a warning for each Ingress of another class. A controller ignores these silently, but a user of the offline
+// tools needs to know why they have no effect.
 function othersIngresses(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
-  // An Ingress whose hosts all belong to other namespaces is neither accepted nor refused.
+  // An Ingress whose hosts all belong to other namespaces is in neither `accepted` nor `refused`.
   const displaced = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
   const ours = new Set([...accepted, ...refused, ...displaced].map(printRef))
   return sortedObjects(snapshot.ingresses)
@@ -43,10 +45,10 @@ function othersIngresses(snapshot: ClusterSnapshot, { accepted, refused, problem
     })
 }
 
-/** The flags that describe a controller. None names a file. */
+/** The names of the command line flags that describe a controller. None of them takes a file path. */
 export const controllerFlagNames: readonly string[] = [...controllerOptionFlags, 'gateway-class']
 
-/** The options of such flags, given by name. */
+/** Converts the values of the flags in `controllerFlagNames` to controller options. */
 export function optionsOfControllerFlags(flags: { readonly [name: string]: string }): IngressOptions {
   const gatewayClass = flags['gateway-class']
   return {

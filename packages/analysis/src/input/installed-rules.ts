@@ -1,13 +1,14 @@
-// `--rules`: what iptables-save printed, or `kubewire proxy render -o save`, as rules to ask.
+// Parses the file passed to `--rules`, which is the output of iptables-save or `kubewire proxy render -o save`, into a
+// ruleset through which packets can be traced.
 
 import { listingToSave, parseSave, type Ruleset, unprintedTables } from '@kubewire/iptables-gen'
 import { type IpFamily, quoteFound, type WithProblems } from '@kubewire/kube-model'
 import { InputError } from '../errors.ts'
 
 /**
- * Reads the rules of one family.
+ * Parses the rules of one IP family.
  *
- * @throws InputError when the text holds no table, or no chain that the kernel enters by itself
+ * @throws InputError when the text has no table or no built-in chain, or says that a table could not be printed
  */
 export function readInstalledRules(text: string, family: IpFamily, fileName: string): WithProblems<Ruleset> {
   const [unprinted] = unprintedTables(text)
@@ -32,7 +33,9 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
 
 const builtInChains = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
 
-/** `proxy render` prints both families one after the other, each under its name. */
+/**
+ * Returns the section for one IP family. `proxy render` prints both families, under the headings `# IPv4` and `# IPv6`.
+ */
 function partOf(text: string, family: IpFamily): string {
   const parts = text.split(/^# IPv([46])$/m)
   const at = parts.indexOf(String(family))

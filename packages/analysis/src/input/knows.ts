@@ -1,22 +1,27 @@
-// What an input can be trusted to hold. Absence is a fact only where the input is known to be whole.
+// Determines whether an input is complete for a kind of object. A missing object proves nothing unless it is, because
+// files may describe only part of a cluster, and RBAC may hide objects. The file also has the caching helper `oncePer`.
 
 import type { Input } from './input.ts'
 
-/** Whether every object of a kind is in the input: in one namespace, or without one, in all. */
+/**
+ * Reports whether the input contains every object of a kind in `namespace`, or in all namespaces if none is given.
+ *
+ * @param isComplete - whether the user declared that the files describe the whole cluster
+ */
 export function knows({ isCluster, partial }: Input, isComplete: boolean, kind: string, namespace?: string): boolean {
   if (!isCluster) return isComplete
   const listed = partial?.[kind]
   return listed === undefined || (namespace !== undefined && listed.includes(namespace))
 }
 
-/** What would show whether an object that the input lacks exists. */
+/** Returns advice on how to find out whether an object that is missing from the input exists. */
 export function howToKnow({ isCluster }: Input, kind: string, namespace?: string): string {
   return isCluster
     ? `run it with permission to list ${kind} objects${namespace === undefined ? '' : ` in namespace ${namespace}`}`
     : `add the files that define the ${kind}, or use a cluster; pass --complete if the files are the whole cluster`
 }
 
-/** Computes a value once for each key object. */
+/** Memoizes a function by the identity of its argument, using a WeakMap. */
 export function oncePer<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const values = new WeakMap<K, V>()
   return (key) => {

@@ -1,10 +1,12 @@
-// A readiness or startup probe on a port name that its container lacks never passes.
+// Detects Services whose Pods can never become ready, because a readiness or startup probe names a port that its
+// container does not declare. Used by `explain` and `lint`.
+//
 // Source: kubelet's ResolveContainerPort, which looks only at the ports of the probed container.
 
 import { printRef, type Service } from '@kubewire/kube-model'
 import type { KnownPod, PodIndex } from './pod-index.ts'
 
-/** Such a probe. */
+/** A probe that names an undeclared port, with its field path and a message. */
 export interface BrokenProbe {
   readonly pod: KnownPod
   readonly field: string
@@ -17,7 +19,10 @@ type Probes = {
   }
 }
 
-/** One of them, if every Pod of the Service has one, so that it never gets an endpoint. */
+/**
+ * Returns the first broken probe if every Pod that the Service selects has one, which means that the Service never gets
+ * a ready endpoint.
+ */
 export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): BrokenProbe | undefined {
   const { selector = {}, publishNotReadyAddresses } = spec
   if (publishNotReadyAddresses || Object.keys(selector).length === 0) return undefined

@@ -1,4 +1,5 @@
-// The table of nftables mode, from manifests or from the output of `nft list`.
+// Provides kube-proxy's nftables table for `proxy explain` and `proxy compare`: the options to generate it from
+// manifests, or a parser for the output of `nft list`.
 
 import { type NftOptions, type ParsedNftRuleset, parseNftRuleset } from '@kubewire/iptables-gen'
 import {
@@ -11,12 +12,15 @@ import {
 import { InputError } from '../errors.ts'
 import { type ProxySettings, proxyOptionsOf } from './proxy-input.ts'
 
-/** Whether the settings ask for nftables mode. */
+/** Reports whether the settings select nftables mode. */
 export function usesNftables({ configuration, nftablesLayout }: ProxySettings): boolean {
   return nftablesLayout !== undefined || configuration?.mode === 'nftables'
 }
 
-/** Options of the generator. Traffic to unallocated ClusterIPs is dropped only if `objects` has their ServiceCIDR. */
+/**
+ * Returns the options of the nftables generator for one IP family. Traffic to unallocated ClusterIPs is dropped only if
+ * `objects` contains their ServiceCIDR.
+ */
 export function nftOptionsOf(
   { snapshot, objects }: { readonly snapshot: ClusterSnapshot; readonly objects: readonly KubeObject[] },
   settings: ProxySettings,
@@ -34,9 +38,9 @@ export function nftOptionsOf(
 }
 
 /**
- * Reads the proxy's table of one family.
+ * Parses the `kube-proxy` table of one IP family from the output of `nft list`.
  *
- * @throws InputError when the listing does not have it
+ * @throws InputError when the listing does not contain that table
  */
 export function readInstalledTable(text: string, family: IpFamily, fileName: string): ParsedNftRuleset {
   const read = parseNftRuleset(text, family)

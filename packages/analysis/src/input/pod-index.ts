@@ -1,4 +1,5 @@
-// The Pods of an input, by name, address and label: real ones, and those that its workloads and jobs would create.
+// Indexes the Pods of an input by name, address and label, including the Pods that its workloads and Jobs would create.
+// It also has helpers that inspect a Pod's ports and labels. Used by `explain`, `diff` and `lint`.
 
 import {
   groupBy,
@@ -20,7 +21,7 @@ import { assumedPods, podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from './api-versions.ts'
 import { oncePer } from './knows.ts'
 
-/** A Pod, or the template of a workload that has none. */
+/** A real or inferred Pod, or the Pod template of a workload that has no Pods. */
 export interface KnownPod {
   /** The object that defines it: the Pod itself, or its workload. */
   readonly ref: ObjectRef
@@ -36,16 +37,16 @@ export interface KnownPod {
   readonly isReady: boolean
 }
 
-/** Lookups over the Pods. */
+/** Looks up Pods by address, name or selector. */
 export interface PodIndex {
   readonly all: readonly KnownPod[]
   at(address: string): KnownPod | undefined
   named(namespace: string, name: string): KnownPod | undefined
-  /** The Pods that a selector matches, in one namespace or in all. */
+  /** Returns the Pods that a selector matches in `namespace`, or in all namespaces if it is `undefined`. */
   select(namespace: string | undefined, selector: LabelSelector): readonly KnownPod[]
 }
 
-/** The index over the objects of an input; built once. */
+/** Returns the Pod index for a list of objects. The result is cached. */
 export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((given) => {
   const all = knownPods(given)
   const byKey = new Map<string, KnownPod[]>()
@@ -79,19 +80,23 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((g
   }
 })
 
-/** The `key=value` of `labels` that `wanted` misses by one letter, if it has all the others. */
+/**
+ * Returns the `key=value` in `labels` that looks like a typo of a label in `wanted`, provided that all other wanted
+ * labels match.
+ */
 export function misspeltLabel(wanted: Labels, labels: Labels): string | undefined {
   const [missed, ...more] = Object.entries(wanted).filter(([key, value]) => labels[key] !== value)
   if (missed === undefined || more.length > 0) return undefined
   const text = missed.join('=')
-  // `api-v2` and `shop-b` are siblings of `api-v1` and `shop-a`, not misspellings.
+  // Labels that differ only in a number or a one-letter word, such as `api-v1` and `api-v2` or `shop-a` and `shop-b`,
+  // are not typos.
   const stem = (label: string): string => label.replaceAll(/\d+|\b[a-z]\b/g, '')
   return Object.entries(labels)
     .map((label) => label.join('='))
     .find((label) => isOneEditAway(label, text) && stem(label) !== stem(text))
 }
 
-/** The ports that a Pod's containers and sidecars declare. */
+/** Returns the ports that a Pod's containers and sidecars declare. */
 export function declaredPorts({ spec }: KnownPod): readonly { name?: string; port: number; protocol: string }[] {
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   return [...(spec.containers ?? []), ...sidecars].flatMap(({ ports = [] }) =>
@@ -103,7 +108,9 @@ export function declaredPorts({ spec }: KnownPod): readonly { name?: string; por
   )
 }
 
-/** Why a named targetPort does not lead to this Pod, as the end of a sentence about the Pod. */
+/**
+ * Explains why a named targetPort does not resolve on this Pod. The text continues a sentence whose subject is the Pod.
+ */
 export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): string {
   const other = declaredPorts(pod).find((one) => one.name === name)
   return other === undefined
@@ -111,12 +118,15 @@ export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): s
     : `declares its port "${name}" as ${other.protocol}, but the Service's port is ${protocol}`
 }
 
-/** The commands and arguments of a Pod's containers. */
+/** Returns the `command` and `args` of all of a Pod's containers as one list. */
 export function wordsOf({ spec }: KnownPod): readonly string[] {
   return (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [command, args].flat()).map(String)
 }
 
-/** Whether the Pod declares ports, but nothing in its spec mentions this one: no port, probe, argument or variable. */
+/**
+ * Reports whether the Pod probably does not listen on `port`: it declares ports other than for metrics, health checks
+ * and the like, but no port, probe, argument or variable mentions this number.
+ */
 export function lacksPort(pod: KnownPod, port: number): boolean {
   const declared = declaredPorts(pod).filter(
     ({ name = '' }) => !/metric|prom|health|probe|admin|debug|telemetry/.test(name),
@@ -124,7 +134,7 @@ export function lacksPort(pod: KnownPod, port: number): boolean {
   return declared.length > 0 && !mentionsPort(pod, port)
 }
 
-/** Whether a port, probe, argument or variable of the Pod has this number. */
+/** Reports whether the number appears in a port, probe, argument or variable of the Pod's containers. */
 export function mentionsPort(pod: KnownPod, port: number): boolean {
   const containers = [...(pod.spec.containers ?? []), ...(pod.spec.initContainers ?? [])]
   const mention = new RegExp(`(?<![\\w.])${port}(?![\\w.])`)
@@ -145,7 +155,7 @@ function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
     (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
-  // A workload that has a uid is in a cluster, where its Pods are objects of their own.
+  // A workload with a uid comes from a cluster. If the input also has Pods, none are inferred for that workload.
   const isLive = ({ kind, metadata }: KubeObject): boolean =>
     kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')

@@ -1,4 +1,5 @@
-// What the proxy commands share: the node's view (`--node`, `--cluster-cidr`) and the addresses people name.
+// Converts the kube-proxy settings of the offline tools (`--node`, `--cluster-cidr`) into options for the rule
+// generator, and lists a node's addresses. Used by the `proxy` commands, `explain` and `diff`.
 
 import type { NftLayout, ProxyOptions } from '@kubewire/iptables-gen'
 import {
@@ -23,22 +24,25 @@ import {
 } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 
-/** The node whose rules are built, and how its proxy is configured. */
+/** The node whose rules are built, and the configuration of its kube-proxy. */
 export interface ProxySettings {
-  /** Default: the first Node, if any. */
+  /** The name of the node. Default: the first Node by name, if there is one. */
   readonly node?: string
-  /** Default: those of `configuration`; without one, the Pod network of the node. */
+  /**
+   * The Pod CIDRs of the cluster. Default: those of `configuration` or, without a configuration, the node's Pod CIDRs.
+   */
   readonly clusterCidrs?: readonly string[]
   readonly masqueradeAll?: boolean
   readonly configuration?: ProxyConfiguration
-  /** Implies nftables mode when a packet is traced. */
+  /** The layout of the nftables table. Setting it selects nftables mode when a packet is traced. */
   readonly nftablesLayout?: NftLayout
 }
 
 /**
- * Says that `--node` names no Node.
+ * Checks that `--node` names a Node of the input. If the input has no Nodes, any name is accepted, because endpoints
+ * may still refer to it.
  *
- * @throws ArgumentError when there are Nodes and none of them is meant; where there is none, only endpoints know the name
+ * @throws ArgumentError when there are Nodes and none has that name
  */
 export function checkNode(snapshots: readonly ClusterSnapshot[], { node = '' }: ProxySettings): void {
   const known = [...new Set(snapshots.flatMap(({ nodes }) => [...nodes].map(({ metadata }) => metadata?.name ?? '')))]
@@ -46,15 +50,15 @@ export function checkNode(snapshots: readonly ClusterSnapshot[], { node = '' }: 
   throw new ArgumentError(`expected --node with one of ${known.sort().join(', ')}, found ${JSON.stringify(node)}`)
 }
 
-/** The Node that the rules are for; `undefined` when there is none of the name. */
+/** Returns the Node that the settings name, by default the first by name, or `undefined` if there is no such Node. */
 export function nodeOf(snapshot: ClusterSnapshot, values: ProxySettings): Node | undefined {
   return values.node ? snapshot.nodes.get(values.node) : sortedObjects(snapshot.nodes)[0]
 }
 
 /**
- * Options of the generator for one family.
+ * Returns the options of the rule generator for one IP family.
  *
- * @throws ArgumentError when `--cluster-cidr` holds no network
+ * @throws ArgumentError when `--cluster-cidr` is not a valid CIDR
  */
 export function proxyOptionsOf(snapshot: ClusterSnapshot, values: ProxySettings, family: IpFamily): ProxyOptions {
   const node = nodeOf(snapshot, values)
@@ -70,7 +74,10 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, values: ProxySettings,
   return familyOptions(configuration, facts, family)
 }
 
-/** Settings under which a Pod's assumed address counts as part of the Pod network, as its real one would. */
+/**
+ * Adjusts the settings so that kube-proxy treats a Pod's assumed address as part of the Pod network, as it would the
+ * real address.
+ */
 export function withAssumedPod(settings: ProxySettings, node: Node | undefined, pod: Ip): ProxySettings {
   const { clusterCidrs, detectLocalMode } = configurationOf(node, settings)
   const texts = detectLocalMode === 'NodeCIDR' ? (node?.spec?.podCIDRs ?? []) : clusterCidrs
@@ -79,13 +86,13 @@ export function withAssumedPod(settings: ProxySettings, node: Node | undefined, 
   return { ...settings, clusterCidrs: [`${pod.text}/${familyBits(pod.family)}`] }
 }
 
-/** Addresses of the machine that runs the rules: loopback, and those of its Node. */
+/** Returns the addresses that are local to a node: loopback, and those in the Node's status. */
 export function localAddresses(node: Node | undefined): Cidr[] {
   const loopback = ['127.0.0.0/8', '::1/128'].map(parseCidr).filter((cidr) => cidr !== undefined)
   return [...loopback, ...nodeNetworks(node)]
 }
 
-/** The addresses of a Node, each as a network of one. */
+/** Returns the addresses of a Node, each as a /32 or /128 CIDR. */
 export function nodeNetworks(node: Node | undefined): Cidr[] {
   return allAddresses(node).map((ip) => cidrOf(ip, familyBits(ip.family)))
 }

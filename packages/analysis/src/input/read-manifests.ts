@@ -1,4 +1,5 @@
-// From manifest text to an `Input`. What can be read is used; the rest is a problem, or is listed as skipped.
+// Implements `readManifests`, which turns manifest text into an `Input`. Reading does not stop at an error: whatever
+// cannot be used is recorded in `problems` or `skipped`.
 
 import {
   clusterScopedKinds,
@@ -28,22 +29,26 @@ import {
   whySkipObject,
 } from './repository-files.ts'
 
-/** An object as it is analysed, or none if it cannot be. */
+/** The result of validating an object. `object` is absent if it cannot be analysed. */
 export interface CheckedObject {
   readonly object?: KubeObject
   readonly problems: readonly Problem[]
 }
 
-/** How manifests are read. */
+/** The options of `readManifests`. */
 export interface ReadOptions {
-  /** For objects that name none; default `default`. */
+  /** The namespace for objects that do not set one. Default: `default`. */
   readonly namespace?: string
   /** Checks an object against its schema. The default only drops null fields, as the API server does. */
   readonly validate?: (placed: ManifestObject) => CheckedObject
   readonly onFile?: (file: ManifestFile) => void
 }
 
-/** Reads YAML or JSON as kubectl does, and infers what a cluster would add. */
+/**
+ * Parses YAML or JSON manifests as kubectl does, and infers what a cluster would add, such as cluster IPs and
+ * endpoints. Pass the result to `explain`, `lint`, `diff` or `audit` to analyse several files, or to parse once for
+ * many calls. Invalid documents are reported in `problems`.
+ */
 export function readManifests(source: string | readonly ManifestFile[], options: ReadOptions = {}): Input {
   const files = typeof source === 'string' ? [{ name: 'manifests', text: source }] : source
   const kustomizations = readKustomizations(files)
@@ -72,7 +77,10 @@ export function readManifests(source: string | readonly ManifestFile[], options:
 }
 
 interface ReadObject extends ManifestObject {
-  /** That of the file that was read, which for rendered text is not that of `position`. */
+  /**
+   * The directory of the file that was read. For rendered text, `position` points to a source file that may be
+   * elsewhere.
+   */
   readonly directory: string
   readonly cluster: string | undefined
 }
@@ -100,7 +108,7 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
   }
   if (isTemplate) return
   for (const problem of problems) reading.problems.push(problem)
-  // In this package, a MODEL_ code means that input could not be read.
+  // The code is replaced because, in this package, a `MODEL_` code means that input could not be read.
   for (const problem of duplicateKeyProblems(placed)) reading.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
 }
 
@@ -122,10 +130,11 @@ function checkObject(placed: ManifestObject, { validate }: ReadOptions): Checked
       position: positionOf([fault.path]),
     },
   ]
-  // If only the version is old, the object still says what was meant.
+  // An object whose only error is an outdated apiVersion is still analysed.
   return isReadKind(object) && checked.problems.length === 0 ? { ...checked, problems } : { problems }
 }
 
+/** Maps the positions of an object in rendered text back to the source file. */
 function inRealFile(placed: ManifestObject, { locate }: ManifestFile): ManifestObject {
   if (locate === undefined) return placed
   return {
@@ -145,7 +154,9 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
   return { ...object, metadata: { ...object.metadata, namespace } }
 }
 
-/** `borrowed` objects are only in the snapshot, for others to refer to. */
+/**
+ * Builds the `Input`. The `borrowed` objects are added only to the snapshot, so that other objects can refer to them.
+ */
 function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly ReadObject[] = []): Input {
   const read = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
@@ -187,7 +198,10 @@ function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly Read
   }
 }
 
-/** What routes attach through usually has a directory of its own. It counts for all directories if its copies agree. */
+/**
+ * Returns the objects that routes need in order to attach, such as Gateways and ReferenceGrants. These usually have
+ * their own directory, so they are shared with the other directories if all their definitions are equal.
+ */
 function sharedGatewayObjects(read: readonly ReadObject[]): readonly ReadObject[] {
   const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
   const wanted = read.filter(({ object }) => kinds.includes(object.kind ?? ''))

@@ -1,4 +1,5 @@
-// The Secrets that the ingress controller would read, whatever their type.
+// Finds the Secrets of any type that the ingress controller would read, and creates placeholders for missing ones.
+// Repositories rarely contain them, so `explain` and `diff` assume that they exist.
 
 import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
 import type { Input } from './input.ts'
@@ -10,11 +11,11 @@ export interface SecretName {
   readonly name: string
 }
 
-/** With any annotation prefix. */
+/** Matches the annotations that name a Secret, with any annotation prefix. */
 const secretAnnotation = /\/(?:auth|auth-tls|proxy-ssl)-secret$/
 const validReference = /^(?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*)$/
 
-/** The Secrets that these objects reference and do not include, each once. Invalid names are skipped. */
+/** Returns the distinct Secrets that these objects reference but that are not among them. Invalid names are skipped. */
 export function missingSecrets(objects: readonly KubeObject[]): readonly SecretName[] {
   const missing = new Map<string, SecretName>()
   for (const object of objects) {
@@ -40,10 +41,13 @@ function referencesOf(object: KubeObject): readonly (string | undefined)[] {
   ]
 }
 
-/** An empty ASN.1 sequence. It passes for a certificate, since nothing is verified offline. */
+/** A placeholder CA certificate: an empty ASN.1 sequence. It is accepted because nothing is verified offline. */
 const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n'
 
-/** Without its passwords or its CA, an Ingress or route would deny everything. */
+/**
+ * Returns placeholders for the password and CA Secrets that are referenced but are in none of the inputs. Without them,
+ * an Ingress or route would deny every request.
+ */
 export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
   return inputs
     .flatMap(({ snapshot }): readonly ConfigMap[] => [...snapshot.ingresses, ...snapshot.configMaps])
@@ -61,7 +65,7 @@ export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
     )
 }
 
-/** Repositories seldom hold passwords, so a question about a login takes them to exist. */
+/** Returns the input with placeholders for missing password and CA Secrets, so that authentication can be evaluated. */
 export const withAssumedSecrets: (input: Input) => Input = oncePer((input: Input) => {
   const assumed = assumedSecrets([input])
   const { secrets } = snapshotOf([...input.snapshot.secrets, ...assumed])

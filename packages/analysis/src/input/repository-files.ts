@@ -1,4 +1,5 @@
-// The files of a repository are not all manifests, and not all manifests are ready to be applied.
+// Decides which files and objects of a repository `readManifests` skips, such as other YAML files, templates, kustomize
+// patches and encrypted Secrets. Each is recorded with a digest, so that `diff` can still detect a change.
 
 import type { KubeObject, Position } from '@kubewire/kube-model'
 import { decodeDocuments, type Manifests } from '@kubewire/kube-model/manifest'
@@ -6,29 +7,36 @@ import { digestOf, leafDigests, meaningOf } from './digest.ts'
 import type { Skipped, SkipReason } from './input.ts'
 import { hostsIn } from './vendor-objects.ts'
 
-/** A file and its text. */
+/** A manifest file to pass to `readManifests`. */
 export interface ManifestFile {
-  /** Its path, with `/` between directories. */
+  /** The file's path, with `/` as the separator. */
   readonly name: string
   readonly text: string
   /** The file was found in a directory instead of named by the user, so it is skipped if it is not a manifest. */
   readonly isDiscovered?: boolean
-  /** The namespace of its objects that name none. */
+  /** The namespace for the file's objects that do not set one. */
   readonly namespace?: string
-  /** What identifies it in another copy of the files; default: `name`. */
+  /** Identifies the file across revisions. Default: `name`. */
   readonly id?: string
-  /** The cluster that it is deployed to, if a repository has several. */
+  /** The cluster that the file is deployed to, if the repository has several. */
   readonly cluster?: string
-  /** For rendered text: the files that it was made from. An object that they define is reported at its position there. */
+  /**
+   * For rendered text: the files that it was rendered from. An object that they define is reported at its position in
+   * them.
+   */
   readonly sources?: readonly ManifestFile[]
-  /** For rendered text: the place in a real file that a line comes from, where `sources` do not say. */
+  /**
+   * For rendered text: maps a line to its position in a source file. Used for objects that are not found in `sources`.
+   */
   readonly locate?: (line: number) => Position
 }
 
-/** Placeholders of Helm and Jinja, of envsubst and Flux, of kustomize variables, and such as `<HOST_NAME>`. */
+/** Matches the placeholders of Helm, Jinja, envsubst, Flux and kustomize variables, and ones like `<HOST_NAME>`. */
 export const placeholder: RegExp = /\{\{|\{%|\$\{\w|\$\(?[A-Z][A-Z0-9_]|<[A-Z][A-Z0-9_-]+>/
 
-/** Why a discovered file is not read as a manifest, if it is not. */
+/**
+ * Returns the reason to skip a file that was found in a directory, or `undefined` if it should be read as a manifest.
+ */
 export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manifests): SkipReason | undefined {
   const isBroken = problems.some(({ code }) => code === 'MODEL_YAML')
   if (!isBroken && objects.length > 0 && objects.every(isToolConfiguration) && !/^metadata:/m.test(text))
@@ -41,12 +49,18 @@ export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manif
   return isBroken && /\{\{|\{%|^[ \t]*\$\{/m.test(text) ? 'template' : undefined
 }
 
-/** Talos and other tools give their configuration a kind. In Kubernetes, only `v1` has no group. */
+/**
+ * Recognizes the configuration of tools such as Talos, which has a `kind` too. It has no metadata, and an alpha or beta
+ * apiVersion without a group, whereas in Kubernetes only `v1` has no group.
+ */
 function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean {
   return metadata === undefined && /^v\d+(?:alpha|beta)\d+$/.test(apiVersion)
 }
 
-/** A file that is not read. One that is not a manifest counts for a diff only if it may hold settings of networking. */
+/**
+ * Returns the record of a skipped file. A file that is not a manifest gets a digest, and so is compared by `diff`, only
+ * if it may contain networking settings.
+ */
 export function skippedFile({ name, id = name, text, namespace = '*' }: ManifestFile, reason: SkipReason): Skipped {
   if (reason === 'not-manifest' && !mayHoldSettings(id, text)) return { name, reason }
   const hasPolicy = reason === 'template' && /^kind: *NetworkPolicy\b/m.test(text)
@@ -64,7 +78,10 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
 const networkingKey =
   /^[\s"-]*(?:ingress\w*|\w*routes?|gateway|network_?polic\w+|host(?:_?name)?s?|host_?network|(?:container|host|node|target|service|extra|https?)?_?ports?|service|expose|o?auth(?:2|entication|orization)?|oidc|\w*(?:allow|white|deny)_?list|\w*source_?ranges?)"?:|LoadBalancer|NodePort/im
 
-/** A script may pass a file of any name to helm as its values. Those of Compose and npm are known to be something else. */
+/**
+ * Reports whether a file may contain networking settings. A script can pass any file to helm as values, so the content
+ * is checked too, except in the files of Docker Compose, npm and pnpm.
+ */
 function mayHoldSettings(id: string, text: string): boolean {
   if (/values|helmfile/i.test(id)) return true
   return (
@@ -73,7 +90,7 @@ function mayHoldSettings(id: string, text: string): boolean {
   )
 }
 
-/** An object that is not read. */
+/** Returns the record of a skipped object. */
 export function skippedObject(name: string, object: KubeObject, reason: SkipReason): Skipped {
   const { namespace = 'default' } = object.metadata ?? {}
   const policiesIn = placeholder.test(namespace) ? '*' : namespace
@@ -88,7 +105,10 @@ export function skippedObject(name: string, object: KubeObject, reason: SkipReas
   }
 }
 
-/** Why an object stands for others, or cannot be read as it is. */
+/**
+ * Returns the reason to skip an object: it is encrypted, or it deploys other objects, as a HelmRelease does. Otherwise
+ * returns `undefined`.
+ */
 export function whySkipObject(object: KubeObject): SkipReason | undefined {
   const { kind, apiVersion = '' } = object
   if ('sops' in object) return 'encrypted'
@@ -97,11 +117,13 @@ export function whySkipObject(object: KubeObject): SkipReason | undefined {
   return /^Application(?:Set)?$/.test(kind ?? '') && apiVersion.startsWith('argoproj.io/') ? 'release' : undefined
 }
 
-/** What the kustomizations among some files say about the others. */
+/** Information about files, taken from the kustomizations that list them. */
 export interface Kustomizations {
-  /** Whether a file is a kustomization, or a patch that one names. */
+  /**
+   * Returns whether a file is a kustomization or a patch that a kustomization lists, or `undefined` if it is neither.
+   */
   roleOf(name: string): 'kustomization' | 'patch' | undefined
-  /** The `namespace` of the kustomization that lists the file as a resource. */
+  /** Returns the `namespace` of the kustomization that lists the file as a resource. */
   namespaceOf(name: string): string | undefined
 }
 
@@ -126,7 +148,7 @@ export function readKustomizations(files: readonly ManifestFile[]): Kustomizatio
   return { roleOf: (name) => roles.get(normalPath(name)), namespaceOf: (name) => namespaces.get(normalPath(name)) }
 }
 
-/** The directory of a file. */
+/** Returns the normalized path of a file's directory. */
 export function directoryOf(name: string): string {
   return normalPath(`${name}/..`)
 }

@@ -1,5 +1,6 @@
-// `-n` and `-l`: which objects are asked about. Services and Ingresses that are not selected are left out, others stay:
-// nobody asks about Nodes, Pods, slices or Secrets by themselves, and a selected Ingress keeps the Services it names.
+// Applies the command line's `-n` and `-l` flags to an input. They filter only Services, Ingresses and routes. Nodes,
+// Pods, EndpointSlices and Secrets are kept as supporting objects, and so are the Services that a selected Ingress or
+// route refers to.
 
 import {
   emptySnapshot,
@@ -20,14 +21,15 @@ import { ArgumentError } from '../errors.ts'
 import { routesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
 
-/** What is asked for; empty is everything. */
+/** A namespace and a label selector. An empty string selects everything. */
 export interface Selection {
   readonly namespace: string
   readonly selector: string
 }
 
 /**
- * The input with the selected Services and Ingresses, and the problems of these; `selected.whole` is what was read.
+ * Returns the input with only the selected Services, Ingresses and routes, and without the problems of the removed
+ * Services and Ingresses. `selected.whole` keeps the full input.
  *
  * @throws ArgumentError when the selector does not parse or nothing is selected
  */
@@ -35,7 +37,7 @@ export function selectInput(input: Input, selection: Selection): Input {
   return selectInputs([input], selection)[0] ?? input
 }
 
-/** The same for inputs that are compared: what is selected may be in one of them only. */
+/** Applies `selectInput` to inputs that will be compared. It is enough for one of them to contain a selected object. */
 export function selectInputs(inputs: readonly Input[], selection: Selection): readonly Input[] {
   if (selection.namespace === '' && selection.selector === '') return inputs
   const isAsked = askedBy(selection)
@@ -90,7 +92,10 @@ function askedBy({ namespace, selector }: Selection): IsAsked {
     (namespace === '' || metadata.namespace === namespace) && matchesSelector(requirements, metadata.labels ?? {})
 }
 
-/** Whether an object is selected, by its reference; of what is not among the objects only the namespace counts. */
+/**
+ * Returns a function that reports whether a reference names a selected object. For an object that is not in the input,
+ * only the namespace is checked.
+ */
 function refSelector({ objects }: Input, { namespace }: Selection, isAsked: IsAsked): (ref: ObjectRef) => boolean {
   const known = new Map(objects.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
   return (ref) => {

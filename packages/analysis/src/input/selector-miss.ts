@@ -1,22 +1,28 @@
-// The workload that a Service's selector was probably meant for, when it matches nothing.
+// Finds the workload that a Service's selector was probably meant to match, when it matches no Pod. `explain` and
+// `lint` use it to suggest a fix.
 import { keyOf, type Labels, printRef, type Service } from '@kubewire/kube-model'
 import { type KnownPod, misspeltLabel, type PodIndex } from './pod-index.ts'
 
-/** The nearest workload, and how it differs. */
+/** The workload that is closest to matching a selector, and how it differs. */
 export interface SelectorMiss {
   readonly pod: KnownPod
   /** Such as `Deployment shop/api has app=api-v2`. */
   readonly text: string
-  /** A selector that matches it; absent if the label that differs is probably set at run time. */
+  /**
+   * A corrected selector that matches the workload. Absent if the differing label is probably set at run time, or if
+   * the workload is in another namespace.
+   */
   readonly selector?: Labels
-  /** It is a mistake, even if the input lacks some Pods. */
+  /** True if the selector is wrong even if some Pods are missing from the input. */
   readonly isCertain: boolean
 }
 
-// Operators and sidecars move these labels between Pods, as for the primary of a database.
+// Operators and sidecars move these labels between Pods, for example to mark the primary of a database.
 const runTimeLabel = /role|leader|master|primary|active|standby/i
 
-/** `undefined` if no Pod has the Service's name, or anything in common with the selector. */
+/**
+ * Returns the closest workload, or `undefined` if none has the Service's name or anything in common with its selector.
+ */
 export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | undefined {
   const { selector = {} } = service.spec ?? {}
   const wanted = Object.entries(selector)
@@ -67,7 +73,7 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   }
 }
 
-/** Labels as kubectl's `-l` takes them. */
+/** Formats labels in the syntax of `kubectl -l`. */
 export function printLabels(labels: Labels): string {
   return Object.entries(labels)
     .map((label) => label.join('='))

@@ -1,8 +1,11 @@
-// The Services that may have been meant by a name that none has.
+// Suggests Services with similar names when `explain` finds a reference to a Service that does not exist.
 
 import { compareText, isOneEditAway, keyOf, type Service } from '@kubewire/kube-model'
 
-/** The likeliest first: the same name in another namespace, a typing error, and a name with a word more or less. */
+/**
+ * Returns the similar Services, most likely first: the same name in another namespace, then typos, then names with one
+ * word more or less.
+ */
 export function similarServices(
   services: Iterable<Service>,
   name: string,
@@ -19,7 +22,10 @@ export function similarServices(
   return [...new Set(similar)]
 }
 
-/** Charts put the release's name before that of a Service, as in `blue-postgres`. Its last word says what it is. */
+/**
+ * Reports whether `long` is `short` with one more word. Charts prefix Service names with the release name, as in
+ * `blue-postgres`. The last word identifies the Service, so it cannot be the extra one.
+ */
 function isOneWordLonger(long: string, short: string): boolean {
   const words = long.split('-')
   return words.slice(0, -1).some((_, at) => words.toSpliced(at, 1).join('-') === short)

@@ -1,4 +1,4 @@
-// The EndpointSlices of a Service, and its ready endpoints.
+// Looks up the EndpointSlices of a Service and selects their usable endpoints, for `explain`, `diff` and `lint`.
 
 import {
   type ClusterSnapshot,
@@ -8,7 +8,7 @@ import {
   serviceNameLabel,
 } from '@kubewire/kube-model'
 
-/** Slices that belong to the Service, in any order. */
+/** Returns the EndpointSlices of a Service, in no particular order. */
 export function slicesOf(snapshot: ClusterSnapshot, service: Service): readonly EndpointSlice[] {
   const { namespace, name } = service.metadata ?? {}
   return slicesByService(snapshot).get(`${namespace}/${name}`) ?? []
@@ -16,7 +16,7 @@ export function slicesOf(snapshot: ClusterSnapshot, service: Service): readonly 
 
 const indexes = new WeakMap<ClusterSnapshot, ReadonlyMap<string, readonly EndpointSlice[]>>()
 
-/** The slices of a snapshot by their Service, sorted out once for all rules. */
+/** Groups the slices of a snapshot by the `namespace/name` of their Service. The result is cached. */
 function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly EndpointSlice[]> {
   const known = indexes.get(snapshot)
   if (known !== undefined) return known
@@ -32,8 +32,8 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
 }
 
 /**
- * Endpoints that kube-proxy sends to: the ready ones, and where there is none those that serve while they end
- * (KEP-1669).
+ * Returns the endpoints that kube-proxy sends traffic to: the ready ones or, if there are none, those that are
+ * terminating but still serving (KEP-1669).
  */
 export function usableEndpoints(slices: readonly EndpointSlice[]): readonly Endpoint[] {
   const ready = readyEndpoints(slices)
@@ -43,12 +43,15 @@ export function usableEndpoints(slices: readonly EndpointSlice[]): readonly Endp
     .filter(({ conditions }) => conditions?.serving === true && conditions.terminating === true)
 }
 
-/** Endpoints that get traffic: an absent condition means ready (discovery.k8s.io/v1 EndpointConditions). */
+/** Returns the ready endpoints. An absent condition means ready (discovery.k8s.io/v1 EndpointConditions). */
 export function readyEndpoints(slices: readonly EndpointSlice[]): readonly Endpoint[] {
   return slices.flatMap(({ endpoints = [] }) => endpoints).filter(({ conditions }) => conditions?.ready !== false)
 }
 
-/** What decides the endpoints of a Service whose Pods are not in the input; nothing if its endpoints are known. */
+/**
+ * Returns the fields that determine a Service's endpoints, so that `diff` can compare them when its Pods are not in the
+ * input. Returns an empty object if the Service has slices or no selector.
+ */
 export function unknownTargets(snapshot: ClusterSnapshot, service: Service | undefined): object {
   if (service?.spec?.selector === undefined || slicesOf(snapshot, service).length > 0) return {}
   const { selector, ports = [], publishNotReadyAddresses } = service.spec

@@ -1,5 +1,6 @@
-// Gateways of other controllers, resolved by what Gateway API guarantees. Whatever it leaves to the implementation is
-// removed first, so that no limit of ingress-ts applies. Positions in `listeners`, `rules` and `backendRefs` are kept.
+// Resolves the Gateways of other controllers using only what the Gateway API specification guarantees, for `explain`,
+// `diff` and `lint`. Implementation-specific fields are removed first, so that the limitations of ingress-ts do not
+// apply. Indexes in `listeners`, `rules` and `backendRefs` are preserved.
 
 import { groupBy, keyOf, refOf, snapshotOf } from '@kubewire/kube-model'
 import {
@@ -20,17 +21,20 @@ import {
 import { routesOf } from './gateway-input.ts'
 import { oncePer } from './knows.ts'
 
-/** The resolution, and which of its Gateways only stand in for ones that routes name and the input lacks. */
+/** The resolved Gateways of other controllers. */
 export interface SpecGateways {
   readonly resolution: GatewayResolution
-  /** `namespace/name`. */
+  /**
+   * The placeholder Gateways, as `namespace/name`, that were created because routes refer to them and the input lacks
+   * them.
+   */
   readonly assumed: ReadonlySet<string>
 }
 
 /**
- * Resolves every Gateway but the given ones, once for the same arguments.
+ * Resolves every Gateway that is not in `own`. The result is cached.
  *
- * @param own - the resolution of ingress-ts
+ * @param own - the Gateways that ingress-ts has resolved
  */
 export function resolveOtherGateways(snapshot: GatewaySnapshot, own: GatewayResolution | undefined): SpecGateways {
   return resolvedIn(snapshot)(own ?? noGateways)
@@ -82,12 +86,12 @@ const specReasons = new Set([
   'NotAllowed',
 ])
 
-/** Whether every conformant implementation reports this reason. */
+/** Reports whether every conformant implementation would report this condition reason. */
 export function isSpecReason(reason: string): boolean {
   return specReasons.has(reason)
 }
 
-/** The faults that every conformant implementation reports. */
+/** Returns the errors that every conformant implementation would report. */
 export function specFaults({ resolution }: SpecGateways): readonly ObjectFault[] {
   return resolutionFaults(resolution).filter((fault) => isSpecReason(fault.reason))
 }
@@ -99,7 +103,7 @@ function plainListener({ filters: _, tls, ...listener }: Listener): Listener {
   return { ...listener, tls: { certificateRefs: secrets.length > 0 ? secrets : [{ name: vendorCertificate }] } }
 }
 
-/** Stands for the certificate of a listener that gets it from its vendor's options. */
+/** The placeholder Secret name for a listener that gets its certificate from vendor-specific options. */
 export const vendorCertificate = 'certificate-of-the-implementation'
 
 function plainGateway({ spec, ...gateway }: Gateway): Gateway {
@@ -123,7 +127,10 @@ function plainRoute(route: GatewayRoute): GatewayRoute {
   return rules === undefined ? route : { ...route, spec: { ...route.spec, rules } }
 }
 
-/** Gateways that admit everything, so that the backends of their routes are still resolved. */
+/**
+ * Creates a placeholder for each Gateway that routes refer to and the input lacks. It accepts all of those routes, so
+ * that their backends are still resolved.
+ */
 function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
   const references = routes.flatMap((route) =>
     (route.spec?.parentRefs ?? [])
@@ -146,7 +153,7 @@ function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayR
     const listeners = sections.map(([section, parents], at) => ({
       name: section,
       port: parents.find(({ port }) => port !== undefined)?.port ?? at + 1,
-      // A TLS listener that terminates takes TCPRoutes too.
+      // TLS is preferred, because a TLS listener in Terminate mode accepts TCPRoutes too.
       protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',
       allowedRoutes: { namespaces: { from: 'All' } },
     }))

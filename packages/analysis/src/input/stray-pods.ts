@@ -1,9 +1,13 @@
-// A selector that also takes the Pods of another workload, which then get a share of the connections and refuse them.
+// Detects a Service selector that also matches the Pods of another workload, which then receive some of the connections
+// and refuse them. Used by `explain` and `lint`.
 
 import { deepEqual, type Service } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, mentionsPort, type PodIndex } from './pod-index.ts'
 
-/** The Pods of a Service that declare a port, and those that do not even mention it although others do. */
+/**
+ * Returns the selected Pods that declare `port` (`meant`) and, if there are any, those that do not mention the port at
+ * all (`strays`).
+ */
 export function strayPods(
   pods: PodIndex,
   { metadata, spec }: Service,
@@ -16,7 +20,10 @@ export function strayPods(
   return { meant, strays: meant.length === 0 ? [] : selected.filter((pod) => !mentionsPort(pod, port)) }
 }
 
-/** Whether a Pod runs the image, in any version, and the command with which another one serves a port. */
+/**
+ * Reports whether `pod` runs the same image (in any version), command and arguments as the container of `other` that
+ * declares `port`.
+ */
 export function runsSameProgram(pod: KnownPod, other: KnownPod, port: number): boolean {
   const servers = (other.spec.containers ?? []).filter(({ ports }) => ports?.some((one) => one.containerPort === port))
   return (pod.spec.containers ?? [])
