@@ -10,7 +10,7 @@ import { sourceFiles } from './tools/check/source-files.mjs'
 import { fromSource } from './tools/test/from-source.ts'
 import { needsIsolation } from './tools/test/isolation.mjs'
 import { moduleCacheDirectory } from './tools/test/module-cache.ts'
-import { GivenOrder, stageOptions } from './tools/test/stage-options.ts'
+import { GivenOrder, stageOptions, stagePlugins } from './tools/test/stage-options.ts'
 
 const root = fileURLToPath(new URL('.', import.meta.url))
 const directory = relative(root, process.cwd())
@@ -24,6 +24,7 @@ const experimental = { fsModuleCache: true, fsModuleCachePath: moduleCacheDirect
 function project(options: ProjectConfig): TestProjectInlineConfiguration {
   return {
     ...fromSource,
+    plugins: stagePlugins,
     test: {
       root,
       experimental,

@@ -46,9 +46,12 @@ export async function runStages(files, otherJobs, env, { hasNewerNginxStage = fa
   const kernel = files.filter((file) => !unit.includes(file))
   const machine = { cores: availableParallelism(), ownNetwork: canHaveOwnNetwork(), hasOtherOwner }
   const planned = planStages({ unit, kernel }, read, machine)
+  const hasBundles = await tryToBundlePackages()
   const stages = (hasNewerNginxStage ? withNewerNginxStage(planned, machine) : planned).map((stage) => ({
     ...stage,
     env,
+    // The workers of `unit` load each library once, and need its source for its own tests.
+    usesBundles: hasBundles && stage.project !== 'unit',
   }))
   const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
   // A killed run with the same process ID may have left some.
@@ -69,6 +72,19 @@ export async function runStages(files, otherJobs, env, { hasNewerNginxStage = fa
     counts.push(...again.map((one) => ({ ...one, isRepeated: true })))
   }
   return counts
+}
+
+/** If the source does not build, esbuild prints why, and the tests run from source to show what is affected. */
+async function tryToBundlePackages() {
+  // Not a static import, because this file is loaded before the dependencies are installed.
+  const { bundlePackages } = await import('./package-bundles.mjs')
+  try {
+    await bundlePackages()
+    return true
+  } catch (error) {
+    console.log(`the libraries could not be bundled, so the tests load their source: ${error.message}`)
+    return false
+  }
 }
 
 /** Adds a stage that repeats some kernel tests, after those and before the timed ones. */
@@ -107,7 +123,7 @@ export async function runChecks(names) {
 }
 
 async function runStage(stage) {
-  const { name, project, include, maxWorkers, ownNetwork, usesRegistry, env, canRun } = stage
+  const { name, project, include, maxWorkers, ownNetwork, usesBundles, usesRegistry, env, canRun } = stage
   if (include.length === 0) return []
   if (canRun?.() === false) {
     console.log(`== ${name}: skipped; it needs root, and \`--require-programs\` once`)
@@ -116,7 +132,7 @@ async function runStage(stage) {
   const stageEnv = {
     ...env,
     ...(usesRegistry ? {} : withoutExtraAuthorities),
-    KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, ownNetwork }),
+    KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, ownNetwork, usesBundles }),
     KUBEWIRE_STAGE_NAME: name,
     NODE_PATH: hoistedModules,
   }
