@@ -20,6 +20,9 @@ export interface FoundCases {
 
 const casesDir = join(dirname(fileURLToPath(import.meta.url)), 'cases')
 
+/** By text. Parsing all cases takes ten seconds, and several test files of one process read them. */
+const parsed = new Map<string, unknown>()
+
 /** The cases of all suites of an area in this checkout. */
 export function casesOfArea(area: Area): FoundCases {
   const found = area.suites.map((suite) => casesIn(join(casesDir, suite), suite))
@@ -60,10 +63,16 @@ function readCases(paths: readonly string[], suiteOf: (path: string) => string):
 /** The mapping in a file, or the reason why there is none. */
 function readYaml(path: string): Readonly<Record<string, unknown>> | string {
   try {
-    const data: unknown = parse(readFileSync(path, 'utf8'), { merge: true, maxAliasCount: -1 })
+    const data: unknown = parseOnce(readFileSync(path, 'utf8'))
     const isMapping = typeof data === 'object' && data !== null && !Array.isArray(data)
     return isMapping ? (data as Readonly<Record<string, unknown>>) : 'expected a mapping of keys'
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }
+}
+
+/** Returns a copy, so that no test can change the input of another. */
+function parseOnce(text: string): unknown {
+  if (!parsed.has(text)) parsed.set(text, parse(text, { merge: true, maxAliasCount: -1 }))
+  return structuredClone(parsed.get(text))
 }
