@@ -2,9 +2,9 @@
 // socket. Injected in the process for one informer, by `POST /__faults` for the other.
 
 import { type FaultKind, type FaultRule, faultKinds } from '@kubewire/mini-apiserver'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createMiniServer, type MiniServer } from './mini-world.ts'
-import { createWorld, pause, type World } from './world.ts'
+import { createWorld, type World } from './world.ts'
 
 /** What goes with a fault: how it is reached, and what only another answer of the server can heal. */
 interface Row {
@@ -64,6 +64,7 @@ const rows: { readonly [kind in FaultKind]: Row } = {
   dropConnections: { by: 'once' },
 }
 const kinds = Object.keys(faultKinds) as FaultKind[]
+const polling = { interval: 10, timeout: 5000 }
 
 describe.each([
   ['read by pages, faults injected in the process', 'paged', 'inject'],
@@ -71,17 +72,20 @@ describe.each([
 ] as const)('an informer whose state is %s, after', (_name, initialList, way) => {
   let server: MiniServer
   let world: World
+  let informerVersion: string | undefined
   beforeAll(async () => {
     server = await createMiniServer({ allowsFaults: true })
     world = await createWorld(server, { initialList, pageSize: 2, isDirect: true })
+    world.informer.status$.subscribe((status) => {
+      informerVersion = status.resourceVersion
+    })
     await world.settled()
   })
   afterAll(async () => {
     await world.close()
     await server.api.close()
     const left = (): readonly string[] => process.getActiveResourcesInfo().filter((what) => what.startsWith('TCP'))
-    for (let look = 0; look < 100 && left().length > 0; look++) await pause(20)
-    expect(left()).toEqual([])
+    await vi.waitFor(() => expect(left()).toEqual([]), { ...polling, timeout: 2000 })
   })
 
   const inject = async (rule: FaultRule): Promise<void> => {
@@ -113,7 +117,9 @@ describe.each([
     await server.write('kiwi', 'new')
     await server.remove('plum')
     if (isHiddenUntilRelist) {
-      await pause(120)
+      await expect.poll(() => server.api.faults.list().map((left) => left.kind), polling).not.toContain(kind)
+      // A bookmark moves the informer past the events that it did not get.
+      if (by === 'resume') await expect.poll(() => informerVersion, polling).toBe(server.api.resourceVersion())
       server.api.faults.clear()
       relist()
     }
