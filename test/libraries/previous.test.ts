@@ -12,6 +12,7 @@ import { protectedSite } from './protected-clusters.ts'
 import { respell } from './respell.ts'
 
 const timeout = 180_000 + 1000 * Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
+const steps = process.env.KUBEWIRE_THOROUGH || process.env.KUBEWIRE_FUZZ_SECONDS ? 25 : 5
 const names = ['web', 'api', 'spare']
 const ips = ['10.244.0.1', '10.244.0.2', '10.244.0.3', '10.96.0.1']
 const features = [
@@ -122,7 +123,7 @@ describe.each([
       let objects = [...protectedSite(random).protecting, ...names.map((name) => service(`shop/${name}`))]
       const history = []
       for (const options of [{}, { isPreview: true }, ...choices])
-        for (let step = 0; step < 25; step++) {
+        for (let step = 0; step < steps; step++) {
           // Broken documents and repeated names would pile up.
           if (step % 12 === 0)
             objects = [

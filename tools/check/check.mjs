@@ -15,7 +15,8 @@ const tool = (file, ...args) => [bin('tsx'), '--conditions=@kubewire/source', `t
 
 /** Name → what it means and the command. */
 const checks = [
-  ['types', 'the source compiles', [bin('tsc'), '-b']],
+  // Projects already build in parallel, and each further checker repeats work.
+  ['types', 'the source compiles', [bin('tsc'), '-b', '--checkers', '1']],
   ['lint', 'lint rules and format', [bin('biome'), 'ci', '--colors=off', '.']],
   ['lua', 'lint of Lua files', tool('check/lint-lua.ts')],
   ['imports', 'the import table, cycles, deep imports, impure calls', tool('check/check-imports.ts')],

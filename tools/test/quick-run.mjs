@@ -25,19 +25,28 @@ export const cheapIntegrationTests = [
 ]
 
 /**
- * Unit tests that take more than about two CPU seconds. A slow property test does not belong here: it takes a smaller
- * sample unless KUBEWIRE_THOROUGH is set.
+ * Unit tests that take more than about 1.5 CPU seconds, with the modules that only they load. A slow property test does
+ * not belong here: it takes a smaller sample unless KUBEWIRE_THOROUGH is set.
  */
 export const slowUnitTests = [
   'apps/coredns-ts/src/metrics/web-config.test.ts',
+  'apps/ingress-ts/src/admission.test.ts',
+  'apps/ingress-ts/src/certificates/fake-certificate.test.ts',
   'apps/ingress-ts/src/certificates/webhook-certificate.test.ts',
+  'apps/ingress-ts/src/report/mistakes.test.ts',
   'apps/ingress-ts/src/serve.test.ts',
   'apps/kube-proxy-ts/src/kernel/conntrack-program.test.ts',
   'apps/kube-proxy-ts/src/kernel/programs.test.ts',
   'apps/kube-proxy-ts/src/main.test.ts',
+  'apps/kube-proxy-ts/src/startup/start-proxying.test.ts',
   'apps/kubewire/src/commands/environments.test.ts',
   'apps/kubewire/src/commands/gitops.test.ts',
+  'apps/kubewire/src/commands/lint-rules.test.ts',
   'apps/kubewire/src/commands/repository.test.ts',
+  'apps/kubewire/src/input/read-cluster.test.ts',
+  'apps/kubewire/src/probe/run-command.test.ts',
+  'apps/kubewire/src/up/pods.test.ts',
+  'examples/ci/networking.test.ts',
   'packages/analysis/src/compare/compare-ingress.test.ts',
   'packages/analysis/src/compare/compare-proxy.test.ts',
   'packages/analysis/src/diff/access/conversions.test.ts',
@@ -45,31 +54,57 @@ export const slowUnitTests = [
   'packages/analysis/src/diff/access/gate.test.ts',
   'packages/analysis/src/diff/access/gateway-protections.test.ts',
   'packages/analysis/src/diff/access/lost-protections.test.ts',
+  'packages/analysis/src/diff/access/ways.test.ts',
   'packages/analysis/src/diff/answers/simulated-ways.test.ts',
   'packages/analysis/src/diff/diff-all.test.ts',
+  'packages/analysis/src/diff/report/print-comment.test.ts',
+  'packages/analysis/src/engine/gateway-checks.test.ts',
+  'packages/analysis/src/engine/http-route-match.test.ts',
+  'packages/analysis/src/engine/ingress-by-nginx.test.ts',
+  'packages/analysis/src/explain/isolation.test.ts',
   'packages/analysis/src/explain/login.test.ts',
+  'packages/analysis/src/explain/try-fixes.test.ts',
+  'packages/dns-core/src/hot/hot-limits.test.ts',
   'packages/dns-core/src/plugins/forward/isolation.test.ts',
+  'packages/dns-core/src/testing/vitest.test.ts',
+  'packages/informer/src/client/auth/kubeconfig.test.ts',
   'packages/informer/src/client/transport/dial-trust.test.ts',
   'packages/iptables-gen/src/nftables/flat-layout.test.ts',
+  'packages/iptables-gen/src/testing/vitest.test.ts',
   'packages/manifests/src/load-manifests.test.ts',
   'packages/manifests/src/render-repository.test.ts',
   'packages/mini-apiserver/src/controllers/endpoint-slices.test.ts',
   'packages/nginx-gen/src/control/pipeline/pipeline.test.ts',
   'packages/nginx-gen/src/control/quarantine/quarantine.test.ts',
+  'packages/nginx-gen/src/control/sessions/judge-session.test.ts',
+  'packages/nginx-gen/src/control/sync/access-guard.test.ts',
   'packages/nginx-gen/src/control/sync/find-rejected.test.ts',
   'packages/nginx-gen/src/control/sync/retries.test.ts',
   'packages/nginx-gen/src/control/sync/synchronizer.test.ts',
+  'packages/nginx-gen/src/generate/nginx-conf/gateway-passthrough.test.ts',
   'packages/nginx-gen/src/generate/routing/broken-listeners.test.ts',
+  'packages/nginx-gen/src/generate/routing/render-routed.test.ts',
   'packages/nginx-gen/src/generate/routing/solver-paths.test.ts',
   'packages/nginx-gen/src/generate/routing/target-features.test.ts',
+  'packages/nginx-gen/src/read/translate/denial.test.ts',
+  'packages/nginx-gen/src/read/translate/expanded-size.test.ts',
   'packages/nginx-gen/src/stock/read-input.test.ts',
+  'packages/nginx-gen/src/testing/vitest.test.ts',
+  'packages/testing/src/in-memory.test.ts',
+  'packages/testing/src/load-cluster.test.ts',
   'tools/release/release-script.test.ts',
+]
+
+/** Slow property tests that miss the bugs they were written for with a smaller sample. */
+export const indivisiblePropertyTests = [
+  'packages/analysis/src/diff/missed-changes.test.ts',
+  'packages/nginx-gen/src/legacy/additions.test.ts',
 ]
 
 /** @param {string} file */
 export function isQuick(file) {
   if (file.startsWith('test/')) return mainJobs.includes(file) || cheapIntegrationTests.includes(file)
-  return !slowUnitTests.includes(file)
+  return !slowUnitTests.includes(file) && !indivisiblePropertyTests.includes(file)
 }
 
 /** @param {readonly string[]} files - the test files that did not run */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { sourceFiles } from '../check/source-files.mjs'
 import { systemPackages, testPackages, withSbin } from '../setup/system-packages.mjs'
-import { cheapIntegrationTests, isQuick, mainJobs, slowUnitTests } from './quick-run.mjs'
+import { cheapIntegrationTests, indivisiblePropertyTests, isQuick, mainJobs, slowUnitTests } from './quick-run.mjs'
 import { packagesFor, unmetRequirements } from './requirements.mjs'
 
 const files = sourceFiles('.').filter((path) => /\.(?:test|kernel)\.ts$/.test(path))
@@ -22,9 +22,10 @@ it('installs every package for the whole run', () => {
 
 it('has the files that the quick run names', () => {
   expect(files).toEqual(expect.arrayContaining([...mainJobs, ...cheapIntegrationTests, ...slowUnitTests]))
+  expect(files).toEqual(expect.arrayContaining(indivisiblePropertyTests))
 })
 
-it('leaves no property test out of the quick run', () => {
+it('lists no property test among the slow unit tests', () => {
   expect(slowUnitTests.filter((file) => /'fast-check'|KUBEWIRE_SEED/.test(readFileSync(file, 'utf8')))).toEqual([])
 })
 

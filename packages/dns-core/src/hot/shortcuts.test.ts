@@ -153,7 +153,7 @@ const client = { address: '10.20.0.9', port: 40_000 }
 const stranger = { address: '10.20.0.10', port: 40_000 }
 const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 0)
 const seeds = (process.env.KUBEWIRE_THOROUGH ? [0, 1, 2] : [0]).map((i) => 1 + ((firstSeed + i) % 200_000))
-const steps = process.env.KUBEWIRE_THOROUGH ? 1500 : 250
+const steps = process.env.KUBEWIRE_THOROUGH ? 1500 : 150
 
 /**
  * Sends random queries and changes to both servers and compares the results. Returns the server that uses shortcuts.

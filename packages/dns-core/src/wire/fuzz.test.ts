@@ -11,7 +11,7 @@ import { decodeQuery } from './decode-query.ts'
 import { encodeQuery } from './encode-query.ts'
 import { encodeReply } from './writer.ts'
 
-const packets = Number(process.env['FUZZ_PACKETS'] ?? (process.env['KUBEWIRE_THOROUGH'] ? 200_000 : 40_000))
+const packets = Number(process.env['FUZZ_PACKETS'] ?? (process.env['KUBEWIRE_THOROUGH'] ? 200_000 : 10_000))
 const seed = Number(process.env['FUZZ_SEED'] ?? process.env['KUBEWIRE_SEED'] ?? 20_261_129)
 
 /** Far above the time that the packets need, so that only a hang reaches this timeout. */

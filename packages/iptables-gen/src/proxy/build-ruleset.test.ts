@@ -49,7 +49,7 @@ describe('the incremental ruleset builder', () => {
           )
         }
       }),
-      { numRuns: 60 },
+      { numRuns: process.env.KUBEWIRE_THOROUGH ? 60 : 12 },
     )
   })
 
@@ -97,7 +97,7 @@ describe('the plan for a sequence of changes', () => {
             for (const [front, where] of state) expect([before.get(front), after.get(front)]).toContain(where)
         }
       }),
-      { numRuns: 40 },
+      { numRuns: process.env.KUBEWIRE_THOROUGH ? 40 : 8 },
     )
   })
 })

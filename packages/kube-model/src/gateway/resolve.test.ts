@@ -145,7 +145,7 @@ describe('resolveGateways', () => {
           resolve(open, route(), { ...object, spec } as KubeObject).gateways[0]?.listeners[0]?.routes[0]?.ref.name,
         ).toBe('web')
       }),
-      { numRuns: 1000, seed: 1 },
+      { numRuns: process.env.KUBEWIRE_THOROUGH ? 1000 : 100, seed: 1 },
     )
   })
 

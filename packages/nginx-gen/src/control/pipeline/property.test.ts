@@ -13,7 +13,7 @@ import { faults, Simulation } from '../../testing/sync-simulation.ts'
 import { planGatewayStatuses } from '../status/gateway-status.ts'
 import { wholeData } from '../sync/pending.ts'
 
-const runs = { numRuns: process.env.KUBEWIRE_THOROUGH ? 30 : 2, endOnFailure: true }
+const runs = { numRuns: process.env.KUBEWIRE_THOROUGH ? 30 : 1, endOnFailure: true }
 const hosts = ['tea.example', 'www.tea.example', 'b.example.org', 'c.example.org', '*.tea.example']
 const minutes = fc.integer({ min: 0, max: 3 })
 
@@ -233,7 +233,7 @@ it.each(faults)('a crash of the %s at any step loses no update', async (fault) =
     site('c', { 'proxy-next-upstream-timeout': '13' }),
   ]
   const wanted = await new Simulation([...tea, ...after]).settled()
-  const stride = process.env.KUBEWIRE_THOROUGH ? 1 : 12
+  const stride = process.env.KUBEWIRE_THOROUGH ? 1 : 36
   for (let calls = 1, isBusy = true; isBusy; calls += stride) {
     const world = await new Simulation([...tea, ...before]).settled()
     isBusy = await world.put(...after).run(calls)

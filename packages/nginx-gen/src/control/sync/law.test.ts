@@ -68,5 +68,5 @@ it('keeps serving through three random outages, reports failed reloads, and catc
     const stateOf = (one) => [one.nginx.data, one.synchronizer.state.loaded.frame, one.quarantined(), one.violations]
     expect(stateOf(await world.pass(60))).toEqual(stateOf(await new FailingMachine(world.objects()).pass(15)))
   })
-  await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 2, endOnFailure: true })
+  await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1, endOnFailure: true })
 })

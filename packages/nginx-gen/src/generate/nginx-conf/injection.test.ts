@@ -144,8 +144,8 @@ const companions: { readonly [name: string]: string } = {
   'limit-rps': '1',
 }
 
-/** Selects every row under `npm test -- --all`, and every eighth row otherwise. */
-const sample = (rows) => (process.env.KUBEWIRE_THOROUGH ? rows : rows.filter((_, index) => index % 8 === 0))
+/** Selects every row under `npm test -- --all`, and every 24th row otherwise. */
+const sample = (rows) => (process.env.KUBEWIRE_THOROUGH ? rows : rows.filter((_, index) => index % 24 === 0))
 
 describe('hostile text cannot break out of its argument', () => {
   it.each(sample(annotations.map(({ names }) => names[0])))('in the annotation %s', (name) => {
@@ -166,7 +166,7 @@ describe('hostile text cannot break out of its argument', () => {
     )
   })
 
-  it.each(annotations.filter(({ value }) => value.unvalidated).map(({ names }) => names[0]))(
+  it.each(sample(annotations.filter(({ value }) => value.unvalidated).map(({ names }) => names[0])))(
     'in %s without annotation validation',
     (name) => {
       const context = {
@@ -227,7 +227,7 @@ describe('hostile text cannot break out of its argument', () => {
     }
     fc.assert(
       fc.property(fc.constantFrom(...fields), nastyText, (field, value) => expectHarmless(evil({ [field]: value }))),
-      { numRuns: 50 },
+      { numRuns: process.env.KUBEWIRE_THOROUGH ? 50 : 10 },
     )
   })
 
@@ -240,7 +240,7 @@ describe('hostile text cannot break out of its argument', () => {
       'proxy-set-headers': 'shop/headers',
       'add-headers': 'shop/headers',
     })
-    for (const value of payloads) {
+    for (const value of sample(payloads)) {
       expectHarmless(secret('shop/x', { [value]: 'hash', ada: value }), named(references))
       const headers = configMap('shop/headers', { 'X-A': value, [value]: 'x' })
       const tree = render([...good, admitted, headers, named({ 'custom-headers': 'headers' })])

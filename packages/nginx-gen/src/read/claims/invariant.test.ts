@@ -275,5 +275,5 @@ it.each(situations)('a random tenant does not change how the victim is served, w
   const property = fc.property(aTenant(options.hostOwnership), fc.nat(1), (tenant, at) => {
     expect(served([...victim, configMaps[at], ...tenant], options)).toEqual(alone[at])
   })
-  fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 40 : 2, endOnFailure: true })
+  fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 40 : 1, endOnFailure: true })
 })

@@ -193,7 +193,7 @@ it('after random changes, a new controller agrees with the running one, and the 
     expect(wholeData(started.outputs)).toEqual(wholeData(running.outputs))
     expect(cluster.recordOwners().recordOwners().updated().outputs.ownerRecord.values()).toEqual([])
   })
-  fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 3 })
+  fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1 })
 })
 
 describe('the ConfigMap of host owners', () => {

@@ -100,7 +100,7 @@ it.each(subjects)('an invalid $name fails closed', ({ name, isInvalid, input }) 
       expect(built.problems.map(({ path }) => path).join()).toContain(name)
       expect(isDenied(built) || strictest[name]?.(built.text)).toBe(true)
     }),
-    { numRuns: 12 },
+    { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 2 },
   )
 })
 
