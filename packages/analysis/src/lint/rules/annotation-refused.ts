@@ -1,10 +1,10 @@
-// Annotations whose value the controller does not accept: what holds instead is said in its log alone.
+// Lint rule `annotation-refused`: reports annotations whose value the controller rejects. In a cluster, only the
+// controller's log shows the error and its consequence.
 
 import { type ClusterSnapshot, compareText, type Problem, printRef } from '@kubewire/kube-model'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const annotationRefused: LintRule = {
   id: 'annotation-refused',
   severity: 'error',
@@ -25,7 +25,7 @@ spec:
 `,
   check: (snapshot) =>
     translationOf(snapshot)
-      // Snippets have a rule of their own.
+      // Snippets are reported by their own rules.
       .problems.filter(
         ({ code, path }) => /^NGX_(?:ANNOTATION_|INGRESS_REFUSED)/.test(code) && !/snippet"\]$/.test(path),
       )
@@ -38,7 +38,10 @@ spec:
       .sort((a, b) => compareText(printRef(a.object), printRef(b.object))),
 }
 
-/** An annotation may be rejected only because the object that it names, or the setting that allows it, is not here. */
+/**
+ * Returns an `ifIncomplete` message if the annotation may be rejected only because the input lacks the object that it
+ * names or the ConfigMap that allows it.
+ */
 function doubtAbout(
   snapshot: ClusterSnapshot,
   { missing, needsSetting, effect }: Problem,

@@ -1,4 +1,5 @@
-// Annotations under the controller's prefix that no release reads: a typing mistake is a setting that is not there.
+// Lint rule `annotation-unknown`: reports annotations that have the controller's prefix but that no release reads. The
+// controller ignores them, so a typo silently disables a setting.
 
 import { nearestWord, sortedEntries, sortedObjects } from '@kubewire/kube-model'
 import { annotations } from '@kubewire/nginx-gen'
@@ -6,7 +7,6 @@ import { annotationPath, annotationPrefix } from '../ingress-annotations.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const annotationUnknown: LintRule = {
   id: 'annotation-unknown',
   severity: 'error',
@@ -26,7 +26,7 @@ spec:
 `,
   check: (snapshot) => {
     const known = annotations.flatMap(({ names }) => names)
-    // Retired ones are known, and reported as such.
+    // Retired annotations are skipped, because the translation already reports them.
     const reported = new Set(translationOf(snapshot).problems.map(({ path }) => path))
     return sortedObjects(snapshot.ingresses).flatMap((ingress) =>
       sortedEntries(ingress.metadata?.annotations)

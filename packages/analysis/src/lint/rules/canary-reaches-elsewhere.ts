@@ -1,5 +1,6 @@
-// A canary is attached to the backend of its path, so whatever else uses that backend gets the canary too
-// (ingress-nginx mergeAlternativeBackends).
+// Lint rule `canary-reaches-elsewhere`: reports a canary that also receives requests for other hosts or paths. A canary
+// is attached to the backend of the main path, so it affects every path that uses that backend (ingress-nginx
+// mergeAlternativeBackends).
 
 import { type ClusterSnapshot, groupBy, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
 import { defaultBackendName } from '@kubewire/nginx-gen'
@@ -8,7 +9,6 @@ import { isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { outcomeOf, translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const canaryReachesElsewhere: LintRule = {
   id: 'canary-reaches-elsewhere',
   severity: 'warning',
@@ -68,7 +68,10 @@ export const canaryReachesElsewhere: LintRule = {
   },
 }
 
-/** Whether requests get as far as a backend: a place that only redirects sends nobody anywhere. */
+/**
+ * Reports whether requests for a host and path reach a backend. They do not if nginx responds itself, for example with
+ * a redirect.
+ */
 function isServed(snapshot: ClusterSnapshot, place: string): boolean {
   const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(place) ?? []
   const scheme = Object.hasOwn(translationOf(snapshot).value.tls.hosts, host) ? 'https' : 'http'

@@ -1,12 +1,11 @@
-// A canary that stands beside nothing: its paths are served by nobody (ingress-nginx: a canary is an alternative of an
-// ordinary path, never a path).
+// Lint rule `canary-without-main`: reports a canary Ingress that has no matching main Ingress. In ingress-nginx a
+// canary is only an alternative backend of an existing path, so its own paths are then not served.
 
 import { type ClusterSnapshot, compareText, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { canaryOfATenth, exampleIngress, exampleService } from '../example-objects.ts'
 import type { LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const canaryWithoutMain: LintRule = {
   id: 'canary-without-main',
   severity: 'error',

@@ -1,11 +1,11 @@
-// Source ranges behind a Service that replaces the client's address.
+// Lint rule `client-address-lost`: reports source ranges that cannot work, because the Service in front of the ingress
+// controller replaces the client's address with a node's.
 
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
 import { frontServices, printAddressDoubt, replacingAddress } from '../../engine/client-address.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const clientAddressLost: LintRule = {
   id: 'client-address-lost',
   severity: 'note',

@@ -1,11 +1,11 @@
-// A CORS filter that echoes every origin and allows credentials.
+// Lint rule `cors-credentials-for-any-origin`: reports a route's CORS filter that allows credentials for every origin.
 
 import type { RouteFilter } from '@kubewire/kube-model/gateway'
 import { routesOf } from '../../input/gateway-input.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** A note, because the specification allows it and a public API may want it. */
+/** The severity is `note`, because the specification allows this and a public API may intend it. */
 export const corsCredentialsForAnyOrigin: LintRule = {
   id: 'cors-credentials-for-any-origin',
   severity: 'note',

@@ -1,5 +1,6 @@
-// spec.defaultBackend beside rules: it serves what is left of these hosts, and no other host (ingress-nginx; only an Ingress
-// without rules answers for all others).
+// Lint rule `default-backend-of-hosts`: points out that `spec.defaultBackend` in an Ingress with rules serves only the
+// unmatched paths of that Ingress's hosts. In ingress-nginx, only an Ingress without rules is the catch-all for other
+// hosts.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
@@ -7,7 +8,6 @@ import { translationOf } from '../translation-of.ts'
 
 const path = 'spec.defaultBackend'
 
-/** The rule. */
 export const defaultBackendOfHosts: LintRule = {
   id: 'default-backend-of-hosts',
   severity: 'note',

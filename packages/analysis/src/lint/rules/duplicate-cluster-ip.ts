@@ -1,9 +1,9 @@
-// Two Services that want one cluster IP: the API server refuses the second, whichever that is.
+// Lint rule `duplicate-cluster-ip`: reports two Services that request the same cluster IP. The API server rejects
+// whichever is applied second.
 
 import { type ObjectRef, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const duplicateClusterIp: LintRule = {
   id: 'duplicate-cluster-ip',
   severity: 'error',

@@ -1,9 +1,9 @@
-// Two Services that want one node port: the API server refuses the second, whichever that is.
+// Lint rule `duplicate-node-port`: reports two Services that request the same node port. The API server rejects
+// whichever is applied second.
 
 import { printRef, refOf, type Service, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const duplicateNodePort: LintRule = {
   id: 'duplicate-node-port',
   severity: 'error',
@@ -23,7 +23,8 @@ spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}]}
     const owners = new Map<number, Service>()
     const findings: LintFinding[] = []
     for (const service of sortedObjects(snapshot.services)) {
-      // The allocator knows numbers only; within one Service, two protocols may share a number.
+      // The API server allocates node ports by number, regardless of protocol. Only within one Service may two
+      // protocols share a number.
       const own = new Set<string>()
       const { ports = [], healthCheckNodePort } = service.spec ?? {}
       const requests = [

@@ -1,9 +1,9 @@
-// externalIPs: every node takes traffic to that address, whoever it belongs to (CVE-2020-8554).
+// Lint rule `external-ips-taken`: reports Services with `externalIPs`. Every node intercepts traffic to such an
+// address, regardless of who owns it (CVE-2020-8554).
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const externalIpsTaken: LintRule = {
   id: 'external-ips-taken',
   severity: 'warning',

@@ -1,9 +1,9 @@
-// ExternalName Services that lead to each other, or to an address: a CNAME to neither ever resolves.
+// Lint rule `external-name-loop`: reports ExternalName Services that form a CNAME loop or whose target is an IP
+// address. Neither ever resolves.
 
 import { type ClusterSnapshot, objectKey, parseIp, type Service, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const externalNameLoop: LintRule = {
   id: 'external-name-loop',
   severity: 'error',
@@ -35,7 +35,10 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
     }),
 }
 
-/** The Services on the way when it comes back to its start. */
+/**
+ * Follows ExternalName targets from `start`. Returns the chain of Services if it leads back to `start`, and otherwise
+ * `undefined`.
+ */
 function wayFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
   const first = keyOf(start)
   const way = [first]

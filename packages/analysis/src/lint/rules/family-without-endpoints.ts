@@ -1,10 +1,10 @@
-// A dual-stack Service whose endpoints are all of one family: clients of the other family are refused.
+// Lint rule `family-without-endpoints`: reports a dual-stack Service whose endpoints are all in one IP family.
+// Connections over the other family are refused.
 
 import { type IpFamily, parseIp, type Service, sortedObjects } from '@kubewire/kube-model'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const familyWithoutEndpoints: LintRule = {
   id: 'family-without-endpoints',
   severity: 'warning',

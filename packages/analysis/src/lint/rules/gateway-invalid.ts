@@ -1,10 +1,10 @@
-// A Gateway, listener or policy that the controller would not accept, or whose references do not resolve.
+// Lint rule `gateway-invalid`: reports a Gateway, ListenerSet, listener or BackendTLSPolicy that the controller would
+// not accept, or whose references do not resolve.
 
 import { ignoredOptionsCondition } from '@kubewire/kube-model/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const gatewayInvalid: LintRule = {
   id: 'gateway-invalid',
   severity: 'error',

@@ -1,4 +1,6 @@
-// A Gateway that does not work on the address of the Ingresses, where a default installation puts it.
+// Lint rule `gateway-needs-service`: reports a Gateway or listener that needs its own Service. A default installation
+// of ingress-ts serves Gateways on the address of the Ingresses, so the rule translates them as if they shared it and
+// reports the new errors.
 
 import { keyOf, printRef, snapshotOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot, ObjectFault } from '@kubewire/kube-model/gateway'
@@ -10,7 +12,6 @@ import { translationOf } from '../translation-of.ts'
 
 const advice = 'this matters unless gatewayAPI.serviceType gives the Gateway its own Service'
 
-/** The rule. */
 export const gatewayNeedsService: LintRule = {
   id: 'gateway-needs-service',
   severity: 'note',

@@ -1,10 +1,10 @@
-// TLS options of another Gateway API implementation.
+// Lint rule `gateway-options-ignored`: reports TLS options that are meant for another Gateway API implementation and
+// that ingress-ts ignores.
 
 import { ignoredOptionsCondition } from '@kubewire/kube-model/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const gatewayOptionsIgnored: LintRule = {
   id: 'gateway-options-ignored',
   severity: 'warning',

@@ -1,10 +1,10 @@
-// A GRPCRoute that loses a tie with an HTTPRoute.
+// Lint rule `grpc-route-shadowed`: reports a GRPCRoute whose calls go to an HTTPRoute with a match of equal precedence.
+// The finding is the status condition that the controller would write.
 
 import { lostTieCondition } from '@kubewire/kube-model/internal/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
-/** Reports the condition that the controller would write. */
 export const grpcRouteShadowed: LintRule = {
   id: 'grpc-route-shadowed',
   severity: 'warning',

@@ -1,12 +1,11 @@
-// A headless Service nobody is ready behind: its name has no records (dns: only ready endpoints are published, unless
-// the Service says publishNotReadyAddresses).
+// Lint rule `headless-without-ready`: reports a headless Service without ready endpoints, whose name therefore does not
+// resolve. DNS publishes only ready endpoints, unless the Service sets `publishNotReadyAddresses`.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { readyEndpoints, slicesOf } from '../../input/slices-of.ts'
 import type { LintRule } from '../lint-rule.ts'
 import { noEndpoints } from '../no-endpoints.ts'
 
-/** The rule. */
 export const headlessWithoutReady: LintRule = {
   id: 'headless-without-ready',
   severity: 'warning',

@@ -1,9 +1,9 @@
-// A name that an Ingress claims and does not get, because it belongs to another namespace.
+// Lint rule `host-claimed-elsewhere`: reports a host or alias that an Ingress claims and the controller ignores,
+// because the name belongs to another namespace.
 
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** Reports the claims that the controller ignores. */
 export const hostClaimedElsewhere: LintRule = {
   id: 'host-claimed-elsewhere',
   severity: 'warning',

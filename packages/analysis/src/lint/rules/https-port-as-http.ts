@@ -1,4 +1,5 @@
-// A path that leads to the HTTPS port of a Service while nginx speaks plain HTTP to it.
+// Lint rule `https-port-as-http`: reports an Ingress path for which nginx sends plain HTTP to a Service port that
+// appears to expect HTTPS.
 
 import { asPortNumber, type ClusterSnapshot, type ServicePort } from '@kubewire/kube-model'
 import { type Backend, backendsByName, findServicePort } from '@kubewire/nginx-gen'
@@ -6,7 +7,6 @@ import { annotationOf } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const httpsPortAsHttp: LintRule = {
   id: 'https-port-as-http',
   severity: 'warning',

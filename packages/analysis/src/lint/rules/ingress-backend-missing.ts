@@ -1,11 +1,11 @@
-// An Ingress path that leads to a Service or port that does not exist: the answer is 503.
+// Lint rule `ingress-backend-missing`: reports an Ingress path that refers to a Service or port that does not exist.
+// ingress-nginx answers such requests with 503.
 
 import { type ClusterSnapshot, groupBy, type IngressBackend, isOneEditAway, sortedObjects } from '@kubewire/kube-model'
 import { findServicePort } from '@kubewire/nginx-gen'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { ofOtherControllers } from '../translation-of.ts'
 
-/** The rule. */
 export const ingressBackendMissing: LintRule = {
   id: 'ingress-backend-missing',
   severity: 'error',
@@ -53,7 +53,10 @@ spec:
   },
 }
 
-/** Finds the Service that a name is a misspelling of. `api-v2` and `shop-b` are siblings of others, not misspellings. */
+/**
+ * Returns a function that finds an existing Service of which a name is probably a typo. Names that differ only in a
+ * number or a one-letter word, as in `api-v2` or `shop-b`, are not typos.
+ */
 function similarServices({
   services,
 }: ClusterSnapshot): (namespace: string | undefined, name: string) => string | undefined {
@@ -73,13 +76,14 @@ function whatIsMissing(
   backend: IngressBackend | undefined,
 ): string | undefined {
   const wanted = backend?.service
-  // With this port, the AWS controller takes the backend from an annotation.
+  // With the port name `use-annotation`, the AWS controller takes the backend from an annotation.
   if (wanted?.name === undefined || wanted.port?.name === 'use-annotation') return undefined
   const service = snapshot.services.get(wanted.name, namespace)
   if (service === undefined) return `there is no Service ${wanted.name} in namespace ${namespace}`
   const { name, number } = wanted.port ?? {}
   if (name === undefined && number === undefined) return `the backend specifies no port for Service ${wanted.name}`
-  // ExternalName: a number that no port has is the port to connect to (ingress-nginx externalNamePorts).
+  // For an ExternalName Service, a port number that the Service does not list is used as it is (ingress-nginx
+  // externalNamePorts).
   if (service.spec?.type === 'ExternalName' && number !== undefined) return undefined
   const hasPort = ofOtherControllers.has(snapshot)
     ? service.spec?.ports?.some((port) => (name ? port.name === name : port.port === number))

@@ -1,9 +1,9 @@
-// An Ingress that names no class where no class is the default: every controller leaves it alone.
+// Lint rule `ingress-of-nobody`: reports an Ingress without a class when there is no default IngressClass. By default,
+// no controller serves it.
 
 import { type IngressClass, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const ingressOfNobody: LintRule = {
   id: 'ingress-of-nobody',
   severity: 'warning',

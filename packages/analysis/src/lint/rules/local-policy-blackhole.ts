@@ -1,5 +1,6 @@
-// externalTrafficPolicy or internalTrafficPolicy Local: a node without a ready endpoint of its own drops the packets
-// (KEP-1669, KEP-2086), shown by sending one to each node's rules.
+// Lint rule `local-policy-blackhole`: reports nodes that drop a Service's packets because its external or internal
+// traffic policy is Local and they have no ready endpoint (KEP-1669, KEP-2086). It simulates a packet against each
+// node's rules.
 
 import { buildRuleset, proxyOptions, simulatePacket } from '@kubewire/iptables-gen'
 import {
@@ -16,7 +17,6 @@ import {
 import { slicesOf } from '../../input/slices-of.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const localPolicyBlackhole: LintRule = {
   id: 'local-policy-blackhole',
   severity: 'warning',
@@ -59,7 +59,8 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
   if (externalTrafficPolicy !== 'Local' && internalTrafficPolicy !== 'Local') return []
   const slices = slicesOf(snapshot, service)
   const endpoints = slices.flatMap((slice) => slice.endpoints ?? [])
-  // Endpoints that nobody has placed yet say nothing about nodes; without any endpoint another rule speaks.
+  // Endpoints without a node name do not show which nodes have one. A Service without any endpoint is reported by
+  // `service-without-endpoints`.
   if (endpoints.length === 0 || endpoints.some(({ nodeName }) => nodeName === undefined)) return []
   const alone = snapshotOf([service, ...slices])
   const nodes = sortedObjects(snapshot.nodes)

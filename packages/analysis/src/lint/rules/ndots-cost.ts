@@ -1,5 +1,6 @@
-// Names in the environment of containers that a pod's resolver looks for in its search list first (resolv.conf(5):
-// fewer than ndots:5 dots, no final dot): each is asked for four times, for A and AAAA.
+// Lint rule `ndots-cost`: reports host names in containers' environment variables that the resolver first tries with
+// each search suffix. This applies to names with fewer than `ndots` (5) dots and no trailing dot (resolv.conf(5)), and
+// typically means four lookups, each for A and AAAA.
 
 import type { ClusterSnapshot, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -8,7 +9,6 @@ import { podResolver } from '../../layers/pod-resolver.ts'
 import { searchNames } from '../../layers/search-list.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const ndotsCost: LintRule = {
   id: 'ndots-cost',
   severity: 'note',
@@ -35,7 +35,8 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
   const path = object.kind === 'Pod' ? 'spec' : 'spec.template.spec'
   if (spec === undefined) return []
   const resolver = podResolver(spec, object.metadata?.namespace ?? 'default')
-  // Who set ndots has thought of it; who asks the node's servers has another list.
+  // A lower `ndots` means that it was set deliberately, or that the Pod uses its node's resolver with a different
+  // search list.
   if (resolver.ndots < 5) return []
   return (spec.containers ?? []).flatMap(({ env = [] }, c) =>
     env.flatMap(({ value = '' }, e): LintFinding[] => {
@@ -56,7 +57,10 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
   )
 }
 
-/** Whether a name may be `SERVICE.NAMESPACE` or `POD.SERVICE`, which a trailing dot would stop resolving. */
+/**
+ * Reports whether a name may be `SERVICE.NAMESPACE` or `POD.SERVICE`, which would no longer resolve with a trailing
+ * dot.
+ */
 function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot): boolean {
   const [last = '', before = '', ...more] = name.split('.').reverse()
   if (last === 'svc' || services.get(before, last) !== undefined || name.endsWith('.svc.cluster')) return true
@@ -65,7 +69,7 @@ function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot
   return more.length <= 1
 }
 
-/** The host of a URL, or a name that can only be a full one (it ends in the cluster zone). */
+/** Extracts a host name from a variable's value: the host of a URL, or a name that ends in `.svc.cluster.local`. */
 function hostIn(value: string): string | undefined {
   const [, inUrl, inCluster] =
     /^[a-z][a-z0-9+.-]*:\/\/(?:[^/@]*@)?([a-z0-9.-]*\.[a-z]{2,})(?=[:/?#]|$)|^([a-z0-9.-]+\.svc\.cluster\.local)(?=[:/]|$)/i.exec(

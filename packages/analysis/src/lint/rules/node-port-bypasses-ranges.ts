@@ -1,10 +1,9 @@
-// Source ranges guard the load balancer's address only: whoever reaches a node walks in through the node port
-// (kube-proxy: the KUBE-FW chain stands before load-balancer addresses, not before node ports).
+// Lint rule `node-port-bypasses-ranges`: reports a load balancer with source ranges whose node ports are open to any
+// client that can reach a node. kube-proxy applies the KUBE-FW chain only to load balancer addresses.
 
 import { finding, type LintRule } from '../lint-rule.ts'
 import { rangedPorts } from '../ranged-ports.ts'
 
-/** The rule. */
 export const nodePortBypassesRanges: LintRule = {
   id: 'node-port-bypasses-ranges',
   severity: 'warning',

@@ -1,12 +1,12 @@
-// Exact and Prefix paths with characters that ingress-nginx takes in ImplementationSpecific paths alone: its webhook refuses
-// the Ingress (strict-validate-path-type, on by default since 1.12).
+// Lint rule `path-type-refused`: reports Exact and Prefix paths with characters that ingress-nginx allows only in
+// ImplementationSpecific paths. Its admission webhook rejects such an Ingress (`strict-validate-path-type`, on by
+// default since 1.12).
 
 import { type Ingress, quoteFound, sortedObjects } from '@kubewire/kube-model'
 import { catchAllHost } from '@kubewire/nginx-gen'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const pathTypeRefused: LintRule = {
   id: 'path-type-refused',
   severity: 'error',
@@ -33,7 +33,7 @@ spec:
   },
 }
 
-// ingress-nginx internal/ingress/inspector: the original's own expression.
+// The same expression as in ingress-nginx's internal/ingress/inspector.
 const plainPath = /^\/[A-Za-z0-9._\-/]*$/
 
 function refusedPaths(ingress: Ingress, regexHosts: ReadonlySet<string>): readonly LintFinding[] {

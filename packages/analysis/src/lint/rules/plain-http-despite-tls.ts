@@ -1,4 +1,5 @@
-// A host with TLS that answers over plain HTTP too, because its redirect is switched off.
+// Lint rule `plain-http-despite-tls`: reports a host with TLS that is also served over plain HTTP, because its HTTPS
+// redirect is turned off.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { exampleIngress, exampleService } from '../example-objects.ts'
@@ -6,7 +7,6 @@ import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { outcomeOf, translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const plainHttpDespiteTls: LintRule = {
   id: 'plain-http-despite-tls',
   severity: 'warning',

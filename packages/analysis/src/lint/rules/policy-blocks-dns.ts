@@ -1,4 +1,5 @@
-// Egress rules that allow connections, but not the DNS queries that come before them.
+// Lint rule `policy-blocks-dns`: reports egress NetworkPolicies that allow a Pod some connections, but not the DNS
+// queries that it needs for them.
 
 import { printRef } from '@kubewire/kube-model'
 import { peerOf } from '../../engine/scene.ts'
@@ -7,7 +8,6 @@ import { type NetworkPolicy, type PolicyRule, rulesOf, usualDnsPod } from '../..
 import { policyIndex } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const policyBlocksDns: LintRule = {
   id: 'policy-blocks-dns',
   severity: 'warning',
@@ -56,7 +56,8 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
   },
 }
 
-// Where the DNS Pods are differs between clusters, so a rule that may lead to others than the usual ones counts too.
+// Reports whether a rule might allow DNS. Clusters run their DNS Pods in different places, so any peer that could be a
+// DNS server counts.
 function mayAllowDns({ peers, ports }: PolicyRule): boolean {
   const hasPort = ports.some(({ protocol, port = 53, endPort }) => {
     const covers = (wanted: number): boolean =>

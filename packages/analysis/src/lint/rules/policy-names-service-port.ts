@@ -1,4 +1,5 @@
-// A NetworkPolicy that lists the port of a Service. Policies apply after DNAT, and so see the port of the Pod.
+// Lint rule `policy-names-service-port`: reports a NetworkPolicy that lists a Service's port instead of its targetPort.
+// Policies apply after DNAT, so they see the Pod's port.
 
 import { groupBy, keyOf, type LabelSelector, type Service } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, type PodIndex, podIndex } from '../../input/pod-index.ts'
@@ -6,7 +7,6 @@ import { matchPorts, type PolicyRule, rulesOf } from '../../policy/network-polic
 import { networkPolicies } from '../../policy/policy-index.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const policyNamesServicePort: LintRule = {
   id: 'policy-names-service-port',
   severity: 'warning',
@@ -65,7 +65,7 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
               ? []
               : selectors.flatMap((selector) => pods.select(policy.metadata?.namespace, selector))
           return rule.ports.flatMap(({ port }, at) => {
-            // The port may be meant for another of the Pods.
+            // If any selected Pod declares the port, the rule is probably meant for that Pod.
             if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port)))
               return []
             const message = targets.map((pod) => mistake(rule, at, pod)).find(Boolean)

@@ -1,4 +1,5 @@
-// A NetworkPolicy whose selectors match no Pod: it protects nothing, or admits no one.
+// Lint rule `policy-selects-nothing`: reports a Pod selector of a NetworkPolicy that matches no Pod. The policy then
+// protects nothing, or the peer allows nothing.
 
 import { type LabelSelector, printRef, printSelector, selectorOf } from '@kubewire/kube-model'
 import { misspeltLabel, podIndex } from '../../input/pod-index.ts'
@@ -6,7 +7,6 @@ import { rulesOf } from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const policySelectsNothing: LintRule = {
   id: 'policy-selects-nothing',
   severity: 'warning',

@@ -1,11 +1,11 @@
-// An access policy of a Gateway API implementation that names a route or Gateway which is not there.
+// Lint rule `policy-target-missing`: reports a Gateway API implementation's access policy whose target route or Gateway
+// is not in the input.
 
 import { printRef } from '@kubewire/kube-model'
 import { isAccessPolicy, targetsOf } from '../../input/attached-policies.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const policyTargetMissing: LintRule = {
   id: 'policy-target-missing',
   severity: 'note',

@@ -1,12 +1,11 @@
-// A Service port whose name no slice has: endpoints are there, the port reaches none of them (kube-proxy and
-// ingress-nginx join both by name).
+// Lint rule `port-name-mismatch`: reports a Service port whose name appears in none of the Service's EndpointSlices.
+// kube-proxy and ingress-nginx match ports by name, so the port has no endpoints.
 
 import { printRef, type Service, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type PodIndex, podIndex, whyNoNamedPort } from '../../input/pod-index.ts'
 import { slicesOf } from '../../input/slices-of.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const portNameMismatch: LintRule = {
   id: 'port-name-mismatch',
   severity: 'error',
@@ -33,7 +32,8 @@ endpoints: [{addresses: [10.244.1.11]}]
       if (slices.length === 0 || service.spec?.clusterIP === 'None') return []
       return (service.spec?.ports ?? []).flatMap(({ name = '', port, targetPort, protocol = 'TCP' }, i) => {
         if (names.has(name)) return []
-        // Endpoints are made from what containers name; a slice by hand has names of its own.
+        // With a named targetPort, the cause is that no container has that port. Otherwise a manually managed slice
+        // uses a different name.
         return typeof targetPort === 'string'
           ? [
               finding(

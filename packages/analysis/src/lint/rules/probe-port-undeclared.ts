@@ -1,11 +1,11 @@
-// A Service whose Pods never become ready, because a probe names a port that does not exist.
+// Lint rule `probe-port-undeclared`: reports a Service whose Pods never become ready, because a probe names a port that
+// its container does not declare.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { neverReady } from '../../input/never-ready.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const probePortUndeclared: LintRule = {
   id: 'probe-port-undeclared',
   severity: 'error',

@@ -1,9 +1,9 @@
-// What kube-proxy leaves out of a Service or EndpointSlice because it does not parse: said in its log alone.
+// Lint rule `proxy-refuses`: reports invalid values in a Service or EndpointSlice that kube-proxy omits from its rules.
+// In a cluster, only kube-proxy's log shows them.
 
 import { buildRuleset, proxyOptions } from '@kubewire/iptables-gen'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const proxyRefuses: LintRule = {
   id: 'proxy-refuses',
   severity: 'error',

@@ -1,4 +1,5 @@
-// A redirect that leads back to where it came from, followed through the configuration hop by hop.
+// Lint rule `redirect-loop`: reports Ingress redirects that form a loop. It simulates a request and follows each
+// redirect through the configuration.
 
 import { type Ingress, sortedObjects } from '@kubewire/kube-model'
 import type { RequestOutcome, SimulatedRequest } from '@kubewire/nginx-gen'
@@ -6,7 +7,6 @@ import { annotationOf } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { outcomeOf } from '../translation-of.ts'
 
-/** The rule. */
 export const redirectLoop: LintRule = {
   id: 'redirect-loop',
   severity: 'error',
@@ -43,12 +43,13 @@ spec:
   },
 }
 
-// Annotations that make a redirect; what others redirect to is met on the way.
+// The annotations that cause a redirect. Only Ingresses with one of them are starting points, but all redirects are
+// followed from there.
 const redirects = ['permanent-redirect', 'temporal-redirect', 'app-root', 'from-to-www-redirect', 'force-ssl-redirect']
 
 interface Start {
   readonly request: SimulatedRequest
-  /** Of the rule in the Ingress. */
+  /** The field path of the Ingress rule that the request was derived from. */
   readonly path: string
 }
 
@@ -63,7 +64,10 @@ function startsOf({ spec }: Ingress): Start[] {
   )
 }
 
-/** The URLs of a circle, first and last equal; `undefined` when somebody answers. */
+/**
+ * Follows redirects from `start`. Returns the URLs of the loop, with the first repeated at the end, or `undefined` if
+ * there is none among the first ten URLs.
+ */
 function circleFrom(
   start: SimulatedRequest,
   ask: (request: SimulatedRequest) => RequestOutcome,

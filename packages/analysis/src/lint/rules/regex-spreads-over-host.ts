@@ -1,12 +1,12 @@
-// One Ingress with use-regex or rewrite-target makes every path of its host an expression, those of others too
-// (ingress-nginx: regex enforcement; locations become `~* "^PATH"`).
+// Lint rule `regex-spreads-over-host`: reports paths that become regular expressions because another Ingress for the
+// same host has `use-regex` or `rewrite-target`. ingress-nginx then renders every location of that host as `~*
+// "^PATH"`.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { annotationOf, isCanary } from '../ingress-annotations.ts'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const regexSpreadsOverHost: LintRule = {
   id: 'regex-spreads-over-host',
   severity: 'warning',

@@ -1,4 +1,5 @@
-// rewrite-target without a group, or a path that lacks the group it names: whatever is asked below the path, the backend gets one and the same path.
+// Lint rule `rewrite-drops-path`: reports a `rewrite-target` that sends every request to the same backend path, because
+// it uses no capture group or one that the Ingress path lacks.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { exampleIngress, exampleService } from '../example-objects.ts'
@@ -6,7 +7,6 @@ import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.t
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { outcomeOf } from '../translation-of.ts'
 
-/** The rule. */
 export const rewriteDropsPath: LintRule = {
   id: 'rewrite-drops-path',
   severity: 'warning',
@@ -28,7 +28,8 @@ export const rewriteDropsPath: LintRule = {
         const found = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
           (http?.paths ?? []).flatMap(({ path = '/', pathType }): LintFinding[] => {
             const [plain = ''] = /^[\w/.-]*/.exec(path) ?? []
-            // A group of words goes on with the name: requests below its beginning are somebody else's.
+            // If the path continues with a group of literal alternatives, as in `/(tea)`, the sample requests would not
+            // match it.
             if (/^\(\w/.test(path.slice(plain.length))) return []
             const base = plain.replace(/\/$/, '')
             const [one, other] = [`${base}/a`, `${base}/b`].map((target) => {

@@ -1,10 +1,10 @@
-// A rule of a route that is dropped, or whose requests fail.
+// Lint rule `route-invalid`: reports a Gateway API route rule that the controller drops, or whose requests fail because
+// a backend or filter does not resolve.
 
 import { lostTieCondition } from '@kubewire/kube-model/internal/gateway'
 import { exampleRoute, gatewayFindings, isAttachmentFault } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const routeInvalid: LintRule = {
   id: 'route-invalid',
   severity: 'error',

@@ -1,11 +1,11 @@
-// A route that one of its parents does not take.
+// Lint rule `route-not-attached`: reports a Gateway API route that does not attach to one of its parents, or that has
+// no parentRefs.
 
 import { unhandledParents } from '../../input/gateway-input.ts'
 import { exampleRoute, gatewayFindings, isAttachmentFault, notInFiles } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const routeNotAttached: LintRule = {
   id: 'route-not-attached',
   severity: 'error',

@@ -1,4 +1,5 @@
-// An access policy of another Gateway API implementation, on something that ingress-ts serves.
+// Lint rule `route-policy-ignored`: reports another Gateway API implementation's access policy on a route or Gateway
+// that ingress-ts serves. ingress-ts does not enforce the policy.
 
 import { printRef } from '@kubewire/kube-model'
 import { isAccessPolicy, selects, targetsOf } from '../../input/attached-policies.ts'
@@ -6,7 +7,6 @@ import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const routePolicyIgnored: LintRule = {
   id: 'route-policy-ignored',
   severity: 'warning',

@@ -1,4 +1,5 @@
-// A host that both an Ingress and a route name.
+// Lint rule `route-shadowed-by-ingress`: reports a host that both an Ingress and a Gateway API route name. If they
+// share an address, the Ingress receives all of the host's requests.
 
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { RestrictedRoute } from '@kubewire/nginx-gen/internal'
@@ -7,7 +8,6 @@ import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const routeShadowedByIngress: LintRule = {
   id: 'route-shadowed-by-ingress',
   severity: 'note',

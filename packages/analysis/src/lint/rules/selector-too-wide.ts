@@ -1,11 +1,12 @@
-// A selector that takes Pods which declare the targetPort, and others which do not.
+// Lint rule `selector-too-wide`: reports a Service that selects some Pods that declare its targetPort and others that
+// do not.
 
 import { printRef, sortedObjects } from '@kubewire/kube-model'
 import { podIndex } from '../../input/pod-index.ts'
 import { strayPods } from '../../input/stray-pods.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** A note, since a process may listen on a port that it does not declare. */
+/** The severity is `note`, because a process may listen on a port that it does not declare. */
 export const selectorTooWide: LintRule = {
   id: 'selector-too-wide',
   severity: 'note',
@@ -32,7 +33,7 @@ spec: {selector: {app: tea}, ports: [{port: 80, targetPort: 8080}]}
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services).flatMap((service) => {
       const { ports = [], clusterIP, type } = service.spec ?? {}
-      // The clients of a headless Service often choose a Pod by its name.
+      // Headless Services are skipped, because their clients often choose a Pod by name.
       if (clusterIP === 'None' || type === 'ExternalName') return []
       const messages = ports.flatMap(({ port, targetPort = port }) => {
         if (typeof targetPort !== 'number') return []

@@ -1,11 +1,11 @@
-// A Service nobody is ready behind: its name resolves, connections are refused.
+// Lint rule `service-without-endpoints`: reports a Service without usable endpoints. Its name resolves, but connections
+// to it are refused.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { LintRule } from '../lint-rule.ts'
 import { noEndpoints } from '../no-endpoints.ts'
 
-/** The rule. */
 export const serviceWithoutEndpoints: LintRule = {
   id: 'service-without-endpoints',
   severity: 'warning',

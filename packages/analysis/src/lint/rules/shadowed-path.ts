@@ -1,10 +1,10 @@
-// Two rules with one host and path. The controller's model has the older one, and reports the other.
+// Lint rule `shadowed-path`: reports two Ingress rules with the same host and path. The controller serves the older
+// one, and its translation reports the other as a conflict.
 
 import { printRef } from '@kubewire/kube-model'
 import type { LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const shadowedPath: LintRule = {
   id: 'shadowed-path',
   severity: 'warning',

@@ -1,10 +1,10 @@
-// Snippets that `nginx -t` will reject. A warning, because the controller's nginx may have modules that are unknown here.
+// Lint rule `snippet-invalid`: reports snippets that `nginx -t` is expected to reject. It is only a warning, because
+// the controller's nginx may have modules that Kubewire does not know.
 
 import { predictSnippetFaults } from '@kubewire/nginx-gen'
 import type { LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const snippetInvalid: LintRule = {
   id: 'snippet-invalid',
   severity: 'warning',

@@ -1,10 +1,10 @@
-// Snippets are raw configuration: whoever may write the Ingress may run what nginx can, with the controller's rights
-// (CVE-2021-25742); they are off by default since ingress-nginx 1.9.
+// Lint rule `snippet-use`: reports snippet annotations. A snippet is raw nginx configuration, so anyone who can write
+// the Ingress can run code with the controller's privileges (CVE-2021-25742). Snippets are off by default since
+// ingress-nginx 1.9.
 
 import { sortedEntries, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const snippetUse: LintRule = {
   id: 'snippet-use',
   severity: 'warning',

@@ -1,9 +1,9 @@
-// Source ranges of one family on a Service of two: without a range of its family a rule set has no restriction at all.
+// Lint rule `source-ranges-one-family`: reports a Service whose `loadBalancerSourceRanges` cover only one of its IP
+// families. kube-proxy does not restrict a family for which there is no range.
 
 import { finding, type LintRule } from '../lint-rule.ts'
 import { rangedPorts } from '../ranged-ports.ts'
 
-/** The rule. */
 export const sourceRangesOneFamily: LintRule = {
   id: 'source-ranges-one-family',
   severity: 'error',

@@ -1,10 +1,10 @@
-// A numeric targetPort that the selected Pods do not mention, although they declare other ports.
+// Lint rule `target-port-undeclared`: reports a numeric targetPort that the selected Pods do not mention, although they
+// declare other ports.
 
 import { printRef, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, lacksPort, podIndex } from '../../input/pod-index.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const targetPortUndeclared: LintRule = {
   id: 'target-port-undeclared',
   severity: 'note',

@@ -1,10 +1,10 @@
-// A TLS Secret that is there and still cannot serve its host: no certificate, another key, another name.
+// Lint rule `tls-certificate-unusable`: reports a TLS Secret that exists but cannot be used for its host: it has no
+// certificate, the key does not match, or the certificate is for another name.
 
 import { printRef } from '@kubewire/kube-model'
 import type { LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** The rule. */
 export const tlsCertificateUnusable: LintRule = {
   id: 'tls-certificate-unusable',
   severity: 'error',

@@ -1,10 +1,10 @@
-// Two Ingresses bring different certificates for one host: the older one's is served to everybody.
+// Lint rule `tls-secret-conflict`: reports two Ingresses that use different TLS Secrets for one host. All clients get
+// the certificate of the older Ingress.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { oldestFirst } from '../oldest-first.ts'
 
-/** The rule. */
 export const tlsSecretConflict: LintRule = {
   id: 'tls-secret-conflict',
   severity: 'warning',

@@ -1,9 +1,9 @@
-// A Secret that a tls section names and that is not there: clients see the self-signed default certificate.
+// Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names and that does not exist.
+// Clients then get the self-signed default certificate.
 
 import { type KubeObject, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
-/** The rule. */
 export const tlsSecretMissing: LintRule = {
   id: 'tls-secret-missing',
   severity: 'warning',
@@ -48,7 +48,7 @@ spec:
   },
 }
 
-// cert-manager.io/v1 Certificate: `spec.secretName` is what it will write.
+// Returns the Secret that a cert-manager Certificate will create, as `namespace/name`.
 function certificateSecret(object: KubeObject): string[] {
   if (object.kind !== 'Certificate') return []
   const { secretName } = (object as { readonly spec?: { readonly secretName?: unknown } }).spec ?? {}
