@@ -1,6 +1,7 @@
-// Codes of what the command line assumes about objects from files; a retired code is never used again.
+// The codes of the problems that the offline tools report about their input, such as invalid objects and inferred
+// values. A retired code is never reused.
 
-/** What each code means, one line each; `docs/errors.md` is generated from it. */
+/** A one-line description of each code. `docs/errors.md` is generated from this table. */
 export const cliProblemCodes = {
   CLI_ASSUMED_ADDRESS: 'A Service has no cluster IP, as is usual in manifests. An address is assumed.',
   CLI_ASSUMED_ENDPOINTS:

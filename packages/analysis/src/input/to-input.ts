@@ -1,4 +1,4 @@
-// What the functions of the main entry take.
+// Converts the forms of input that the public functions accept (text, objects or an `Input`) into an `Input`.
 
 import { type AnyObject, printRef, snapshotOf } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -8,11 +8,15 @@ import { isReadKind } from './api-versions.ts'
 import type { Input } from './input.ts'
 import { readManifests } from './read-manifests.ts'
 
-/** YAML or JSON text, objects (literals, or client-node's classes), or what `readManifests` or `clusterInput` returned. */
+/**
+ * The input of an analysis: YAML or JSON text, an array of objects (literals or client-node's classes), or the result
+ * of `readManifests` or `clusterInput`.
+ */
 export type Source = string | readonly AnyObject[] | Input
 
 /**
- * Reads a source.
+ * Converts a source into an `Input`. Text and objects are treated as manifests, so cluster IPs and endpoints are
+ * inferred.
  *
  * @throws ArgumentError when an object has no `kind`
  */
@@ -28,8 +32,8 @@ export function toInput(source: Source): Input {
 }
 
 /**
- * Wraps the objects of a running cluster: nothing is inferred, and what is absent does not exist. An object without a
- * `kind` is reported in `problems`.
+ * Creates an input from the objects of a running cluster. Unlike with manifests, nothing is inferred, and an object
+ * that is absent is taken not to exist. An object without a `kind` is reported in `problems`.
  */
 export function clusterInput(given: readonly AnyObject[]): Input {
   const { objects, problems } = receivedObjects(given)

@@ -1,4 +1,5 @@
-// Networking objects and annotations of other products, which no model here covers.
+// Recognizes the networking objects and annotations of other products, such as Istio and Traefik. Kubewire does not
+// simulate them, so `explain`, `diff` and `lint` use this file to say when a result may be incomplete.
 
 import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamespace } from '@kubewire/kube-model'
 import { isReadKind } from './api-versions.ts'
@@ -8,29 +9,36 @@ const groups =
   /traefik|istio\.io|cilium\.io|projectcalico|antrea|projectcontour|route\.openshift|linkerd|konghq|envoyproxy|metallb|k8s\.aws|networking\.gke|cloud\.google\.com|networking\.(?:x-)?k8s\.io|externaldns|nginx\.org|getambassador|solo\.io|kgateway|apisix|haproxy|k8s\.ovn|cni\.cncf|knative|kuma\.io|consul\.|tailscale|ngrok|cloudflare/
 const kinds = /Route|Ingress|Gateway|NetworkPolicy|Middleware|LoadBalancer|HTTPProxy|VirtualServ/
 
-/** Whether an object affects traffic in a way that is not modelled. */
+/** Reports whether an object is another product's networking resource, going by its API group and kind. */
 export function isVendorNetworking(object: KubeObject): boolean {
   const [group = ''] = (object.apiVersion ?? '').split('/')
   return !isReadKind(object) && group.includes('.') && (groups.test(group) || kinds.test(object.kind ?? ''))
 }
 
-// Any other custom resource may make an operator create Services, routes or policies.
+// The API groups and kinds that are known not to affect networking. Any other custom resource may make an operator
+// create Services, routes or policies.
 const harmlessGroups =
   /(?:^|\.)k8s\.io$|cert-manager\.io$|external-secrets\.io$|^(?:image|notification)\.toolkit\.fluxcd\.io$|^keda\.sh$|^monitoring\.googleapis\.com$|^volsync\.|^velero\.io$|^bitnami\.com$|^secrets\.|^k8s\.bitwarden\.com$|^onepassword\.com$|^kustomize\.config\./
 const harmlessKinds =
   /^(?:(?:Service|Pod)Monitor|PrometheusRule|Probe|ScrapeConfig|AlertmanagerConfig|Grafana(?:Dashboard|Datasource|Folder)|AppProject)$/
 
-/** Whether an object may affect networking and is in no model. */
+/**
+ * Reports whether an object may affect networking in a way that is not simulated. This covers most custom resources,
+ * and also IngressClasses and GatewayClasses.
+ */
 export function isOfOtherApi(object: KubeObject): boolean {
   const { apiVersion = '', kind = '' } = object
   const [group = ''] = apiVersion.split('/')
   if (isVendorNetworking(object) || /^(?:Ingress|Gateway)Class$/.test(kind)) return true
-  // Without a name, it is the configuration of some tool.
+  // A document without a name or a spec is the configuration of some tool.
   if (!object.metadata?.name && !('spec' in object)) return false
   return !isReadKind(object) && group.includes('.') && !harmlessGroups.test(group) && !harmlessKinds.test(kind)
 }
 
-/** The words of a text that look like host names. Those of URLs are where something connects to, not what it serves. */
+/**
+ * Returns the distinct words of a text that look like host names. Hosts in URLs are skipped, because they are usually
+ * destinations rather than names that are served.
+ */
 export function hostsIn(text: string): readonly string[] {
   const words = text.replaceAll(/\\n|:\/\/[\w.-]+/g, ' ').split(/[^\w.-]+/)
   return [...new Set(words.filter((word) => word.length < 254 && /^(?:[a-z0-9-]+\.)+[a-z]+$/.test(word)))]
@@ -39,12 +47,17 @@ export function hostsIn(text: string): readonly string[] {
 const bookkeeping =
   /^(?:kubectl\.kubernetes\.io|kubernetes\.io\/(?:ingress\.class|tls-acme|description|change-cause)|gateway\.networking\.k8s\.io\/generator$|lint\.kubewire|.*\b(?:helm\.sh|argoproj\.io|fluxcd\.io|cert-manager\.io|gethomepage\.dev|hajimari\.io|prometheus\.io|config\.kubernetes\.io|k14s\.io|cattle\.io)\/|external-dns\.|gatus\.|forecastle\.)/
 
-/** The keys of the annotations that a controller may act on. */
+/**
+ * Returns the keys of the annotations that a controller may act on: those with a prefix, except known bookkeeping ones.
+ */
 export function vendorAnnotations({ metadata }: KubeObject): readonly string[] {
   return Object.keys(metadata?.annotations ?? {}).filter((key) => key.includes('/') && !bookkeeping.test(key))
 }
 
-/** Those annotations, and the ones that choose the controller or publish a name. */
+/**
+ * Returns the annotations of `vendorAnnotations`, and those that select the Ingress class or publish a name through
+ * external-dns.
+ */
 export function trafficAnnotations(object: KubeObject): { readonly [key: string]: string } {
   const keys = new Set(vendorAnnotations(object))
   const entries = Object.entries(object.metadata?.annotations ?? {})
@@ -55,14 +68,14 @@ export function trafficAnnotations(object: KubeObject): { readonly [key: string]
   )
 }
 
-/** Whether an annotation's name suggests that it restricts who may connect. */
+/** Reports whether an annotation's name suggests that it restricts which clients can connect. */
 export function isProtection(key: string): boolean {
   return /auth|white-?list|allow-?list|deny-?list|source-range|middleware|inbound-cidrs|security-group|waf|plugins|ip-?filter|allow-?cidr/i.test(
     key,
   )
 }
 
-/** The kinds by which other products publish hosts, with what is needed to list them. */
+/** The kinds with which other products publish hosts, with the details needed to list them from the API server. */
 export const otherRouteKinds: readonly { group: string; kind: string; plural: string; isNamespaced: boolean }[] = [
   'networking.istio.io VirtualService virtualservices',
   'traefik.io IngressRoute ingressroutes',
@@ -80,7 +93,7 @@ export const otherRouteKinds: readonly { group: string; kind: string; plural: st
   return { group, kind, plural, isNamespaced: true }
 })
 
-/** The objects of these kinds. */
+/** Returns the objects whose kind is in `otherRouteKinds`. */
 export const otherRoutes: (objects: readonly KubeObject[]) => readonly KubeObject[] = oncePer((objects) =>
   objects
     .filter(({ apiVersion, kind }) =>
@@ -89,7 +102,7 @@ export const otherRoutes: (objects: readonly KubeObject[]) => readonly KubeObjec
     .map(withDefaultNamespace),
 )
 
-/** An object of another product that names a host, itself or by a wildcard. */
+/** Returns the first networking object of another product whose spec mentions `host`, directly or by a wildcard. */
 export function vendorNaming(objects: readonly KubeObject[], host: string): KubeObject | undefined {
   const isHost = (word: string): boolean => word === host || (word.startsWith('*.') && host.endsWith(word.slice(1)))
   return objects.filter(isVendorNetworking).find((object) =>
@@ -99,7 +112,7 @@ export function vendorNaming(objects: readonly KubeObject[], host: string): Kube
   )
 }
 
-/** The Istio VirtualService that applies to a Service inside the mesh. */
+/** Returns the Istio VirtualService that applies to a Service inside the mesh, if there is one. */
 export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Service): ObjectRef | undefined {
   const route = otherRoutes(objects).find((object) => {
     const { hosts, gateways = ['mesh'] } = (object as { spec?: { hosts?: unknown; gateways?: unknown } }).spec ?? {}

@@ -1,4 +1,5 @@
-// One HTTP request as a person asks for it: `[METHOD] URL` and headers. Pure: the command and the browser page ask alike.
+// Parses an HTTP request that a user gives as `[METHOD] URL` and headers, and formats the result of simulating it. It
+// does no I/O, so the command line and the browser page can both use it.
 
 import type { Explanation } from '@kubewire/kube-model'
 import {
@@ -15,9 +16,9 @@ import { ArgumentError } from '../errors.ts'
 import { explainDataPlane, printServing } from './ingress-backend.ts'
 
 /**
- * Reads the words of a request; without a method it is GET.
+ * Parses the arguments `[METHOD] URL` and the `Name: value` headers into a request. The default method is GET.
  *
- * @throws ArgumentError when there is no URL with scheme and host, or a header is none
+ * @throws ArgumentError when the URL lacks a scheme or host, or a header is malformed
  */
 export function requestOf(
   words: readonly string[],
@@ -44,14 +45,17 @@ export function requestOf(
   }
 }
 
-/** The way of a request in words; with the model of the configuration also what the data plane decides. */
+/**
+ * Describes the steps that nginx takes for a request. If `model` is given, it adds what is chosen at run time: the
+ * certificate, the backend and the endpoints.
+ */
 export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: Model): Explanation {
   const explanation = explainRequest(trace)
   const { steps = [] } = explanation
   const { outcome } = trace
 
   const serving = model === undefined ? [] : decideRequest(model, request, trace).backends
-  // nginx shakes no hands where nothing listens, or where it passes TLS through.
+  // There is no TLS handshake to describe if nothing listens on the port, or if nginx passes TLS through.
   const isUnanswered = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
   const behind = model === undefined || isUnanswered ? [] : explainDataPlane(model, serving, request)
   const { scheme = 'http', method = 'GET', host, path = '/' } = request
@@ -63,18 +67,18 @@ export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: M
   }
 }
 
-/** What becomes of a request, with every backend that may get it. */
+/** Formats the outcome of a request, with every backend that may receive it. */
 export function printAnswer(model: Model, outcome: RequestOutcome, serving: readonly ServingBackend[]): string {
   if (outcome.kind !== 'proxy' || serving.length === 0) return printOutcome(outcome)
   return printOutcome({ ...outcome, upstream: printServing(model, outcome.upstream, serving) })
 }
 
-// Headers are many and seldom the question: they come after who serves the request.
+// Header steps are numerous and rarely of interest, so they are listed after the backend.
 function isHeader({ kind }: Explanation): boolean {
   return kind === 'detail'
 }
 
-/** The port that a URL names: that of the listener. */
+/** Returns the port in a URL's `host:port`, or `undefined` if it has none. */
 function portOf(host: string): number | undefined {
   const [, text] = /:([^:\]]*)$/.exec(host) ?? []
   if (text === undefined) return undefined

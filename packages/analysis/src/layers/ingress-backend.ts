@@ -1,4 +1,5 @@
-// What the configuration leaves to the data plane: which backend of a canary pair, which endpoints, which certificate.
+// Describes the choices that the ingress controller makes at run time and that nginx.conf does not show: the main or
+// the canary backend, the endpoints, and the certificate. Used by `ingress explain` and `diffIngress`.
 
 import { type Explanation, joinHostPort, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import {
@@ -11,7 +12,9 @@ import {
 } from '@kubewire/nginx-gen'
 import { namesUnderAliases } from '@kubewire/nginx-gen/internal'
 
-/** The backends in one line, with their shares, and where a header or cookie would decide otherwise. */
+/**
+ * Formats the backends in one line, with their shares of the traffic and any header or cookie that forces the canary.
+ */
 export function printServing(model: Model, upstream: string, serving: readonly ServingBackend[]): string {
   const names = serving.map(({ backend, probability }) =>
     probability === 1 ? backend.name : `${backend.name} [${printPercent(probability)}]`,
@@ -23,7 +26,10 @@ export function printServing(model: Model, upstream: string, serving: readonly S
   return `${names.join(' or ')}${also}`
 }
 
-/** The steps behind the configuration's own: the certificate of the handshake, then who can get the request. */
+/**
+ * Returns the explanation steps for the run-time choices: the certificate of the TLS handshake, then each backend that
+ * may receive the request.
+ */
 export function explainDataPlane(
   model: Model,
   serving: readonly ServingBackend[],
@@ -35,7 +41,7 @@ export function explainDataPlane(
   ]
 }
 
-/** What makes a request a canary's whatever the weight. */
+/** Describes the header and cookie conditions that send a request to the canary regardless of its weight. */
 function canaryConditions(alternative: Backend | undefined): readonly string[] {
   const { header, headerValue, headerPattern, cookie } = alternative?.canary ?? {}
   const wanted = headerValue ?? (headerPattern === undefined ? 'always' : `a match for ${headerPattern}`)
@@ -62,7 +68,7 @@ function endpointsText({ name, service, endpoints }: Backend): string {
   return `one of ${endpoints.map(({ address, port }) => joinHostPort(address, port)).join(', ')}`
 }
 
-/** Which certificate a handshake with this name shows. */
+/** Describes the certificate that a TLS handshake for this host would get. */
 export function explainCertificate(model: Model, host: string): Explanation {
   const name = host.replace(/:[0-9]+$/, '').toLowerCase()
   const { hosts, certificates } = model.tls

@@ -1,9 +1,13 @@
-// What becomes of a packet, in one line: endpoints with their chances, or why there is none.
+// Summarizes the result of a simulated packet in one line: the endpoints with their probabilities, or why it reaches
+// none. Used by `diffProxy` and the command line.
 
 import type { Outcome } from '@kubewire/iptables-gen'
 import { joinHostPort } from '@kubewire/kube-model'
 
-/** `10.244.1.11:8080 50%, 10.244.1.12:8080 50% masqueraded`, `drop`, `reject icmp-port-unreachable`, `untouched`. */
+/**
+ * Returns a line such as `10.244.1.11:8080 50%, 10.244.1.12:8080 50% masqueraded`, `drop` or `reject
+ * icmp-port-unreachable`. A packet that is accepted without DNAT gives `untouched`.
+ */
 export function summarizeOutcomes(outcomes: readonly Outcome[]): string {
   const parts = outcomes.map(({ verdict, rejectsWith, packet, probability }) => {
     if (verdict !== 'accept') return [verdict, rejectsWith].filter(Boolean).join(' ')

@@ -1,4 +1,5 @@
-// A packet as it enters a node, given what the user knows about that node.
+// Prepares a packet for simulation on a node, using the addresses and interfaces that the user gave. Used by `explain`
+// and `proxy explain`.
 
 import type { Packet } from '@kubewire/iptables-gen'
 import { type Cidr, cidrOf, contains, familyBits, type Node, parseIp } from '@kubewire/kube-model'
@@ -11,7 +12,10 @@ interface Known {
   readonly outInterface?: string
 }
 
-/** The packet with its entry point and interfaces, and the node's own addresses. */
+/**
+ * Returns the node's local addresses, and the packet with its interfaces and entry point. The packet counts as locally
+ * generated if its source is a local address and no input interface is given.
+ */
 export function placeOnNode(
   asked: Packet,
   node: Node | undefined,
@@ -25,7 +29,7 @@ export function placeOnNode(
   }
 }
 
-/** An address as a network of one. */
+/** Parses an address into a /32 or /128 CIDR. */
 export function hostPrefix(address: string): Cidr {
   const ip = parseIp(address)
   if (ip !== undefined) return cidrOf(ip, familyBits(ip.family))

@@ -1,4 +1,6 @@
-// What a pod's resolv.conf says: which servers it asks, its search list and ndots.
+// Computes the resolv.conf settings that the kubelet gives a Pod: its name servers, search list and ndots. Used by
+// `explain`, `diff` and `lint` to resolve names as the Pod would.
+//
 // Source: Kubernetes pkg/kubelet/network/dns/dns.go (GetPodDNS); resolv.conf(5).
 
 import {
@@ -11,19 +13,22 @@ import {
 } from '@kubewire/kube-model'
 import { workloadKinds } from '@kubewire/kube-model/infer'
 
-/** The resolver of a pod. */
+/** The resolver settings of a Pod. */
 export interface PodResolver {
-  /** Suffixes in the order in which they are tried, absolute. */
+  /** The search suffixes in order, each with a trailing dot. */
   readonly searches: readonly string[]
-  /** Names with at least so many dots are asked as they are before the suffixes are tried. */
+  /** A name with at least this many dots is tried as an absolute name before the search suffixes. */
   readonly ndots: number
-  /** What is other than in a pod with dnsPolicy ClusterFirst, for people; none there. */
+  /** Notes for the user on how these settings differ from the defaults of `dnsPolicy: ClusterFirst`. */
   readonly notes: readonly string[]
 }
 
 type PodSpec = NonNullable<Pod['spec']>
 
-/** The resolver that the kubelet gives to a pod of a namespace. The node's own search list is not known here. */
+/**
+ * Returns the resolver settings that the kubelet gives a Pod in `namespace`. The node's own search suffixes are unknown
+ * and omitted.
+ */
 export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.local.'): PodResolver {
   const { dnsConfig: { nameservers = [], searches = [], options = [] } = {} } = spec
   const policy = policyOf(spec)
@@ -42,7 +47,10 @@ export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.lo
   return { searches: [...new Set([...own, ...added])], ndots, notes: notes.filter((note) => note !== '') }
 }
 
-/** The spec of a pod, or of the workload of the files that would make a pod of that name. */
+/**
+ * Returns the spec of the named Pod. For a name like `web-0`, it falls back to the template of the workload `web`.
+ * Returns an empty spec if neither exists.
+ */
 export function podSpecOf(objects: Iterable<KubeObject>, namespace: string, name: string): PodSpec {
   const wanted = [`Pod ${namespace}/${name}`]
   const owner = /^(.+)-\d+$/.exec(name)?.[1]
@@ -61,7 +69,10 @@ function whyDefault({ dnsPolicy = 'ClusterFirst' }: PodSpec): string {
   return dnsPolicy === 'Default' ? 'dnsPolicy Default' : 'hostNetwork without dnsPolicy ClusterFirstWithHostNet'
 }
 
-/** Whether a Pod's queries go to the cluster DNS. Where its address is not known, the usual ones are taken for it. */
+/**
+ * Reports whether a Pod's queries go to the cluster DNS. With `dnsPolicy: None`, its first name server must be
+ * NodeLocal DNSCache or the `kube-dns` Service, which is assumed to be 10.96.0.10 if it is not in the input.
+ */
 export function usesClusterDns(spec: PodSpec, { services }: ClusterSnapshot): boolean {
   const policy = policyOf(spec)
   if (policy !== 'None') return policy !== 'Default'

@@ -1,10 +1,11 @@
-// `--from` and `--to` of a packet: addresses, or objects by name.
+// Parses the `--from` and `--to` arguments of the explain commands. Each is an address, or a reference to an object
+// such as `service/shop/tea`.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { type Place, PlaceError, parsePlace as parse } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 
-/** Runs `read`; a name that it rejects is the caller's mistake. */
+/** Calls `read`, and rethrows a `PlaceError` as an `ArgumentError`. */
 export function asArgument<T>(read: () => T): T {
   try {
     return read()
@@ -13,18 +14,24 @@ export function asArgument<T>(read: () => T): T {
   }
 }
 
-/** @throws ArgumentError when the text is not a place, or names an object that is not there */
+/**
+ * Resolves an address or an object reference to an IP address and an optional port.
+ *
+ * @throws ArgumentError when the text is malformed, or names an object that is not in the snapshot
+ */
 export function parsePlace(text: string, snapshot: ClusterSnapshot): Place {
   return asArgument(() => parse(text, snapshot))
 }
 
-/** Says where an address is none that the objects hold. */
+/** Returns a note if the named object has no address in the input and one was assumed. */
 export function assumedAddressNote(text: string, snapshot: ClusterSnapshot): readonly string[] {
   const { ip, isAssumed = false } = parsePlace(text, snapshot)
   return isAssumed ? [`${text} has no address yet; ${ip.text} is assumed`] : []
 }
 
-/** Says which port of a Service is asked where none is named and there are several. */
+/**
+ * Returns a note about which port is used if the argument names a Service with several ports and does not choose one.
+ */
 export function firstPortNote(text: string, snapshot: ClusterSnapshot): readonly string[] {
   const [, namespace = '', name = ''] = /^service\/([^/]+)\/([^/:]+)$/.exec(text) ?? []
   const ports = snapshot.services.get(name, namespace)?.spec?.ports ?? []

@@ -1,6 +1,10 @@
-// A text that a regex probably matches, with something in each group. Callers simulate it, so a miss is harmless.
+// Generates a string that a regex probably matches, with text in each group, for use in sample requests and queries.
+// Callers simulate the sample, so a string that does not match is harmless.
 
-/** The example that takes alternative number `choice` wherever there are several. */
+/**
+ * Returns an example string for `pattern`. Where there are alternatives, it takes the one at index `choice`, wrapping
+ * around.
+ */
 export function regexExample(pattern: string, choice = 0): string {
   const tokens =
     pattern

@@ -1,8 +1,9 @@
-// What a pod's resolver makes of a name: the names it asks for, in order (resolv.conf(5)).
+// Applies a resolver's search list and ndots to a name, as resolv.conf(5) describes. Used by `explain`, `dns explain`
+// and the lint rule `ndots-cost`.
 
 import type { PodResolver } from './pod-resolver.ts'
 
-/** The absolute names that a resolver tries for `name`, in order. */
+/** Returns the absolute names that a resolver tries for `name`, in order. */
 export function searchNames(name: string, { searches, ndots }: Pick<PodResolver, 'searches' | 'ndots'>): string[] {
   if (name.endsWith('.')) return [name]
   const searched = searches.map((suffix) => `${name}.${suffix}`)

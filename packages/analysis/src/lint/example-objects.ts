@@ -1,6 +1,6 @@
-// Objects that the examples of several rules share, as YAML that readers can copy.
+// Builds the YAML that several lint rules use in their `example`, which the rule reference shows to readers.
 
-/** A Service of port 80 in Namespace `shop`, and the line that ends its document. */
+/** Returns a Service with port 80 in the namespace `shop`, followed by a document separator. */
 export function exampleService(name: string, hasSelector = false): string {
   const selector = hasSelector ? `selector: {app: ${name}}, ` : ''
   return `apiVersion: v1
@@ -11,22 +11,22 @@ spec: {${selector}ports: [{port: 80}]}
 `
 }
 
-/** The annotations of a canary that gets a tenth. */
+/** The annotations of a canary that receives 10% of the requests. */
 export const canaryOfATenth =
   'nginx.ingress.kubernetes.io/canary: "true", nginx.ingress.kubernetes.io/canary-weight: "10"'
 
-/** What an example Ingress varies. */
+/** The options of `exampleIngress`. */
 export interface ExampleIngress {
   readonly name?: string
-  /** Inside the braces. */
+  /** The content of the `annotations` flow mapping, without its braces. */
   readonly annotations?: string
-  /** Inside the brackets. */
+  /** The content of the `tls` flow sequence, without its brackets. */
   readonly tls?: string
   /** Host, path and Service of each rule. */
   readonly rules: readonly (readonly [host: string, path: string, service: string])[]
 }
 
-/** An Ingress of class `nginx` in Namespace `shop`. */
+/** Returns an Ingress of class `nginx` in the namespace `shop`. */
 export function exampleIngress({ name = 'front', annotations, tls, rules }: ExampleIngress): string {
   const metadata =
     annotations === undefined

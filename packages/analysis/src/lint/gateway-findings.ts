@@ -1,4 +1,5 @@
-// What the Gateway API rules share: the conditions that the controller would write, as findings.
+// Helpers for the Gateway API lint rules. They turn the error conditions that a controller would write to an object's
+// status into findings.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { ObjectFault } from '@kubewire/kube-model/gateway'
@@ -9,7 +10,10 @@ import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'
 import { translationOf } from './translation-of.ts'
 
-/** A finding for each fault that `isWanted`. */
+/**
+ * Returns a finding for each Gateway API error that `isWanted` accepts, for the Gateways of ingress-ts and of other
+ * controllers.
+ */
 export function gatewayFindings(
   snapshot: ClusterSnapshot,
   isWanted: (fault: ObjectFault) => boolean,
@@ -30,12 +34,18 @@ export function gatewayFindings(
   })
 }
 
-/** What the specification says about the Gateways of other controllers, and about routes whose Gateway is absent. */
+/**
+ * Returns the errors that the specification defines for the Gateways of other controllers, and for routes whose Gateway
+ * is not in the input.
+ */
 const otherFaults = oncePer((snapshot: ClusterSnapshot) =>
   specFaults(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
 )
 
-/** A ReferenceGrant lives with what it grants, so files that lack the one say nothing about the other. */
+/**
+ * Reports whether a missing ReferenceGrant may be defined elsewhere. A grant is kept with the object that it exposes,
+ * so files that lack the object probably lack its grant too.
+ */
 function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: ObjectFault): boolean {
   return (
     ungranted !== undefined &&
@@ -47,17 +57,17 @@ function dependsOnLabels({ namespaces }: ClusterSnapshot, fault: ObjectFault): b
   return fault.dependsOnLabels === true && namespaces.get(fault.object.namespace ?? '')?.metadata?.labels === undefined
 }
 
-/** The message about a missing object, for files that may not be the whole cluster. */
+/** Rewords a "does not exist" message for files that may not describe the whole cluster. */
 export function notInFiles(message: string): string {
   return message.replace('does not exist', 'is not in the files; it must be defined elsewhere')
 }
 
-/** Whether a fault keeps a route from one of its parents. */
+/** Reports whether an error prevents a route from attaching to one of its parents. */
 export function isAttachmentFault({ path = '' }: ObjectFault): boolean {
   return path.startsWith('spec.parentRefs')
 }
 
-/** A Gateway and an HTTPRoute for shop.example.org, as YAML that readers can copy. */
+/** Returns the YAML of a Service, a Gateway and an HTTPRoute for shop.example.org, for a rule's `example`. */
 export function exampleRoute({
   listener = 'protocol: HTTP, port: 80',
   namespace = 'shop',

@@ -1,21 +1,21 @@
-// Annotations of the ingress controller on an Ingress, under its usual prefix.
+// Helpers with which lint rules and `audit` read ingress-nginx annotations under the default prefix.
 
 import type { Ingress } from '@kubewire/kube-model'
 
-/** Prefix of every annotation of the controller. */
+/** The default prefix of ingress-nginx annotations. */
 export const annotationPrefix = 'nginx.ingress.kubernetes.io/'
 
-/** The value of an annotation, without its prefix in `name`. */
+/** Returns the value of an annotation. `name` is given without the prefix. */
 export function annotationOf(ingress: Ingress | undefined, name: string): string | undefined {
   return ingress?.metadata?.annotations?.[`${annotationPrefix}${name}`]
 }
 
-/** Path of an annotation in the object, as findings name it. */
+/** Returns the field path of an annotation, for the `path` of a finding. */
 export function annotationPath(name: string): string {
   return `metadata.annotations["${annotationPrefix}${name}"]`
 }
 
-/** Whether an Ingress is a canary: it shares its paths with another on purpose. */
+/** Reports whether an Ingress is a canary, which shares its paths with another Ingress on purpose. */
 export function isCanary(ingress: Ingress): boolean {
   return annotationOf(ingress, 'canary') === 'true'
 }

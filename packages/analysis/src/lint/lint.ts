@@ -1,4 +1,5 @@
-// Lint of a whole input: which rules run over which objects, and for which ingress controllers.
+// Implements `lint`. It splits the input by environment and by ingress controller, runs the selected rules on each
+// part, and merges the findings.
 
 import {
   type ClusterSnapshot,
@@ -30,31 +31,38 @@ import { isUnread } from './unread-findings.ts'
 
 /** Options of `lint`. */
 export interface LintOptions {
-  /** Names of the rules to run; default: all. */
+  /** The names of the rules to run. Default: all. */
   readonly only?: readonly string[]
+  /** The names of rules not to run. */
   readonly skip?: readonly string[]
-  /** The files are the whole cluster, so a Pod, Service or Secret that they lack does not exist. */
+  /**
+   * Declares that the files describe the whole cluster, so a missing Pod, Service or Secret does not exist. By default,
+   * a finding about a missing object is only a note.
+   */
   readonly isComplete?: boolean
-  /** Without an `ingressClass`, each class that looks like ingress-nginx's is checked. */
+  /**
+   * The ingress controller's options. Without `ingressClass`, every class that appears to be ingress-nginx is checked.
+   */
   readonly ingress?: IngressOptions
-  /** `YYYY-MM-DD`. Without it, suppressions do not expire. */
+  /** The current date as `YYYY-MM-DD`. Without it, suppressions do not expire. */
   readonly today?: string
   readonly onRule?: (id: string) => void
 }
 
 /** The result of `lint`. */
 export interface LintResult {
-  /** No finding and no problem that should fail a CI run. */
+  /** True if no finding or problem should fail a CI run. */
   readonly isClean: boolean
   readonly findings: readonly RuleFinding[]
-  /** What could not be read, or would be rejected by the API server. */
+  /** Documents that could not be read or that the API server would reject, and invalid suppressions. */
   readonly problems: readonly Problem[]
   /** Sentences that say what was checked and what was not. */
   readonly notes: readonly string[]
 }
 
 /**
- * Checks manifests for networking misconfigurations.
+ * Checks manifests for networking misconfigurations, such as a selector that matches no Pod or an Ingress that refers
+ * to a missing Service. Use `isClean` to decide whether a CI run passes, and `printFindings` to format the findings.
  *
  * @throws ArgumentError when a rule name is unknown
  */
@@ -64,11 +72,12 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const { whole = input, holds = () => true } = input.selected ?? {}
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
-  // Overlays share the findings of their base.
+  // Removes duplicates, because every overlay repeats the findings of its base.
   const findings = [
     ...new Map(results.flatMap((result) => result.findings).map((one) => [JSON.stringify(one), one])).values(),
   ]
-    // An object that a directory borrows has no position there, and is reported in its own.
+    // A Gateway API object that is shared from another directory has no position here, and is reported with its own
+    // directory.
     .filter(
       ({ object, position }) =>
         holds(object) && !(parts.length > 1 && object.kind in gatewayKinds && position === undefined),
@@ -112,7 +121,10 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   return { isClean: !problems.some(isRejection) && !findings.some(isFailing), findings, problems, notes }
 }
 
-/** Whether a problem fails a run. kubectl rejects an unknown field, although the rest of the object would work. */
+/**
+ * Reports whether a problem fails a run. An unknown field does, because kubectl rejects the object even though the rest
+ * of it would work.
+ */
 export function isRejection({ severity, code }: Problem): boolean {
   return severity === 'error' || code === 'CLI_UNKNOWN_FIELD'
 }
@@ -136,7 +148,7 @@ function lintPart(
   readonly unchecked: readonly Ingress[]
   readonly foreignGateways: readonly string[]
 } {
-  // An Ingress without a class is checked too; `ingress-of-nobody` tells that it may not be served.
+  // Ingresses without a class are checked too. The rule `ingress-of-nobody` reports that they may not be served.
   const controllers = controllersOf(input, { ...options.ingress, watchWithoutClass: true })
   const [main] = controllers
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
@@ -164,6 +176,7 @@ function lintPart(
   }
 }
 
+// The rules that also apply to the Ingresses of other controllers.
 const anyClassRules = ['ingress-backend-missing', 'tls-secret-missing']
 
 function foreignGateways({ snapshot, translation }: Controller): readonly string[] {
@@ -173,7 +186,7 @@ function foreignGateways({ snapshot, translation }: Controller): readonly string
     .map((one) => `${keyOf(one)} of class ${one.spec?.gatewayClassName}`)
 }
 
-/** The snapshot with this controller's Ingresses alone. */
+/** Returns a snapshot with only this controller's Ingresses, and registers the controller's translation for it. */
 function viewOf({ snapshot, translation, others }: Controller): ClusterSnapshot {
   const foreign = new Set(others)
   const view = {

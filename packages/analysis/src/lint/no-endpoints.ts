@@ -1,4 +1,5 @@
-// A Service without ready endpoints: an outage, or only Pods that are defined elsewhere?
+// Builds the finding for a Service without ready endpoints, for two lint rules. Such a Service may be broken, or its
+// Pods may just be defined elsewhere.
 
 import type { ClusterSnapshot, KubeObject, Service } from '@kubewire/kube-model'
 import { podIndex } from '../input/pod-index.ts'
@@ -6,7 +7,10 @@ import { selectorMiss } from '../input/selector-miss.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { finding, type LintFinding } from './lint-rule.ts'
 
-/** Makes the finding for such a Service. It is certain if its endpoints are known, or its selector looks mistaken. */
+/**
+ * Returns a function that creates the finding for a Service. The finding has an `ifIncomplete` message, unless the
+ * Service has EndpointSlices or its selector is clearly wrong.
+ */
 export function noEndpoints(
   snapshot: ClusterSnapshot,
   objects: readonly KubeObject[],

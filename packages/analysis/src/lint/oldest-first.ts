@@ -1,9 +1,9 @@
-// The order in which the ingress controller takes Ingresses.
+// Sorts Ingresses in the order of precedence that the ingress controller uses, for the lint rule `tls-secret-conflict`.
 
 import { creationTimeMs, type Ingress, type ObjectCollection, sortedObjects } from '@kubewire/kube-model'
 import { compareIngresses } from '@kubewire/nginx-gen/internal'
 
-/** Oldest first; objects of files have no creation time and keep the order of their names. */
+/** Returns the Ingresses, oldest first. Those without a creation timestamp, as in manifests, are sorted by name. */
 export function oldestFirst(ingresses: ObjectCollection<Ingress>): Ingress[] {
   return sortedObjects(ingresses).sort((a, b) => (creationTimeMs(a) || creationTimeMs(b) ? compareIngresses(a, b) : 0))
 }

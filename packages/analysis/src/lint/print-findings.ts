@@ -1,4 +1,5 @@
-// Findings as text for people, JSON for programs, or workflow commands that GitHub shows on a pull request.
+// Formats lint findings as text, JSON, SARIF, JUnit XML, or workflow commands that GitHub shows as annotations on a
+// pull request.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import { printJson } from '../report/escape.ts'
@@ -6,7 +7,7 @@ import { printJunit } from './print-junit.ts'
 import { printSarif } from './print-sarif.ts'
 import type { RuleFinding } from './rule-finding.ts'
 
-/** A format of `lint -o`. */
+/** An output format of `printFindings` and `kubewire lint -o`. */
 export type FindingsFormat = 'text' | 'json' | 'sarif' | 'github' | 'junit'
 
 const printers: {
@@ -19,12 +20,14 @@ const printers: {
   junit: printJunit,
 }
 
-/** Whether a word is a format. */
 export function isFindingsFormat(word: string): word is FindingsFormat {
   return Object.hasOwn(printers, word)
 }
 
-/** Prints findings in one of lint's formats. Text and GitHub output omit suppressed findings; the others mark them. */
+/**
+ * Formats findings. The `text` and `github` formats omit suppressed findings, and the others mark them. `version` is
+ * the tool version to record in SARIF output.
+ */
 export function printFindings(findings: readonly RuleFinding[], format: FindingsFormat, version?: string): string {
   return printers[format](findings, version)
 }
@@ -39,7 +42,8 @@ function textLine({ severity, object, path, message, rule, position }: RuleFindi
   return `${escapeLine(line)}\n`
 }
 
-// GitHub Actions, workflow commands: `%`, CR and LF in a message are escaped, in a property also `:` and `,`.
+// Formats a GitHub Actions workflow command. Its syntax requires escaping `%`, CR and LF in the message, and also `:`
+// and `,` in a property.
 function githubLine({ severity, object, path, message, rule, position }: RuleFinding): string {
   const text = `${printRef(object)}${path === '' ? '' : ` ${path}`}: ${message}`
   const escaped = text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')

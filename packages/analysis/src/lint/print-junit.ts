@@ -1,11 +1,14 @@
-// Findings as JUnit XML: one test case for each rule that found something, and one for each that did not.
+// Formats lint findings as JUnit XML, with one test case for each rule. Called by `printFindings`.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import { type JunitCase, printJunitXml } from '../report/junit.ts'
 import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 
-/** One suite; a rule with findings fails, a rule whose findings are all set aside is skipped. */
+/**
+ * Returns a document with one suite. A rule fails if it has an unsuppressed error or warning, and is skipped if all its
+ * findings are suppressed.
+ */
 export function printJunit(findings: readonly RuleFinding[]): string {
   const ids = new Set([...lintRules.map(({ id }) => id), ...findings.map(({ rule }) => rule)])
   const cases = [...ids].map((id) =>

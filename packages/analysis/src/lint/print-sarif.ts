@@ -1,11 +1,11 @@
-// Findings as SARIF 2.1.0, which code hosts show beside the lines of a change.
+// Formats lint findings as SARIF 2.1.0, which code hosts display next to the changed lines. Called by `printFindings`.
 
 import { printRef } from '@kubewire/kube-model'
 import { printJson } from '../report/escape.ts'
 import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 
-/** One run with every rule and a result for each finding. */
+/** Returns a log with one run, which lists every rule and has one result for each finding. */
 export function printSarif(findings: readonly RuleFinding[], version?: string): string {
   const rules = lintRules.map(({ id, severity, summary, docs }) => ({
     id,
@@ -36,7 +36,7 @@ function resultOf({ rule, severity, object, path, message, position, suppression
     ruleId: rule,
     ...(ruleIndex < 0 ? {} : { ruleIndex }),
     level: severity,
-    // `[text](target)` is a link (SARIF 2.1.0, 3.11.6).
+    // Inserts a space, because SARIF would render `[text](target)` as a link (SARIF 2.1.0, 3.11.6).
     message: { text: `${name}: ${message}`.replaceAll('](', '] (') },
     locations: [
       {

@@ -1,16 +1,20 @@
-// The ports of load balancers with source ranges, as kube-proxy's model has them.
+// Builds kube-proxy's model of the LoadBalancer Services that have source ranges, for the two lint rules that check
+// those ranges.
 
 import { buildRuleset, type PortView, proxyOptions } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type IpFamily, type Service, snapshotOf, sortedObjects } from '@kubewire/kube-model'
 
-/** The ports of a Service in one of its families. */
+/** The ports of a Service in one IP family. */
 export interface RangedPorts {
   readonly service: Service
   readonly family: IpFamily
   readonly ports: readonly PortView['facts'][]
 }
 
-/** For each Service that sets `loadBalancerSourceRanges`. */
+/**
+ * Returns an entry for each IP family of each LoadBalancer Service that sets `loadBalancerSourceRanges`. `ports` is
+ * empty for a family that the Service does not have.
+ */
 export function rangedPorts({ services }: ClusterSnapshot): readonly RangedPorts[] {
   return sortedObjects(services)
     .filter(({ spec }) => spec?.type === 'LoadBalancer' && spec.loadBalancerSourceRanges?.length)

@@ -1,15 +1,19 @@
-// A finding as it is printed: with the rule that made it, its place in a file, and who set it aside.
+// Defines the findings that `lint` returns: a rule's `LintFinding` with the rule's name, the position in a file, and
+// any suppression.
 
 import type { Position } from '@kubewire/kube-model'
 import type { LintFinding, LintSeverity } from './lint-rule.ts'
 
-/** A finding with the rule that made it. */
+/** A finding of `lint`, with the name and severity of the rule that reported it. */
 export interface RuleFinding extends Omit<LintFinding, 'ifIncomplete'> {
   readonly rule: string
-  /** The environment of kubewire.yaml that has it. */
+  /** The environment of kubewire.yaml in which it was found. */
   readonly environment?: string
   readonly severity: LintSeverity
-  /** Of the field, else of the object's document; absent for objects of a cluster, and for assumed ones. */
+  /**
+   * The position of the field or, failing that, of the object's document. Absent for objects from a cluster and for
+   * inferred ones.
+   */
   readonly position?: Position
   readonly suppression?: { readonly until: string; readonly reason: string }
 }

@@ -1,17 +1,17 @@
-// Findings that somebody has looked at: the annotation `lint.kubewire/RULE: "until YYYY-MM-DD: REASON"` on the object
-// sets findings of that rule aside until that day. Without a day or a reason it sets nothing aside.
+// Applies lint suppressions. The annotation `lint.kubewire/RULE: "until YYYY-MM-DD: REASON"` on an object suppresses
+// that rule's findings for the object until the date. Without a date or a reason it has no effect.
 
 import type { KubeObject, Problem } from '@kubewire/kube-model'
 import { printRef, quoteFound, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { RuleFinding } from './rule-finding.ts'
 
-// Key of the annotation, before the rule.
 const suppressionPrefix = 'lint.kubewire/'
 
 /**
- * Marks findings that are set aside; one whose suppression is over or not complete says so.
+ * Sets `suppression` on the suppressed findings. If a suppression is expired or malformed, that is added to the
+ * finding's message instead.
  *
- * @param today - `YYYY-MM-DD`; the last day of a suppression still counts
+ * @param today - `YYYY-MM-DD`; a suppression still applies on its last day
  */
 export function suppressFindings(
   findings: readonly RuleFinding[],
@@ -34,7 +34,10 @@ export function suppressFindings(
   })
 }
 
-/** Suppressions that set nothing aside, whatever is found: of a rule that is none, or without a day and a reason. */
+/**
+ * Returns a warning for each suppression that can never apply, because it names an unknown rule or lacks a valid date
+ * and reason.
+ */
 export function suppressionProblems(objects: readonly KubeObject[], ruleIds: readonly string[]): readonly Problem[] {
   return objects.flatMap((object) =>
     Object.entries(object.metadata?.annotations ?? {}).flatMap(([key, text]): Problem[] => {

@@ -1,10 +1,10 @@
-// What could not be read or no API server takes, as findings: a report that a machine reads must not look clean where a
-// file is missing from it.
+// Converts input that could not be read, or that an API server would reject, into lint findings. Without them, a
+// machine-readable report would look clean even though a file was not checked.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { RuleFinding } from './rule-finding.ts'
 
-/** Name in place of a rule's, for each code. */
+/** For each problem code, the name that is reported in place of a rule name. */
 const names: { readonly [code: string]: string } = {
   CLI_DUPLICATE_KEY: 'duplicate-key',
   CLI_DUPLICATE_OBJECT: 'duplicate-object',
@@ -14,12 +14,12 @@ const names: { readonly [code: string]: string } = {
   CLI_UNKNOWN_FIELD: 'unknown-field',
 }
 
-/** Whether a problem of reading is a finding of `lint`; assumptions were made for the rules' sake. */
+/** Reports whether a problem from reading the input belongs in a lint report. Notes about inferred values do not. */
 export function isUnread({ code }: Problem): boolean {
   return code.startsWith('MODEL_') || code in names
 }
 
-/** A finding for each document, object or field that was left out, refused or is there twice. */
+/** Returns a finding for each document, object or field that was unreadable, rejected or duplicated. */
 export function unreadFindings(problems: readonly Problem[]): readonly RuleFinding[] {
   return problems.filter(isUnread).map(({ code, severity, object, path, message, fallback, position }) => ({
     rule: names[code] ?? 'unreadable-input',
@@ -31,7 +31,7 @@ export function unreadFindings(problems: readonly Problem[]): readonly RuleFindi
   }))
 }
 
-/** An error for a path that cannot be read at all. */
+/** Returns an error finding for a file or directory that cannot be read at all. */
 export function unreadPath(message: string): RuleFinding {
   return { rule: 'unreadable-input', severity: 'error', object: { kind: 'File', name: '-f' }, path: '', message }
 }

@@ -1,8 +1,8 @@
-// JUnit XML, for lint findings and scenario results.
+// Writes JUnit XML for the results of `kubewire lint` and `kubewire test`.
 
 import { escapeLine } from '@kubewire/kube-model'
 
-/** One `testcase`. */
+/** A `testcase` element. */
 export interface JunitCase {
   readonly classname: string
   readonly name: string
@@ -10,14 +10,14 @@ export interface JunitCase {
   readonly detail: string
 }
 
-/** One `testsuite`. */
+/** A `testsuite` element. */
 export interface JunitSuite {
   readonly name: string
   readonly cases: readonly JunitCase[]
   readonly durationMs?: number
 }
 
-/** The whole document. */
+/** Returns a complete XML document with the given suites. */
 export function printJunitXml(name: string, suites: readonly JunitSuite[]): string {
   const head = `<testsuites name="${escapeXml(name)}" ${counts(suites.flatMap(({ cases }) => cases))}>`
   return ['<?xml version="1.0" encoding="UTF-8"?>', head, ...suites.flatMap(suiteLines), '</testsuites>', ''].join('\n')
@@ -43,7 +43,8 @@ function caseLine({ classname, name, outcome, detail }: JunitCase): string {
 
 const entities: { readonly [letter: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 
-// XML 1.0 cannot hold most control characters, lone surrogates, U+FFFE or U+FFFF at all.
+// Escapes markup, and substitutes U+FFFD for what XML 1.0 cannot represent: most control characters, lone surrogates,
+// U+FFFE and U+FFFF.
 function escapeXml(text: string): string {
   return text.replaceAll(
     /[&<>"]|[^\t\n\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu,

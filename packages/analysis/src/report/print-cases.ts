@@ -1,11 +1,12 @@
-// What scenarios gave, as TAP (version 14), JUnit or JSON.
+// Formats the results of `kubewire test` as TAP version 14, JUnit XML or JSON. A scenario file contains probes, each of
+// which is one check with an expected result.
 
 import { escapeLine } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { printJson } from './escape.ts'
 import { printJunitXml } from './junit.ts'
 
-/** One file with its probes; a file that could not be read has one failed probe. */
+/** The results of one scenario file. A file that could not be read has one failed probe. */
 export interface CaseResult {
   readonly path: string
   readonly about?: string
@@ -13,7 +14,7 @@ export interface CaseResult {
   readonly durationMs: number
 }
 
-/** A format of `test -o`. */
+/** An output format of `kubewire test -o`. */
 export type CasesFormat = 'tap' | 'junit' | 'json'
 
 const printers: { readonly [format in CasesFormat]: (results: readonly CaseResult[]) => string } = {
@@ -22,17 +23,16 @@ const printers: { readonly [format in CasesFormat]: (results: readonly CaseResul
   json: (results) => printJson({ files: results, total: countProbes(results) }),
 }
 
-/** Whether a word is a format. */
 export function isCasesFormat(word: string): word is CasesFormat {
   return Object.hasOwn(printers, word)
 }
 
-/** All results as one document. */
+/** Formats the results of all files as one document. */
 export function printCases(results: readonly CaseResult[], format: CasesFormat): string {
   return printers[format](results)
 }
 
-/** Sums over all files. */
+/** Counts the passed, failed and skipped probes of all files. */
 export function countProbes(results: readonly CaseResult[]): { readonly [outcome in ProbeResult['outcome']]: number } {
   const sums = { passed: 0, failed: 0, skipped: 0 }
   for (const { probes } of results) for (const { outcome } of probes) sums[outcome] += 1
