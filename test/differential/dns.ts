@@ -2,7 +2,14 @@
 // --minutes N [--seed N] [--family NAME]`. A difference prints its seed, Corefile and question, enough to repeat it.
 
 import { comparableRecords } from '@kubewire/analysis/internal'
-import { createLibraryBench, type DnsCase, type DnsCaseQuery, type SeenReply, serialOf } from '@kubewire/dns-core/cases'
+import {
+  type CaseServer,
+  createLibraryBench,
+  type DnsCase,
+  type DnsCaseQuery,
+  type SeenReply,
+  serialOf,
+} from '@kubewire/dns-core/cases'
 import { processBench } from '../conformance/dns/process-server.ts'
 import { originalBinary } from '../harness/api-server.ts'
 import { startDaemon } from '../harness/daemon.ts'
@@ -82,16 +89,12 @@ async function runInside(): Promise<void> {
       if (difference !== undefined) shown.push(`${JSON.stringify({ ...query, expect: undefined })}\n${difference}`)
     }
     for (const step of options.family === 'steps' ? scenario.dnsCase.steps : []) {
-      await sleep(1100)
+      // A serial counts seconds, so it only moves for a change in a later second than the last one.
+      await sleep(1010 - (Date.now() % 1000))
       await Promise.all([theirs.change(step), mine.change(step)])
-      await sleep(900)
-      for (const query of step.queries ?? []) {
-        questions++
-        const [expected, got] = [await theirs.ask(query).catch(() => undefined), await mine.ask(query)]
-        const difference = compareAnswers(expected, got, false) ?? compareSerials(serials, query, expected, got)
-        if (difference !== undefined)
-          shown.push(`${JSON.stringify({ ...step, queries: undefined })}\n${query.q}\n${difference}`)
-      }
+      questions += step.queries?.length ?? 0
+      for (const difference of await compareAfterChange(step.queries ?? [], theirs, mine, serials))
+        shown.push(`${JSON.stringify({ ...step, queries: undefined })}\n${difference}`)
     }
     await theirs.close()
     await mine.close()
@@ -105,6 +108,32 @@ async function runInside(): Promise<void> {
   console.log(`${clusters} clusters (${refused} refused), ${questions} questions, ${differences} differences`)
   console.log(`differences ${differences}`)
   process.exit()
+}
+
+/** The differences that remain when CoreDNS has had the time to see a change. Updates `serials`. */
+async function compareAfterChange(
+  queries: readonly DnsCaseQuery[],
+  theirs: CaseServer,
+  mine: CaseServer,
+  serials: Parameters<typeof compareSerials>[0],
+): Promise<readonly string[]> {
+  const endMs = Date.now() + 10_000
+  // Shows that a change without effect on our answers has none on those of CoreDNS.
+  await sleep(900)
+  for (;;) {
+    const latest = new Map(serials)
+    const differences: string[] = []
+    for (const query of queries) {
+      const [expected, got] = [await theirs.ask(query).catch(() => undefined), await mine.ask(query)]
+      const difference = compareAnswers(expected, got, false) ?? compareSerials(latest, query, expected, got)
+      if (difference !== undefined) differences.push(`${query.q}\n${difference}`)
+    }
+    if (differences.length === 0 || Date.now() > endMs) {
+      for (const [question, pair] of latest) serials.set(question, pair)
+      return differences
+    }
+    await sleep(100)
+  }
 }
 
 function scenarioOf(seed: number, family?: string): { dnsCase: DnsCase; family: string; countsDown: boolean } {

@@ -28,7 +28,7 @@ import {
   nodeOf,
   readSaved,
 } from '@kubewire/iptables-gen/cases'
-import { type Ip, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { type Ip, joinHostPort, type KubeObject, parseIp, zoneLabel } from '@kubewire/kube-model'
 import { originalBinary } from '../../harness/api-server.ts'
 import { startDaemon } from '../../harness/daemon.ts'
 import type { Dialed } from '../../harness/dialer.ts'
@@ -69,6 +69,8 @@ class RealDriver implements CaseDriver {
   #daemon: RunningProgram | undefined
   #marker = 0
   #seeded: readonly CaseTracked[] = []
+  /** How many of the seeded flows the last step expects to remain. */
+  #expectedFlows = 0
   #capture: Capture | undefined
   #modes = new Map<4 | 6, string>()
   sync?: NonNullable<CaseDriver['sync']>
@@ -139,16 +141,21 @@ class RealDriver implements CaseDriver {
   // The original writes the rule about unallocated addresses on full syncs alone, and its first one may come before it
   // knows the ranges. Another zone and back makes two full syncs.
   async #awaitServiceCidrs(): Promise<void> {
-    const { cluster } = this.#parts
     const isRanged = [...this.#objects.values()].some((object) => object.kind === 'ServiceCIDR')
     const node = [...this.#objects.values()].find((object) => isOwnNode(object, this.#config))
     if (!isRanged || node === undefined || (await this.#knowsServiceCidrs())) return
-    const labels = { 'topology.kubernetes.io/zone': 'kwtest-elsewhere' }
-    for (const object of [{ ...node, metadata: { ...node.metadata, labels } }, node]) {
-      await cluster.put([object])
-      await delay(1500)
-      await this.#syncByMarkers()
-    }
+    const labels = { [zoneLabel]: 'kwtest-elsewhere' }
+    for (const object of [{ ...node, metadata: { ...node.metadata, labels } }, node]) await this.#putNode(object)
+  }
+
+  /** Markers arrive on other watches than Nodes, so they do not show that a Node has. A new zone queues a sync. */
+  async #putNode(node: Manifest): Promise<void> {
+    const hasNewZone = isOwnNode(node, this.#config) && zoneOf(node) !== zoneOf(this.#objects.get(keyOf(node)))
+    const queuedAt = () => this.#metric('kubeproxy_sync_proxy_rules_last_queued_timestamp_seconds')
+    const before = await queuedAt()
+    await this.#change({ apply: [node] })
+    if (hasNewZone) await this.#waitFor(async () => (await queuedAt()) > before)
+    await this.#syncByMarkers()
   }
 
   async #knowsServiceCidrs(): Promise<boolean> {
@@ -174,12 +181,17 @@ class RealDriver implements CaseDriver {
     // The change asks for the sync that cleans up, so the period must be over before it.
     if (isOriginal && step.note?.startsWith('syncPeriod has passed')) await delay(31_000)
     this.#capture?.clear()
-    await this.#change(step)
+    this.#expectedFlows = step.remaining?.length ?? this.#seeded.length - countDeletions(step)
     if (syncs === undefined) {
+      const objects = step.apply ?? []
+      await this.#change({ ...step, apply: objects.filter(({ kind }) => kind !== 'Node') })
       await this.#syncByMarkers()
+      for (const node of objects.filter(({ kind }) => kind === 'Node')) await this.#putNode(node)
       if (this.#parts.options.target === 'original') await this.#removeUnused()
       return
     }
+    await this.#change(step)
+    // Longer than minSyncPeriod, to show that a step causes no sync. Markers would cause one.
     await delay(1500)
     await this.#settle()
     // A step that asks for no sync is synced all the same, by objects without effect.
@@ -235,7 +247,6 @@ class RealDriver implements CaseDriver {
     if (step.forceFullSync === true) await this.#provokeFullSync()
     // A step without changes still syncs.
     else if (removed.length + (step.apply ?? []).length === 0) await cluster.put(this.#markers())
-    if ((step.apply ?? []).some((object) => object.kind === 'Node')) await delay(400)
   }
 
   // Objects without effect on rules, changed each time: when their events have arrived, so have those before them.
@@ -487,16 +498,15 @@ class RealDriver implements CaseDriver {
   }
 
   async remaining() {
-    // The clean-up of tracked flows ends a little after the sync.
-    let last = ''
-    for (let i = 0; i < 20; i++) {
+    const list = async () => {
       const { stdout } = await this.#parts.lab.node.run('conntrack', ['-L', '-o', 'extended'])
-      const there = this.#seeded.filter((flow) => isTracked(stdout, flow)).map((flow) => flow.id)
-      if (there.join() === last) return there
-      last = there.join()
-      await delay(250)
+      return this.#seeded.filter((flow) => isTracked(stdout, flow)).map((flow) => flow.id)
     }
-    return last.split(',')
+    // The clean-up ends after the sync. If it deletes too few flows, the case reports which.
+    await this.#waitFor(async () => (await list()).length <= this.#expectedFlows).catch(() => {})
+    // Shows that it deletes no others.
+    await delay(250)
+    return list()
   }
 
   async end() {
@@ -614,6 +624,14 @@ function readDialed(dialed: Dialed, flow: CaseFlow): Seen {
   if (isUntouched) return { verdict: 'accept', isMasqueraded: false }
   const isMasqueraded = source !== flow.from.ip
   return { verdict: 'accept', target: answer.local, isMasqueraded }
+}
+
+function countDeletions(step: CaseStep): number {
+  return (step.conntrack ?? []).filter((flow) => flow['op'] !== 'keep').length
+}
+
+function zoneOf(node: KubeObject | undefined): string | undefined {
+  return node?.metadata?.labels?.[zoneLabel]
 }
 
 function isOwnNode(object: Manifest, config: CaseConfig): boolean {
