@@ -125,8 +125,8 @@ async function prepareRunDirectory({ flags, log }: Base, isTakeover: boolean): P
     log.warn('the temporary directory is not writable, buffering bodies in the run directory', { directory: tempDir })
   if (files.closedFolder !== undefined) {
     const lost = 'passwords, large bodies, request metrics and the ending of refused sessions do not work'
-    const facts = { folder: files.closedFolder, user }
-    log.error(`nginx workers lack execute permission on a parent of --run-directory: ${lost}`, facts)
+    const logFields = { folder: files.closedFolder, user }
+    log.error(`nginx workers lack execute permission on a parent of --run-directory: ${lost}`, logFields)
   }
   if (flags['maxmind-license-key'] !== '' || flags['maxmind-mirror'] !== '')
     log.warn('MaxMind databases are not downloaded; mount them to use use-geoip2', { folder: geoip2Folder })

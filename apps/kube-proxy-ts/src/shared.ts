@@ -7,7 +7,7 @@ import type { LoadedConfiguration, NodeIps, ProxyConfiguration } from '@kubewire
 import type { Node } from '@kubewire/kube-model'
 import type { ConfigFile } from './config/watch-config.ts'
 import type { ProxyHealth } from './health/proxy-health.ts'
-import type { ProcessFacts } from './health/zpages.ts'
+import type { ProcessInfo } from './health/zpages.ts'
 import type { ProxyMetrics } from './metrics/metrics.ts'
 
 /** The settings that main.ts derives from the flags and the configuration file. */
@@ -20,7 +20,7 @@ export interface ServeOptions {
   readonly master: string
   readonly nftablesLayout: NftLayout
   /** The process information for `/flagz` and `/statusz`. */
-  readonly process: ProcessFacts
+  readonly process: ProcessInfo
   readonly log: Log
   readonly shutdown: Shutdown
   /** Shuts the process down with exit status 1, so that its supervisor restarts it. */

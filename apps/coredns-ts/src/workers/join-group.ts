@@ -1,14 +1,14 @@
 // The worker's side of `-workers N`. Workers exchange metrics, readiness and reload requests through IPC messages to
 // the primary process, whose side is in run-workers.ts.
 
-import type { FromWorker, GroupFact, GroupFacts, ToWorker } from './worker-messages.ts'
+import type { FromWorker, ToWorker, WorkerReportKind, WorkerReports } from './worker-messages.ts'
 
 /** A worker's handle on the group of all workers. */
 export interface Group {
   /** Whether this is the first worker, which tries the startup and each reload before the others. */
   readonly isFirst: boolean
   /** Collects the metrics or the readiness of every worker, including this one. */
-  gather<F extends GroupFact>(fact: F): Promise<readonly GroupFacts[F][]>
+  gather<F extends WorkerReportKind>(fact: F): Promise<readonly WorkerReports[F][]>
   /** Reports that the Corefile has changed, so that all workers reload it. */
   reportChange(): void
   /** Reports that this worker is listening. The primary process prints `startText` once all workers are. */
@@ -19,7 +19,7 @@ export interface Group {
 
 /** Handles the requests that the primary process sends to this worker. */
 export interface GroupMember {
-  tell(fact: GroupFact): GroupFacts[GroupFact] | Promise<GroupFacts[GroupFact]>
+  tell(fact: WorkerReportKind): WorkerReports[WorkerReportKind] | Promise<WorkerReports[WorkerReportKind]>
   /** Reloads the Corefile, and resolves to whether the new one is being served. */
   reload(): Promise<boolean>
 }
@@ -41,10 +41,10 @@ export function joinGroup(isFirst: boolean, end: () => void): Group {
   })
   return {
     isFirst,
-    gather<F extends GroupFact>(fact: F) {
+    gather<F extends WorkerReportKind>(fact: F) {
       const id = nextId++
-      return new Promise<readonly GroupFacts[F][]>((resolve) => {
-        waiting.set(id, (values) => resolve(values as readonly GroupFacts[F][]))
+      return new Promise<readonly WorkerReports[F][]>((resolve) => {
+        waiting.set(id, (values) => resolve(values as readonly WorkerReports[F][]))
         send({ kind: 'gather', id, fact })
       })
     },

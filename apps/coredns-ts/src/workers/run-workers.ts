@@ -6,7 +6,7 @@
 
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'
-import type { FromWorker, GroupFact, ToWorker } from './worker-messages.ts'
+import type { FromWorker, ToWorker, WorkerReportKind } from './worker-messages.ts'
 
 /** A handle on the running workers. */
 export interface Workers {
@@ -123,7 +123,7 @@ class WorkerGroup implements Workers {
     }
   }
 
-  private async gather(fact: GroupFact): Promise<readonly unknown[]> {
+  private async gather(fact: WorkerReportKind): Promise<readonly unknown[]> {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.
     const [first] = this.workers.values()

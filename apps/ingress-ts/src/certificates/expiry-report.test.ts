@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { CertificateFact } from '../metrics/metrics.ts'
+import type { CertificateDetails } from '../metrics/metrics.ts'
 import { createExpiryReport } from './expiry-report.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
 
-function certificate(days: number): CertificateFact {
+function certificate(days: number): CertificateDetails {
   return {
     host: 'a.example.org',
     namespace: 'shop',

@@ -3,7 +3,7 @@
 // Source of the ten days: ingress-nginx 1.15 controller.go, createServers.
 
 import type { Log } from '@kubewire/daemon-kit'
-import type { CertificateFact } from '../metrics/metrics.ts'
+import type { CertificateDetails } from '../metrics/metrics.ts'
 
 const soonMs = 10 * 24 * 60 * 60 * 1000
 
@@ -11,7 +11,7 @@ const soonMs = 10 * 24 * 60 * 60 * 1000
  * Logs the warnings that have not been logged yet. Unless `isPartial` is set, `certificates` is the complete list, and
  * warnings about other certificates are forgotten.
  */
-export type ExpiryReport = (certificates: readonly CertificateFact[], nowMs: number, isPartial?: boolean) => void
+export type ExpiryReport = (certificates: readonly CertificateDetails[], nowMs: number, isPartial?: boolean) => void
 
 export function createExpiryReport(log: Pick<Log, 'warn'>): ExpiryReport {
   let told = new Set<string>()

@@ -42,7 +42,7 @@ export interface ControllerMetrics {
    * applying a change.
    */
   orphans(list: () => readonly Orphan[]): void
-  certificates(list: readonly CertificateFact[]): void
+  certificates(list: readonly CertificateDetails[]): void
   quarantined(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
 }
 
@@ -64,7 +64,7 @@ export interface Orphan {
 }
 
 /** The details of one host's certificate that appear in metrics and logs. */
-export interface CertificateFact {
+export interface CertificateDetails {
   readonly host: string
   readonly namespace: string
   readonly secretName: string
@@ -169,7 +169,7 @@ export function createControllerMetrics(
   }
 }
 
-function namesOf({ host, namespace, secretName, identifier }: CertificateFact, className: string): Labels {
+function namesOf({ host, namespace, secretName, identifier }: CertificateDetails, className: string): Labels {
   return { class: className, host, namespace, secret_name: secretName, identifier }
 }
 

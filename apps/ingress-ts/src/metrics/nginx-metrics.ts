@@ -73,15 +73,15 @@ async function askStatus({ status, masterPid, leak }: NginxSources): Promise<Sta
 function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {
   const labelNames = Object.keys(labels)
   const collect = atOnce(async () => {
-    const facts = processFacts(sources.flatMap((one) => one.masterPid() ?? []))
-    count.set({ ...labels }, facts.count)
-    resident.set({ ...labels }, facts.residentBytes)
-    virtual.set({ ...labels }, facts.virtualBytes)
-    started.set({ ...labels }, facts.oldestStartSeconds)
+    const usage = processUsage(sources.flatMap((one) => one.masterPid() ?? []))
+    count.set({ ...labels }, usage.count)
+    resident.set({ ...labels }, usage.residentBytes)
+    virtual.set({ ...labels }, usage.virtualBytes)
+    started.set({ ...labels }, usage.oldestStartSeconds)
     for (const [metric, value] of [
-      [cpu, facts.cpuSeconds],
-      [read, facts.readBytes],
-      [written, facts.writeBytes],
+      [cpu, usage.cpuSeconds],
+      [read, usage.readBytes],
+      [written, usage.writeBytes],
     ] as const) {
       metric.reset()
       metric.inc({ ...labels }, value)
@@ -152,7 +152,7 @@ type Status = Readonly<
   Record<'active' | 'accepted' | 'handled' | 'requests' | 'reading' | 'writing' | 'waiting', number>
 >
 
-interface ProcessFacts {
+interface ProcessUsage {
   readonly count: number
   readonly cpuSeconds: number
   readonly readBytes: number
@@ -166,7 +166,7 @@ const ticksPerSecond = 100
 const pageBytes = 4096
 
 // Sums the resource usage of the master processes and their children, from /proc (proc(5): stat, io).
-function processFacts(masters: readonly number[]): ProcessFacts {
+function processUsage(masters: readonly number[]): ProcessUsage {
   const stats = masters.length === 0 ? [] : familyOf(masters)
   const sum = (read: (one: ProcessStat) => number): number => stats.reduce((total, one) => total + read(one), 0)
   const bootSeconds = Number(/^btime (\d+)/m.exec(readText('/proc/stat'))?.[1] ?? 0)

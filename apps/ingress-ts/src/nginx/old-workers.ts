@@ -73,14 +73,17 @@ export function createOldWorkerCheck(
     const memory = memoryUse(groups.flatMap(({ master, current }) => [master, ...current]))
     const stopped = workersToStop(workers, memory, timeout)
     for (const { pid, bytes, ageMs } of stopped) {
-      const facts = {
+      const logFields = {
         pid,
         seconds: Math.round(ageMs / 1000),
         bytes,
         budgetBytes: Math.round(oldWorkerBudget(memory)),
         timeout,
       }
-      log.warn('an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions', facts)
+      log.warn(
+        'an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions',
+        logFields,
+      )
       stopping.set(pid, nowMs)
       if (!isWatching(pid)) terminate(pid)
     }

@@ -6,7 +6,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { certificateFacts, orphansOf, servedSeries } from './model-facts.ts'
+import { orphansOf, servedCertificates, servedSeries } from './model-facts.ts'
 import { isRejectedSetting } from './problem-reporter.ts'
 
 export interface ClusterMetrics {
@@ -35,7 +35,7 @@ export function createClusterMetrics(
     update(model) {
       const { quarantine, outputs } = pipeline
       if (isStale) {
-        metrics.certificates(certificateFacts(model))
+        metrics.certificates(servedCertificates(model))
         metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
         if (requestMetrics !== undefined) isServed = servedSeries(model)
       }

@@ -3,7 +3,7 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { Certificate, Model } from '@kubewire/nginx-gen'
-import type { CertificateFact, Orphan } from '../metrics/metrics.ts'
+import type { CertificateDetails, Orphan } from '../metrics/metrics.ts'
 import type { SeriesLabels } from '../metrics/series-table.ts'
 
 /** Returns a function that reports whether the path and backend of a request metric series still exist. */
@@ -22,19 +22,19 @@ export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
 }
 
 /** Returns the details of the certificate of each host, for Ingresses and Gateways. */
-export function certificateFacts(model: Model): readonly CertificateFact[] {
+export function servedCertificates(model: Model): readonly CertificateDetails[] {
   const byId = new Map(model.tls.certificates.map((one) => [one.id, one] as const))
   const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
   return byHost
     .flatMap((hosts) => Object.entries(hosts))
     .flatMap(([host, id]) => {
       const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
-      return certificate === undefined ? [] : certificateFact([host, certificate])
+      return certificate === undefined ? [] : certificateDetails([host, certificate])
     })
 }
 
 /** Extracts the metric labels and the expiry time from one host's certificate. */
-export function certificateFact([host, { facts, secret }]: readonly [string, Certificate]): CertificateFact {
+export function certificateDetails([host, { facts, secret }]: readonly [string, Certificate]): CertificateDetails {
   const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = facts
   return {
     ...{

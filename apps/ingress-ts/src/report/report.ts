@@ -13,7 +13,7 @@ import type { RequestMetrics } from '../metrics/request-metrics.ts'
 import { createClusterMetrics } from './cluster-metrics.ts'
 import { eventObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
-import { certificateFact, certificateFacts } from './model-facts.ts'
+import { certificateDetails, servedCertificates } from './model-facts.ts'
 import { createProblemReporter } from './problem-reporter.ts'
 import { deniedPaths } from './rejections.ts'
 
@@ -48,7 +48,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
-    expiries(certificates.map(certificateFact), wallMs(), true)
+    expiries(certificates.map(certificateDetails), wallMs(), true)
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
     for (const object of flags['disable-sync-events'] ? [] : ingresses)
@@ -126,7 +126,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
     if (!hasAccepted) return
     const model = pipeline.model()
     clusterMetrics.update(model)
-    expiries(certificateFacts(model), wallMs())
+    expiries(servedCertificates(model), wallMs())
   }
   return { report, refresh, poll: problemReporter.poll }
 }

@@ -7,12 +7,12 @@ import { configurationData } from '@kubewire/iptables-gen/config'
 import { splitHostPort } from '@kubewire/iptables-gen/internal'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
 import { type HealthAnswer, healthAnswer, type ProxyHealth } from './proxy-health.ts'
-import { flagzReply, type ProcessFacts, statuszReply } from './zpages.ts'
+import { flagzReply, type ProcessInfo, statuszReply } from './zpages.ts'
 
 /** The configuration and state that the servers report. */
 export interface ServersOptions {
   readonly configuration: ProxyConfiguration
-  readonly process: ProcessFacts
+  readonly process: ProcessInfo
   readonly metrics: ProxyMetrics
   readonly clock: Clock
   /** Returns the wall-clock time in milliseconds since the epoch. */

@@ -1,10 +1,10 @@
 import { flagTable } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
 import { readFlags } from '../flags.ts'
-import { flagzReply, type ProcessFacts, statuszReply } from './zpages.ts'
+import { flagzReply, type ProcessInfo, statuszReply } from './zpages.ts'
 
 const startMs = Date.parse('2026-11-02T09:16:04.700Z')
-const facts: ProcessFacts = {
+const facts: ProcessInfo = {
   flags: readFlags(['--hostname-override', 'edge-1', '--iptables-sync-period=1h']).texts,
   startMs,
   version: '1.37.2',

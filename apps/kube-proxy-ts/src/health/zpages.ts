@@ -7,7 +7,7 @@ import type { EndpointReply, EndpointRequest } from '@kubewire/daemon-kit'
 import { stringify } from 'yaml'
 
 /** The information about this process that the two pages show. */
-export interface ProcessFacts {
+export interface ProcessInfo {
   /** Every flag by name, as pflag prints its value. */
   readonly flags: ReadonlyMap<string, string>
   /** The start time of the process, in milliseconds since the epoch. */
@@ -26,7 +26,7 @@ const note =
   'Warning: This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees and is for debugging purposes only.'
 
 /** Returns the `/flagz` response in the format that the `Accept` header selects. */
-export function flagzReply({ headers }: Pick<EndpointRequest, 'headers'>, { flags }: ProcessFacts): EndpointReply {
+export function flagzReply({ headers }: Pick<EndpointRequest, 'headers'>, { flags }: ProcessInfo): EndpointReply {
   const sorted = [...flags].sort(([a], [b]) => (a < b ? -1 : 1))
   return reply('Flagz', headers.accept, {
     lines: sorted.map(([name, value]) => `${name}:${value}`),
@@ -40,7 +40,7 @@ export function flagzReply({ headers }: Pick<EndpointRequest, 'headers'>, { flag
  */
 export function statuszReply(
   { headers }: Pick<EndpointRequest, 'headers'>,
-  { startMs, version, runtime }: ProcessFacts,
+  { startMs, version, runtime }: ProcessInfo,
   nowMs: number,
 ): EndpointReply {
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - startMs) / 1000))

@@ -21,13 +21,13 @@ export function iptablesSupport({ version, backend }: IptablesVersion): { readon
  * Returns whether the kernel can delete a chain in the transaction that removes its last reference. Throws if nft or
  * the kernel is too old.
  */
-export function nftablesSupport(facts: {
+export function nftablesSupport(host: {
   readonly version: string
   readonly kernel: string
   readonly layout: NftLayout
   readonly skipsKernelCheck: boolean
 }): { readonly deletesChainsAtOnce: boolean } {
-  const { version, kernel, layout, skipsKernelCheck } = facts
+  const { version, kernel, layout, skipsKernelCheck } = host
   const needed = layout === 'flat' ? '1.0.6' : '1.0.1'
   if (isOlder(version, needed)) throw new Error(`nft version must be ${needed} or later, found ${version}`)
   if (isOlder(kernel, '5.13') && !skipsKernelCheck)

@@ -23,19 +23,19 @@ export async function prepareNode(node: Node | undefined, options: ServeOptions)
   await writeSysctls(configuration, log)
   const families = await usableFamilies(configuration.mode, nodeIps, log, options.nftablesLayout)
   const podCidrs = node?.spec?.podCIDRs ?? []
-  const facts = {
+  const startInput = {
     configuration,
     podCidrs,
     families: families.map((one) => one.family),
     primaryFamily: nodeIps.primaryFamily,
   }
-  const { warnings, fatal } = checkStart(facts)
+  const { warnings, fatal } = checkStart(startInput)
   for (const warning of warnings) log.warn(warning)
   if (hasIpvsInterface())
     for (const { field, change, action } of ipvsChanges(configuration))
       log.warn(`Leaving IPVS mode: ${change} ${action}`, { field })
   if (fatal.length > 0) throw new Error(fatal.join('; '))
-  if (needsRouteLocalnet(configuration, nodeIps, facts.families)) await writeSysctl(routeLocalnet, 1)
+  if (needsRouteLocalnet(configuration, nodeIps, startInput.families)) await writeSysctl(routeLocalnet, 1)
   const isTcpLiberal = ((await readSysctl('net/netfilter/nf_conntrack_tcp_be_liberal')) ?? 0) !== 0
   return { nodeIps, families, isTcpLiberal }
 }

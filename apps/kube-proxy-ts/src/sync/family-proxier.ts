@@ -167,7 +167,7 @@ interface State {
 }
 
 function tellSuccess(
-  facts: {
+  result: {
     readonly built: BuiltRuleset
     readonly isFull: boolean
     readonly startMs: number
@@ -176,7 +176,7 @@ function tellSuccess(
   },
   { metrics, clock, onSuccess }: FamilyProxierOptions,
 ): void {
-  const { built, isFull, startMs, written, ip_family } = facts
+  const { built, isFull, startMs, written, ip_family } = result
   const { tables } = built.ruleset
   if (written !== undefined)
     for (const table of ['filter', 'nat'] as const) {

@@ -84,7 +84,7 @@ function planBlock(
     return [...parsed]
   })
   const root = block.directives.find((d) => d.name.text === 'root')?.args[0]?.text
-  const facts: BlockFacts = {
+  const blockInfo: BlockFacts = {
     zones: [...new Set(keys.map((key) => key.zone))],
     keys,
     directives: block.directives.map((d) => d.name.text),
@@ -95,10 +95,10 @@ function planBlock(
   const plugins = registry.flatMap((definition): PlannedPlugin[] => {
     const directives = block.directives.filter((d) => d.name.text === definition.name)
     if (directives.length === 0) return []
-    return [{ definition, config: configure(definition, directives, facts, problems) }]
+    return [{ definition, config: configure(definition, directives, blockInfo, problems) }]
   })
   const source = [block.keys.map((key) => key.text), block.directives.map(wordsOf)]
-  return { facts, plugins, bind: bindOf(plugins), source }
+  return { facts: blockInfo, plugins, bind: bindOf(plugins), source }
 }
 
 function configure(

@@ -6,14 +6,14 @@ import type { Machine } from '../packet.ts'
 import type { CaseConfig, CaseFlow, Manifest } from './proxy-case.ts'
 
 /** The keys of `config` that describe the node and are not KubeProxyConfiguration fields. */
-const nodeFacts = new Set(['nodeName', 'nodeIPs', 'localAddresses', 'env'])
+const nodeKeys = new Set(['nodeName', 'nodeIPs', 'localAddresses', 'env'])
 
 /** Returns the scenario's KubeProxyConfiguration, without defaults applied. */
 export function configurationOf(config: CaseConfig): Readonly<Record<string, unknown>> {
   return {
     apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
     kind: 'KubeProxyConfiguration',
-    ...Object.fromEntries(Object.entries(config).filter(([key]) => !nodeFacts.has(key))),
+    ...Object.fromEntries(Object.entries(config).filter(([key]) => !nodeKeys.has(key))),
   }
 }
 

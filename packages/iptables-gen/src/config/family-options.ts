@@ -24,27 +24,27 @@ export interface NodeFacts {
 }
 
 /** Returns the rule generator's options for one IP family. */
-export function familyOptions(configuration: ProxyConfiguration, facts: NodeFacts, family: IpFamily): ProxyOptions {
-  const { nodeIps, node } = facts
+export function familyOptions(configuration: ProxyConfiguration, nodeState: NodeFacts, family: IpFamily): ProxyOptions {
+  const { nodeIps, node } = nodeState
   const resolved = nodePortAddresses(
     configuration.nodePortAddresses,
     family,
     [nodeIps.v4, nodeIps.v6],
-    facts.interfaceAddresses,
+    nodeState.interfaceAddresses,
   )
   const detector = localDetector(configuration, node, family)
   const zone = node?.metadata?.labels?.[zoneLabel]
   return proxyOptions({
     family,
-    nodeName: facts.nodeName,
+    nodeName: nodeState.nodeName,
     nodeIp: family === 4 ? nodeIps.v4 : nodeIps.v6,
     masqueradeBit: configuration.masqueradeBit,
     masqueradeAll: configuration.masqueradeAll,
     nodePortAddresses: resolved.addresses,
     localhostNodePorts: family === 4 && configuration.localhostNodePorts && resolved.includesLoopback,
-    dropsInvalid: !(facts.isTcpLiberal || configuration.conntrack.tcpBeLiberal),
-    nfacct: facts.hasNfacct,
-    ...(facts.digest === undefined ? {} : { digest: facts.digest }),
+    dropsInvalid: !(nodeState.isTcpLiberal || configuration.conntrack.tcpBeLiberal),
+    nfacct: nodeState.hasNfacct,
+    ...(nodeState.digest === undefined ? {} : { digest: nodeState.digest }),
     allowsExternalIps: configuration.featureGates['AllowServiceExternalIPs'] !== false,
     ...(detector === undefined ? {} : { detector }),
     ...(zone === undefined ? {} : { zone }),

@@ -6,7 +6,7 @@ import type { ProxyConfiguration } from './defaults.ts'
 import { splitHostPort } from './split-host-port.ts'
 
 /** The configuration and the node state that `checkStart` compares. */
-export interface StartFacts {
+export interface StartCheckInput {
   readonly configuration: ProxyConfiguration
   readonly podCidrs: readonly string[]
   readonly families: readonly IpFamily[]
@@ -26,13 +26,13 @@ export function whyUnsupported({ mode }: ProxyConfiguration): string | undefined
 }
 
 /** Reports CIDRs and addresses that do not match the node's IP families, and warns if NodePorts are unrestricted. */
-export function checkStart(facts: StartFacts): StartFindings {
-  const { configuration, podCidrs, families, primaryFamily } = facts
+export function checkStart(input: StartCheckInput): StartFindings {
+  const { configuration, podCidrs, families, primaryFamily } = input
   const { clusterCidrs, detectLocalMode, healthzBindAddress, metricsBindAddress } = configuration
   const isDualStack = families.length > 1
   const cluster = `cluster is IPv${primaryFamily}-${isDualStack ? 'primary' : 'only'}`
   const other = `IPv${primaryFamily === 4 ? 6 : 4}`
-  const warnings = [...nodePortWarnings(facts)]
+  const warnings = [...nodePortWarnings(input)]
   const fatal: string[] = []
   const report = (isFatal: boolean, text: string): void => void (isFatal ? fatal : warnings).push(text)
   const isOther = (cidrs: readonly string[]): boolean =>
@@ -53,7 +53,7 @@ export function checkStart(facts: StartFacts): StartFindings {
 }
 
 // If `nodePortAddresses` lists CIDRs of only one family, NodePorts are served on all addresses of the other family.
-function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartFacts): readonly string[] {
+function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartCheckInput): readonly string[] {
   const { nodePortAddresses, clusterCidrs } = configuration
   if (nodePortAddresses.length === 0)
     return [

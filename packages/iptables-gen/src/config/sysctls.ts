@@ -53,7 +53,7 @@ export function needsRouteLocalnet(
   families: readonly IpFamily[],
 ): boolean {
   if (configuration.mode !== 'iptables' || !families.includes(4)) return false
-  const facts = {
+  const nodeState = {
     nodeName: '',
     node: undefined,
     nodeIps,
@@ -61,7 +61,7 @@ export function needsRouteLocalnet(
     isTcpLiberal: false,
     hasNfacct: false,
   }
-  return familyOptions(configuration, facts, 4).localhostNodePorts
+  return familyOptions(configuration, nodeState, 4).localhostNodePorts
 }
 
 /** Counts the CPUs in a kernel CPU list: `0-3,5` gives 5. Returns `undefined` for an invalid list. */

@@ -105,10 +105,10 @@ function readyOrTerminating(
 function reachableEndpoints(
   cluster: readonly EndpointFacts[],
   local: readonly EndpointFacts[],
-  facts: { readonly usesCluster: boolean; readonly mode: TopologyMode; readonly isLocalFallback: boolean },
+  selection: { readonly usesCluster: boolean; readonly mode: TopologyMode; readonly isLocalFallback: boolean },
 ): readonly EndpointFacts[] {
-  if (!facts.usesCluster) return local
-  if (facts.mode === 'none' && !facts.isLocalFallback) return cluster
+  if (!selection.usesCluster) return local
+  if (selection.mode === 'none' && !selection.isLocalFallback) return cluster
   const union = new Map([...cluster, ...local].map((endpoint) => [endpoint.text, endpoint]))
   return [...union.values()].sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0))
 }

@@ -67,11 +67,11 @@ function isInOrder(endpoints: readonly EndpointFacts[]): boolean {
 
 function uniqueInOrder(endpoints: readonly EndpointFacts[]): EndpointFacts[] {
   const unique: EndpointFacts[] = []
-  for (const facts of endpoints.toSorted((a, b) => compareText(a.text, b.text))) {
+  for (const endpoint of endpoints.toSorted((a, b) => compareText(a.text, b.text))) {
     const last = unique.at(-1)
-    if (last?.text !== facts.text) unique.push(facts)
+    if (last?.text !== endpoint.text) unique.push(endpoint)
     // A Pod IP can be reused while the old Pod is still terminating. Prefer the endpoint that is not terminating.
-    else if (!facts.isTerminating) unique[unique.length - 1] = facts
+    else if (!endpoint.isTerminating) unique[unique.length - 1] = endpoint
   }
   return unique
 }

@@ -29,13 +29,13 @@ export function createServiceChanges(family: IpFamily): ServiceChanges {
   // them.
   const applied = new Map<string, Service>()
   const pending = new Map<string, Service | undefined>()
-  const factsOf = (service: Service | undefined): readonly ServicePortFacts[] =>
+  const portsOf = (service: Service | undefined): readonly ServicePortFacts[] =>
     service === undefined ? [] : servicePorts(service, { family }).value
   return {
     update(service, isDeleted = false) {
       const key = keyOf(service)
       const now = isDeleted ? undefined : service
-      if (deepEqual(factsOf(applied.get(key)), factsOf(now))) pending.delete(key)
+      if (deepEqual(portsOf(applied.get(key)), portsOf(now))) pending.delete(key)
       else pending.set(key, now)
       return pending.size > 0
     },
@@ -44,7 +44,7 @@ export function createServiceChanges(family: IpFamily): ServiceChanges {
     },
     ports() {
       const now = new Map<string, Service | undefined>([...applied, ...pending])
-      return [...now.values()].flatMap((service) => factsOf(service).map((fact) => fact.key))
+      return [...now.values()].flatMap((service) => portsOf(service).map((port) => port.key))
     },
     accept() {
       const names = [...pending.keys()]

@@ -88,10 +88,10 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   }
   const clusterIp = reading.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
   if (clusterIp === undefined) return withProblems([], reading.problems)
-  const shared = sharedFacts(service, clusterIp, reading, options)
-  const facts: ServicePortFacts[] = []
+  const shared = serviceInfo(service, clusterIp, reading, options)
+  const info: ServicePortFacts[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
-    if (isLegalPort(port)) facts.push(portFacts(port, shared))
+    if (isLegalPort(port)) info.push(portInfo(port, shared))
     else
       reading.problem(
         'IPT_SERVICE_PORT',
@@ -100,7 +100,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
         'the port is ignored',
       )
   }
-  return withProblems(facts, reading.problems)
+  return withProblems(info, reading.problems)
 }
 
 function isLegalPort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
@@ -110,17 +110,14 @@ function isLegalPort({ port, protocol = 'TCP', name = '' }: ServicePort): boolea
 const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
 
 /** The settings that all ports of a Service have in common. */
-type SharedFacts = Omit<ServicePortFacts, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
+type ServiceInfo = Omit<ServicePortFacts, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
 
 // Fields are copied one by one, because spreading an object with optional fields is slow, and thousands of these are
 // built at startup.
-function portFacts(
-  { name = '', protocol = 'TCP', port, nodePort }: ServicePort,
-  shared: SharedFacts,
-): ServicePortFacts {
+function portInfo({ name = '', protocol = 'TCP', port, nodePort }: ServicePort, shared: ServiceInfo): ServicePortFacts {
   const { namespace, serviceName, affinitySeconds, healthCheckNodePort } = shared
   const id = name === '' ? `${namespace}/${serviceName}` : `${namespace}/${serviceName}:${name}`
-  const facts: { -readonly [field in keyof ServicePortFacts]: ServicePortFacts[field] } = {
+  const info: { -readonly [field in keyof ServicePortFacts]: ServicePortFacts[field] } = {
     id,
     key: `${id}/${protocol}`,
     service: shared.service,
@@ -136,18 +133,18 @@ function portFacts(
     isExternalLocal: shared.isExternalLocal,
     isInternalLocal: shared.isInternalLocal,
   }
-  if (nodePort !== undefined && isPort(nodePort)) facts.nodePort = nodePort
-  if (affinitySeconds !== undefined) facts.affinitySeconds = affinitySeconds
-  if (healthCheckNodePort !== undefined) facts.healthCheckNodePort = healthCheckNodePort
-  return facts
+  if (nodePort !== undefined && isPort(nodePort)) info.nodePort = nodePort
+  if (affinitySeconds !== undefined) info.affinitySeconds = affinitySeconds
+  if (healthCheckNodePort !== undefined) info.healthCheckNodePort = healthCheckNodePort
+  return info
 }
 
-function sharedFacts(
+function serviceInfo(
   service: Service,
   clusterIp: Ip,
   reading: ServiceReading,
   { family, allowsExternalIps = true }: ServicePortOptions,
-): SharedFacts {
+): ServiceInfo {
   const spec = service.spec ?? {}
   const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) =>
     ip !== undefined && ip !== '' && (ipMode ?? 'VIP') === 'VIP' ? [ip] : [],
@@ -158,7 +155,7 @@ function sharedFacts(
     spec.type === 'NodePort' ||
     ((spec.type ?? 'ClusterIP') === 'ClusterIP' && (spec.externalIPs ?? none).length > 0)
   const isExternalLocal = spec.externalTrafficPolicy === 'Local' && hasExternalPolicy
-  const facts: { -readonly [field in keyof SharedFacts]: SharedFacts[field] } = {
+  const info: { -readonly [field in keyof ServiceInfo]: ServiceInfo[field] } = {
     service: refOf(service, 'Service'),
     namespace: service.metadata?.namespace ?? '',
     serviceName: service.metadata?.name ?? '',
@@ -169,10 +166,10 @@ function sharedFacts(
     isExternalLocal,
     isInternalLocal: spec.internalTrafficPolicy === 'Local',
   }
-  if (spec.sessionAffinity === 'ClientIP') facts.affinitySeconds = affinitySeconds(service)
+  if (spec.sessionAffinity === 'ClientIP') info.affinitySeconds = affinitySeconds(service)
   const healthPort = spec.healthCheckNodePort ?? 0
-  if (spec.type === 'LoadBalancer' && isExternalLocal && isPort(healthPort)) facts.healthCheckNodePort = healthPort
-  return facts
+  if (spec.type === 'LoadBalancer' && isExternalLocal && isPort(healthPort)) info.healthCheckNodePort = healthPort
+  return info
 }
 
 const none: readonly never[] = []

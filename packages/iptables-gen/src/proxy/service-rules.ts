@@ -47,12 +47,12 @@ export function readService(
   const facts = servicePorts(service, options)
   const endpoints = mergeSlices(slices, options)
   let endpointCount = 0
-  const ports = facts.value.map((fact): PortView => {
-    const all = endpoints.value.get(endpointsKey(fact.portName, fact.protocol)) ?? noEndpoints
+  const ports = facts.value.map((info): PortView => {
+    const all = endpoints.value.get(endpointsKey(info.portName, info.protocol)) ?? noEndpoints
     endpointCount += all.length
-    const hash = servicePortHash(fact.id, fact.protocol, options.digest)
-    const view = { facts: fact, all, endpoints: categorizeEndpoints(all, fact, options), hash }
-    return fact.healthCheckNodePort === undefined ? view : { ...view, localReady: countLocalReady(endpoints.value) }
+    const hash = servicePortHash(info.id, info.protocol, options.digest)
+    const view = { facts: info, all, endpoints: categorizeEndpoints(all, info, options), hash }
+    return info.healthCheckNodePort === undefined ? view : { ...view, localReady: countLocalReady(endpoints.value) }
   })
   if (ports.length > 1) ports.sort((a, b) => compareText(a.facts.key, b.facts.key))
   const problems =

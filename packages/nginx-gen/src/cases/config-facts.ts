@@ -26,34 +26,36 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
   const lines = tree.flatMap(linesOf)
   const has = (wanted: string): boolean =>
     (isField && text.includes(wanted)) || lines.some((line) => isLine(wanted, line))
-  const facts: CheckedFact[] = problems.map((problem) => fact('parses', problem.message))
+  const results: CheckedFact[] = problems.map((problem) => fact('parses', problem.message))
   for (const wanted of spec.contains ?? [])
-    facts.push(fact(`contains ${wanted}`, has(wanted) ? undefined : 'no such line'))
+    results.push(fact(`contains ${wanted}`, has(wanted) ? undefined : 'no such line'))
   for (const wanted of spec.absent ?? [])
-    facts.push(fact(`absent ${wanted}`, has(wanted) ? 'there is such a line' : undefined))
+    results.push(fact(`absent ${wanted}`, has(wanted) ? 'there is such a line' : undefined))
   for (const name of spec.absentDirectives ?? []) {
     const found = lines.find((line) => line === name || line.startsWith(`${name} `))
-    facts.push(fact(`absentDirectives ${name}`, found && `found ${found}`))
+    results.push(fact(`absentDirectives ${name}`, found && `found ${found}`))
   }
-  for (const block of spec.blocks ?? []) facts.push(...checkBlock(tree, block))
+  for (const block of spec.blocks ?? []) results.push(...checkBlock(tree, block))
   if (spec.serverOrder !== undefined) {
     const found = serversOf(tree)
       .map(firstName)
       .filter((name) => spec.serverOrder?.includes(name))
-    facts.push(fact('serverOrder', found.join() === spec.serverOrder.join() ? undefined : `found ${found.join(', ')}`))
+    results.push(
+      fact('serverOrder', found.join() === spec.serverOrder.join() ? undefined : `found ${found.join(', ')}`),
+    )
   }
   if (spec.maxBytes !== undefined) {
     const bytes = new TextEncoder().encode(text).length
-    facts.push(fact(`maxBytes ${spec.maxBytes}`, bytes <= spec.maxBytes ? undefined : `found ${bytes}`))
+    results.push(fact(`maxBytes ${spec.maxBytes}`, bytes <= spec.maxBytes ? undefined : `found ${bytes}`))
   }
-  return facts
+  return results
 }
 
-type BlockFacts = NonNullable<ConfigSpec['blocks']>[number]
+type BlockAssertions = NonNullable<ConfigSpec['blocks']>[number]
 
 // Checks the assertions about one server or location block. As nginx inherits directives, `contains` also accepts a
 // line of an enclosing block if no block further in has a directive of that name.
-function checkBlock(tree: readonly PlainNode[], block: BlockFacts): CheckedFact[] {
+function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): CheckedFact[] {
   const where = `${block.server}${block.location === undefined ? '' : ` location ${block.location}`}`
   const http = tree.find((node) => node.name === 'http')?.children ?? []
   const server = serversOf(tree).find(

@@ -59,27 +59,30 @@ export interface DataPlaneFacts {
  * Creates a model of the Lua code that ingress-ts runs in the rewrite phase: the router, the redirect to HTTPS, and 503
  * for a backend without endpoints. To get one for a model, use `modelLua`.
  */
-export function kubewireLua(facts: DataPlaneFacts): LuaPort {
-  const hasEndpoints = (backend: string): boolean => (facts.endpointCount(backend) ?? 0) > 0
+export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
+  const hasEndpoints = (backend: string): boolean => (dataPlane.endpointCount(backend) ?? 0) > 0
   return (code, state) => {
     const { values } = state
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
-    if (isRouterCall(code)) return enterRoute(facts.routes ?? (() => undefined), state)
-    if (code.trim() === 'kubewire.count_hop()' && facts.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
+    if (isRouterCall(code)) return enterRoute(dataPlane.routes ?? (() => undefined), state)
+    if (
+      code.trim() === 'kubewire.count_hop()' &&
+      dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0
+    )
       values.set('proxy_upstream_name', defaultBackendName)
     if (code.trim() !== 'kubewire.rewrite()') return undefined
-    const redirect = httpsRedirect(facts, state)
+    const redirect = httpsRedirect(dataPlane, state)
     if (redirect !== undefined) return redirect
     const qualified = qualifiedBackendName(
       values.get('proxy_upstream_name') ?? '',
       values.get('namespace') ?? '',
       values.get('service_name') ?? '',
     )
-    if (facts.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
+    if (dataPlane.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
     const backend = variable('proxy_upstream_name', state)
     if (backend === '' || hasEndpoints(backend)) return undefined
     const substitute = values.get('substitute_backend') ?? ''
-    const canaryShare = facts.canaryShare?.(backend, state.request.headers) ?? 0
+    const canaryShare = dataPlane.canaryShare?.(backend, state.request.headers) ?? 0
     if (canaryShare < 1 && values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)) {
       values.set('proxy_upstream_name', substitute)
       return { kind: 'note', what: `backend ${backend} has no endpoints, so ${substitute} answers` }
@@ -123,13 +126,13 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   return { kind: 'enter', location: match.class, what: `the route of ${match.set['route_host']} enters ${match.class}` }
 }
 
-function httpsRedirect(facts: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
+function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
   const wish = variable('ssl_redirect', state)
   if (wish === '' || wish === 'off' || variable('pass_access_scheme', state) !== 'http') return undefined
   const host = hostName(state.request.host)
   const mask = host.replace(/^[^.]+/, '*')
-  const hasMask = facts.hasCertificate(mask) && !facts.isUnderAlias?.(host)
-  if (wish === 'tls' && !facts.hasCertificate(host) && !hasMask) return undefined
+  const hasMask = dataPlane.hasCertificate(mask) && !dataPlane.isUnderAlias?.(host)
+  if (wish === 'tls' && !dataPlane.hasCertificate(host) && !hasMask) return undefined
   const named = variable('best_http_host', state) || state.request.host
   const target = state.request.target
   const uri = variable('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target

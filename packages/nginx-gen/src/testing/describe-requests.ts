@@ -28,8 +28,8 @@ export function describeRequests(
 ): void {
   const { describe, test } = options.runner ?? currentRunner()
   describe(what, () => {
-    for (const [request, answer, fact] of rows) {
-      test(fact, () => {
+    for (const [request, answer, title] of rows) {
+      test(title, () => {
         const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
         const found = answersOf(trace.outcome)
         if (found.includes(answer)) return

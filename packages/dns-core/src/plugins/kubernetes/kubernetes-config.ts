@@ -119,7 +119,7 @@ export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   }
 }
 
-function watchedKinds(facts: {
+function watchedKinds(settings: {
   readonly labels: string
   readonly namespaceLabels: string
   readonly podMode: PodMode
@@ -128,14 +128,16 @@ function watchedKinds(facts: {
 }): WatchRequest['kinds'] {
   const scope = (labelSelector: string, fieldSelector = ''): WatchScope => ({ labelSelector, fieldSelector })
   const running = 'status.phase!=Succeeded,status.phase!=Failed,status.phase!=Unknown'
-  const imported = facts.labels === '' ? importedServiceLabel : `${facts.labels},${importedServiceLabel}`
+  const imported = settings.labels === '' ? importedServiceLabel : `${settings.labels},${importedServiceLabel}`
   return {
-    Service: scope(facts.labels),
-    Namespace: scope(facts.namespaceLabels),
-    ...(facts.hasEndpoints ? { EndpointSlice: scope(facts.labels) } : {}),
-    ...(facts.podMode === 'verified' ? { Pod: scope(facts.labels, running) } : {}),
+    Service: scope(settings.labels),
+    Namespace: scope(settings.namespaceLabels),
+    ...(settings.hasEndpoints ? { EndpointSlice: scope(settings.labels) } : {}),
+    ...(settings.podMode === 'verified' ? { Pod: scope(settings.labels, running) } : {}),
     // COMPAT: ServiceImports are filtered by applying the `namespace_labels` selector to their own labels.
-    ...(facts.isMulticluster ? { ServiceImport: scope(facts.namespaceLabels), ImportedSlice: scope(imported) } : {}),
+    ...(settings.isMulticluster
+      ? { ServiceImport: scope(settings.namespaceLabels), ImportedSlice: scope(imported) }
+      : {}),
   }
 }
 

@@ -8,7 +8,7 @@ import { className, rcodeName, rrClass, typeName } from '../../message/record-ty
 import type { Reply } from '../../message/reply.ts'
 
 /** The data of one log line. `reply` is `undefined` if no response was sent. */
-export interface LogFacts {
+export interface LogEntry {
   readonly query: Query
   readonly queryBytes: number
   readonly reply: Reply | undefined
@@ -24,41 +24,41 @@ export const commonFormat =
 /** The format that `{combined}` expands to. */
 export const combinedFormat: string = `${commonFormat} "{>opcode}"`
 
-type Field = (facts: LogFacts) => string | number | boolean
+type Field = (entry: LogEntry) => string | number | boolean
 
 /** Compiles a format into a function. A missing value prints as `-`, and an unknown placeholder is left unchanged. */
-export function compileLogFormat(format: string): (facts: LogFacts) => string {
+export function compileLogFormat(format: string): (entry: LogEntry) => string {
   const parts = format.split(/\{([^{}]*)\}/).map((text, i): string | Field => {
     if (i % 2 === 0) return text
     if (text.startsWith('/')) return ({ metadata }) => metadata.get(text.slice(1))?.() ?? '-'
     return Object.hasOwn(fields, text) ? fields[text as keyof typeof fields] : `{${text}}`
   })
-  return (facts) => {
+  return (entry) => {
     let line = ''
-    for (const part of parts) line += typeof part === 'string' ? part : part(facts)
+    for (const part of parts) line += typeof part === 'string' ? part : part(entry)
     return line
   }
 }
 
 /** Returns the fields of a query for a JSON log (CoreDNS plugin/log). */
-export function logFields(facts: LogFacts): { readonly [name: string]: string | number | boolean | null } {
-  const { query, reply } = facts
+export function logFields(entry: LogEntry): { readonly [name: string]: string | number | boolean | null } {
+  const { query, reply } = entry
   return {
     plugin: 'log',
     client_ip: query.client.address,
     client_port: query.client.port,
-    qname: fields.name(facts),
-    qtype: fields.type(facts),
-    qclass: fields.class(facts),
-    protocol: fields.proto(facts),
+    qname: fields.name(entry),
+    qtype: fields.type(entry),
+    qclass: fields.class(entry),
+    protocol: fields.proto(entry),
     id: query.id,
     opcode: query.opcode,
-    request_size: facts.queryBytes,
-    dnssec_ok: fields['>do'](facts),
+    request_size: entry.queryBytes,
+    dnssec_ok: fields['>do'](entry),
     bufsize: replyLimit(query),
     rcode: reply === undefined ? null : rcodeText(reply.rcode),
-    response_size: facts.replyBytes,
-    duration_seconds: facts.durationMs / 1000,
+    response_size: entry.replyBytes,
+    duration_seconds: entry.durationMs / 1000,
   }
 }
 

@@ -16,14 +16,14 @@ import { opcode, rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { encodeReply, truncateReply } from '../../wire/writer.ts'
-import { combinedFormat, commonFormat, compileLogFormat, type LogFacts, logFields } from './log-format.ts'
+import { combinedFormat, commonFormat, compileLogFormat, type LogEntry, logFields } from './log-format.ts'
 
 type LogClass = 'success' | 'denial' | 'error' | 'all'
 
 interface LogRule {
   readonly zones: readonly Name[]
   readonly format: string
-  print(facts: LogFacts): string
+  print(entry: LogEntry): string
   readonly classes: readonly LogClass[]
 }
 
@@ -118,9 +118,9 @@ function repeatLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, por
   }
 }
 
-function emit(rule: LogRule, facts: LogFacts, ports: Ports): void {
-  if (ports.logQuery === undefined) ports.log('info', rule.print(facts))
-  else ports.logQuery(rule.print(facts), logFields(facts))
+function emit(rule: LogRule, entry: LogEntry, ports: Ports): void {
+  if (ports.logQuery === undefined) ports.log('info', rule.print(entry))
+  else ports.logQuery(rule.print(entry), logFields(entry))
 }
 
 function writeLine(
@@ -141,7 +141,7 @@ function writeLine(
   const replies = repliesOf(outcome).map(withDecodedRecords)
   const last = replies.at(-1)
   const asked = context.answeredBy.rewritten ?? query
-  const facts = {
+  const entry = {
     // COMPAT: log the rewritten query, but with its original name.
     query: asked === query ? query : { ...asked, name: query.name },
     queryBytes: loggedBytes(query, asked, outcome),
@@ -151,7 +151,7 @@ function writeLine(
     durationMs: ports.nowMs() - startMs,
     metadata: context.metadata,
   }
-  emit(rule, facts, ports)
+  emit(rule, entry, ports)
 }
 
 function repliesOf(outcome: Outcome): readonly Reply[] {

@@ -37,7 +37,7 @@ export function isWholeBundle(pem: string, label: RegExp): boolean {
  */
 export function readCertificate(pem: string): CertificateFacts | undefined {
   try {
-    return factsOf(tbsOf(pem))
+    return describeCertificate(tbsOf(pem))
   } catch {
     return undefined
   }
@@ -97,7 +97,7 @@ function tbsOf(pem: string): DerElement[] {
   return fields[0]?.tag === 0xa0 ? fields.slice(1) : fields
 }
 
-function factsOf(fields: readonly DerElement[]): CertificateFacts {
+function describeCertificate(fields: readonly DerElement[]): CertificateFacts {
   const [serial, , issuer, validity, subject] = fields
   const [notBefore, notAfter] = childrenOf(validity)
   const names = alternativeNames(fields)

@@ -268,13 +268,13 @@ export class Reading {
     const name = this.#find(annotation)?.name ?? annotation.names[0]
     const path = `metadata.annotations["${this.#prefix}${name}"]`
     const severity = effect === 'ignored' ? 'warning' : 'error'
-    const facts = typeof fault === 'string' ? { message: fault } : fault
+    const details = typeof fault === 'string' ? { message: fault } : fault
     this.problems.push({
       code,
       severity,
       object: refOf(this.#ingress ?? {}, 'Ingress'),
       path,
-      ...facts,
+      ...details,
       fallback,
       effect,
     })
