@@ -57,13 +57,13 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
     else next()
   }
   return async (run) => {
-    const askedMs = performance.now()
+    const queuedMs = performance.now()
     await enter()
     const startMs = performance.now()
     metrics.observe(
       'coredns_kubernetes_rest_client_rate_limiter_duration_seconds',
       ['GET', host],
-      (startMs - askedMs) / 1000,
+      (startMs - queuedMs) / 1000,
     )
     let code = '200'
     try {

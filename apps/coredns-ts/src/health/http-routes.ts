@@ -53,10 +53,10 @@ function notReady({ blocks }: DnsServer, wasReady: WeakSet<object>): readonly st
   const config = blocks
     .flatMap(({ plan }) => plan.plugins)
     .find(({ definition }) => definition.name === 'ready')?.config
-  const asksOnce = ((config as ReadyConfig | undefined)?.monitor ?? 'until-ready') === 'until-ready'
+  const checksOnce = ((config as ReadyConfig | undefined)?.monitor ?? 'until-ready') === 'until-ready'
   const waiting: string[] = []
   for (const { name, plugin } of blocks.flatMap((block) => block.plugins)) {
-    if (plugin.isReady === undefined || (asksOnce && wasReady.has(plugin))) continue
+    if (plugin.isReady === undefined || (checksOnce && wasReady.has(plugin))) continue
     if (plugin.isReady()) wasReady.add(plugin)
     else waiting.push(name)
   }

@@ -62,8 +62,8 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): Https
         const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
         const reply =
           session === undefined
-            ? await askHttp1(agentOf(upstream, options), upstream, body, options, signal)
-            : await askHttp2(session, authorityOf(upstream), body, options, signal)
+            ? await requestHttp1(agentOf(upstream, options), upstream, body, options, signal)
+            : await requestHttp2(session, authorityOf(upstream), body, options, signal)
         return readResponse(reply, false, options.acceptsEncoded)
       } catch (cause) {
         if (cause instanceof TimeoutError) forget()
@@ -124,7 +124,7 @@ function openTls(tls: UpstreamTls, upstream: Upstream, options: ExchangeOptions)
   })
 }
 
-function askHttp2(
+function requestHttp2(
   session: ClientHttp2Session,
   authority: string,
   body: Buffer,
@@ -165,7 +165,7 @@ function askHttp2(
   })
 }
 
-function askHttp1(
+function requestHttp1(
   agent: Agent,
   upstream: Upstream,
   body: Buffer,

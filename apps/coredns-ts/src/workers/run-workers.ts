@@ -127,8 +127,8 @@ class WorkerGroup implements Workers {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.
     const [first] = this.workers.values()
-    const asked = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
-    const parts = asked.map((worker) => this.ask(worker, (id) => ({ kind: 'tell', id, fact }), tellLimitMs))
+    const targets = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
+    const parts = targets.map((worker) => this.ask(worker, (id) => ({ kind: 'tell', id, fact }), tellLimitMs))
     return (await Promise.all(parts)).filter((value) => value !== undefined)
   }
 

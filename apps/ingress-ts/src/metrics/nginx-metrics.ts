@@ -33,7 +33,7 @@ export function registerNginxMetrics(
   const sumStatuses = createStatusSum()
   const collect = atOnce(async () => {
     beforeReading()
-    const status = sumStatuses(await Promise.all(sources.map(askStatus)))
+    const status = sumStatuses(await Promise.all(sources.map(fetchStatus)))
     if (status === undefined) return
     for (const state of ['active', 'reading', 'writing', 'waiting'] as const) {
       connections.set({ ...labels, state }, status[state])
@@ -65,7 +65,7 @@ export function registerNginxMetrics(
   registerProcessMetrics(metrics, labels, sources)
 }
 
-async function askStatus({ status, masterPid, leak }: NginxSources): Promise<Status | undefined> {
+async function fetchStatus({ status, masterPid, leak }: NginxSources): Promise<Status | undefined> {
   const read = await status().then(readStatus, () => undefined)
   return read && { ...read, ...leak?.apply(read, masterPid()) }
 }

@@ -35,7 +35,7 @@ export function withoutConfigId(file: string): { readonly text: string; readonly
 
 /** Requests the ID from a worker. Returns `undefined` if none responds. */
 export async function runningConfigId(runDir: string): Promise<string | undefined> {
-  return /^configuration-([0-9a-f]+)$/.exec(await askSocket(socketOf(runDir)))?.[1]
+  return /^configuration-([0-9a-f]+)$/.exec(await getFromSocket(socketOf(runDir)))?.[1]
 }
 
 /** The poll interval is short, because nginx loads a small configuration in about 20 ms. */
@@ -65,7 +65,7 @@ export async function waitForConfig(
 }
 
 /** Sends an HTTP GET over a Unix socket and returns the body, or an empty string on failure. */
-export async function askSocket(socketPath: string): Promise<string> {
+export async function getFromSocket(socketPath: string): Promise<string> {
   // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.
   if (!existsSync(socketPath)) return ''
   return new Promise<string>((resolve, reject) => {

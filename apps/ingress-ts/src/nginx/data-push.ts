@@ -58,7 +58,7 @@ export type PushListener = (kind: string, error: PushError | undefined) => void
 export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
   let owner: number | undefined
   const send = async (path: string, body: object): Promise<string> => {
-    const answer = await ask(socket, 'POST', path, JSON.stringify(body))
+    const answer = await sendRequest(socket, 'POST', path, JSON.stringify(body))
     if (answer.status !== 201)
       throw new PushError(`nginx answered ${answer.status} to ${path}: ${answer.body.trim()}`, answer.status)
     return answer.body
@@ -76,7 +76,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     }
   }
   const get = async (path: string): Promise<string> => {
-    const answer = await ask(socket, 'GET', path, '')
+    const answer = await sendRequest(socket, 'GET', path, '')
     if (answer.status !== 200) throw new PushError(`nginx answered ${answer.status} to ${path}`, answer.status)
     return answer.body
   }
@@ -106,7 +106,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       if (!isEmpty(gone)) await post('/configuration/backends', { backends: gone })
     },
     refusedPatterns: async (patterns) => {
-      const answer = await ask(socket, 'POST', '/patterns', JSON.stringify(patterns))
+      const answer = await sendRequest(socket, 'POST', '/patterns', JSON.stringify(patterns))
       if (answer.status !== 200) throw new PushError(`nginx answered ${answer.status} to /patterns`, answer.status)
       return new Map(Object.entries(JSON.parse(answer.body) as { readonly [pattern: string]: string }))
     },
@@ -114,7 +114,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.
     generation: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
     whyNotServing: async () => {
-      const { status } = await ask(socket, 'GET', '/is-dynamic-lb-initialized', '')
+      const { status } = await sendRequest(socket, 'GET', '/is-dynamic-lb-initialized', '')
       if (status === 507) return 'an nginx worker has no free connection (max-worker-connections)'
       return status === 200 ? undefined : 'dynamic load balancer not started'
     },
@@ -129,7 +129,12 @@ interface Answer {
 
 const answerLimitMs = 30_000
 
-function ask({ path: socketPath, token }: ControlSocket, method: string, path: string, body: string): Promise<Answer> {
+function sendRequest(
+  { path: socketPath, token }: ControlSocket,
+  method: string,
+  path: string,
+  body: string,
+): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const fail = (cause: unknown): void =>
       reject(new PushError(`the control socket does not answer ${path}`, undefined, cause))

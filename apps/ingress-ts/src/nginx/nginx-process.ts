@@ -76,7 +76,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       const isServing = hasWorker(followed.pid)
       hasServed ||= isServing === true
       misses = hasServed && !isEnding && isServing === false ? misses + 1 : 0
-      if (misses > 1) askForWorkers(followed.pid, options.log)
+      if (misses > 1) reloadToStartWorkers(followed.pid, options.log)
     }, workerCheckMs).unref()
     void followed.ended.then((status) => {
       clearInterval(timer)
@@ -138,7 +138,7 @@ function signalMaster(pid: number, signal: NodeJS.Signals): void {
  * Reloads a master that has no workers. If fork fails during a reload, nginx still shuts down its old workers and never
  * tries again (ngx_process_cycle.c).
  */
-function askForWorkers(pid: number, log: Log): void {
+function reloadToStartWorkers(pid: number, log: Log): void {
   log.error('nginx has no worker, reloading it', { pid })
   try {
     process.kill(pid, 'SIGHUP')

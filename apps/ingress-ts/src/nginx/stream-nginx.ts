@@ -3,7 +3,7 @@
 
 import { writeAtomic } from '@kubewire/daemon-kit'
 import { type BusyPorts, listensOf } from './busy-ports.ts'
-import { askSocket, runningConfigId, waitForConfig, withConfigId } from './config-id.ts'
+import { getFromSocket, runningConfigId, waitForConfig, withConfigId } from './config-id.ts'
 import { createNginxProcess, type NginxOptions, type NginxProcess } from './nginx-process.ts'
 import type { RunningNginx } from './running-nginx.ts'
 import type { StreamFiles } from './stream-files.ts'
@@ -75,7 +75,7 @@ export function createStreamNginx(
       unconfirmedIds.clear()
     },
     isAnswering: async () => (await runningConfigId(runDir)) !== undefined,
-    status: () => askSocket(files.statusSocket),
+    status: () => getFromSocket(files.statusSocket),
     hasOldWorkers: nginx.hasOldWorkers,
     quit: (limitMs) => {
       loaded = undefined

@@ -12,7 +12,7 @@ export interface UserIds {
 
 /** Returns the IDs of a user, or `undefined` if the name is unknown. */
 export async function userIds(user: string): Promise<UserIds | undefined> {
-  return parsePasswd(readPasswd(), user) ?? (await askId(user))
+  return parsePasswd(readPasswd(), user) ?? (await runIdCommand(user))
 }
 
 /** Finds the IDs of a user in the text of /etc/passwd. */
@@ -24,7 +24,7 @@ export function parsePasswd(text: string, user: string): UserIds | undefined {
   return undefined
 }
 
-async function askId(user: string): Promise<UserIds | undefined> {
+async function runIdCommand(user: string): Promise<UserIds | undefined> {
   const { exitCode, stdout } = await runCommand('id', [user])
   const [, uid, gid] = /^uid=(\d+)\S* gid=(\d+)/.exec(stdout) ?? []
   return exitCode !== 0 || uid === undefined || gid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) }

@@ -14,14 +14,14 @@ const labelSelector = '!service.kubernetes.io/service-proxy-name'
 export function serviceSource(cluster: Cluster): ResourceSource<Service> {
   const all = cluster.source(Services, { labelSelector })
   let source = cluster.source(Services, { labelSelector, fieldSelector: 'spec.clusterIP!=None' })
-  const ask = <T>(call: () => Promise<T>): Promise<T> =>
+  const withFallback = <T>(call: () => Promise<T>): Promise<T> =>
     call().catch((error: unknown) => {
       if (source === all || !(error instanceof WatchError) || error.status?.code !== 400) throw error
       source = all
       return call()
     })
   return {
-    list: (options, signal) => ask(() => source.list(options, signal)),
-    watch: (options, signal) => ask(() => source.watch(options, signal)),
+    list: (options, signal) => withFallback(() => source.list(options, signal)),
+    watch: (options, signal) => withFallback(() => source.watch(options, signal)),
   }
 }

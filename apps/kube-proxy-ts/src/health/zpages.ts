@@ -97,8 +97,8 @@ function chooseForm(kind: string, accept = ''): Form | undefined {
     if (mediaType === 'text/plain' || mediaType === 'text/*' || mediaType === '*/*') return { kind: 'text' }
     if (mediaType !== 'application/json' && mediaType !== 'application/yaml') continue
     const version = parameters.get('v') ?? ''
-    const isAsked = parameters.get('as') === kind && parameters.get('g') === 'config.k8s.io'
-    if (isAsked && versions.includes(version)) return { kind: 'object', mediaType, version }
+    const isRequestedKind = parameters.get('as') === kind && parameters.get('g') === 'config.k8s.io'
+    if (isRequestedKind && versions.includes(version)) return { kind: 'object', mediaType, version }
   }
   return undefined
 }

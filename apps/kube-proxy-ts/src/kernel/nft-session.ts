@@ -9,7 +9,7 @@ import { createStandingProgram } from './standing-program.ts'
  */
 export type NftSession = (text: string) => Promise<boolean>
 
-const askLine = 'describe tcp dport'
+const probeLine = 'describe tcp dport'
 const doneLine = 'payload expression, datatype inet_service (internet network service) (basetype integer), 16 bits'
 // A transaction must fit in one pipe write, so that nft never reads half of it if this process dies.
 const maxLength = 4000
@@ -27,7 +27,7 @@ export function startNftSession(program: string): NftSession {
   // Merge stderr into stdout, so that errors arrive before `doneLine`. Without a home directory, nft writes no history
   // file.
   const script = 'HOME=/dev/null exec "$0" --interactive 2>&1'
-  const nft = createStandingProgram('sh', ['-c', script, program], { askLine, doneLine, timeoutMs: 60_000 })
+  const nft = createStandingProgram('sh', ['-c', script, program], { probeLine, doneLine, timeoutMs: 60_000 })
   const run = (line: string): Promise<boolean> =>
     nft.feed(line).then(
       ({ stdout }) => stdout === `${doneLine}\n`,

@@ -36,7 +36,7 @@ export interface StandingOptions {
   /** The line that the program prints on standard output once it has processed all preceding input. */
   readonly doneLine: string
   /** The input line that makes the program print `doneLine`. The default is `doneLine` itself. */
-  readonly askLine?: string
+  readonly probeLine?: string
   readonly timeoutMs: number
   /** The number of inputs after which the process is replaced, to bound its memory leaks. The default is 1,000. */
   readonly maxTexts?: number
@@ -46,7 +46,7 @@ export interface StandingOptions {
 export function createStandingProgram(
   program: string,
   args: readonly string[],
-  { doneLine, askLine = doneLine, timeoutMs, maxTexts = 1000 }: StandingOptions,
+  { doneLine, probeLine = doneLine, timeoutMs, maxTexts = 1000 }: StandingOptions,
 ): StandingProgram {
   let running: Running | undefined
   const feed = (text: string, limitMs: number): Promise<FedResult> =>
@@ -56,7 +56,7 @@ export function createStandingProgram(
       running = one
       one.texts += 1
       const linesBefore = one.lines
-      const input = `${text}${askLine}\n`
+      const input = `${text}${probeLine}\n`
       one.lines += countLines(input)
       one.output = { stdout: '', stderr: '' }
       hold(one.child, true)

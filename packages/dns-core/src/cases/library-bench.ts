@@ -68,7 +68,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
   }
   server = createDnsServer(plans.value, world)
   return {
-    ask: (query) => askListener(listenerAt(ports.port), hot, query),
+    ask: (query) => queryListener(listenerAt(ports.port), hot, query),
     async change(step) {
       clock.nowMs += 3000
       for (const { kind, namespace, object, name } of changesOf(step, objects)) {
@@ -125,7 +125,7 @@ function watchedKindsOf(kind: string): readonly WatchedKind[] {
  * Sends a query through the plugin chain, then tries it against the pre-encoded responses. If one matches, it is
  * returned instead, so that test cases also cover that fast path.
  */
-async function askListener(
+async function queryListener(
   listener: Listener | undefined,
   hot: HotAnswers,
   query: DnsCaseQuery,

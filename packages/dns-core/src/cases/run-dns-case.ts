@@ -54,7 +54,7 @@ async function probeStep(
   prefix: string,
   serials: Map<string, number | undefined>,
 ): Promise<ProbeResult[]> {
-  const askAll = async (known: Map<string, number | undefined>): Promise<ProbeResult[]> => {
+  const queryAll = async (known: Map<string, number | undefined>): Promise<ProbeResult[]> => {
     const results: ProbeResult[] = []
     for (const [i, query] of queries.entries()) {
       results.push(await probe(server, query, `${prefix}queries[${i}]`, known))
@@ -66,7 +66,7 @@ async function probeStep(
   await live?.pause(stepTimes.firstMs)
   for (;;) {
     const known = new Map(serials)
-    const results = await askAll(known)
+    const results = await queryAll(known)
     const isRight = results.every((result) => result.outcome === 'passed')
     if (isRight || live === undefined || live.nowMs() - beginMs > stepTimes.untilMs) {
       for (const [key, value] of known) serials.set(key, value)

@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { ByteBudget, definePlugin, pluginKit as dns, emptyReply, queryDns } from '../index.ts'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -64,7 +64,7 @@ it("relays an upstream's unassigned response code", async () => {
     own((query, { next }) => next(query)),
     { exchange },
   )
-  expect(await askServer(server, 'a.test.')).toMatch(/12$/)
+  expect(await queryServer(server, 'a.test.')).toMatch(/12$/)
 })
 
 it('gives a plugin copies of replies, so that modifying one does not affect later queries', async () => {
@@ -77,13 +77,13 @@ it('gives a plugin copies of replies, so that modifying one does not affect late
     return result
   }
   const { server } = start(own(edit), { lines: 'file zone test' })
-  const first = await askServer(server, 'a.test.')
-  expect([first, await askServer(server, 'a.test.')]).toEqual([expect.stringContaining(' 61 A'), first])
+  const first = await queryServer(server, 'a.test.')
+  expect([first, await queryServer(server, 'a.test.')]).toEqual([expect.stringContaining(' 61 A'), first])
 })
 
 it('answers SERVFAIL and logs when handle never settles', async () => {
   const { server, log } = start(own(never))
-  const reply = askServer(server, 'a.test.')
+  const reply = queryServer(server, 'a.test.')
   await vi.advanceTimersByTimeAsync(5000)
   expect([await reply, log]).toEqual(['SERVFAIL', [expect.stringContaining('plugin/own: handle returned no result')]])
 })
@@ -94,7 +94,7 @@ it('extends the deadline of a plugin that is waiting for a slow upstream', async
     own(async (query, { next }) => next(query)),
     { exchange },
   )
-  const reply = askServer(server, 'a.test.')
+  const reply = queryServer(server, 'a.test.')
   await vi.advanceTimersByTimeAsync(7000)
   expect(await reply).toBe('NOERROR')
 })
@@ -105,8 +105,8 @@ it('refuses queries for a stuck plugin beyond the memory budget, and still forwa
     own((query) => (query.name === 'a.test.' ? never() : dns.next)),
     { pendingQueries },
   )
-  const waiting = Array.from({ length: 30 }, () => askServer(server, 'a.test.'))
-  const forwarded = askServer(server, 'b.test.')
+  const waiting = Array.from({ length: 30 }, () => queryServer(server, 'a.test.'))
+  const forwarded = queryServer(server, 'b.test.')
   await vi.advanceTimersByTimeAsync(5000)
   expect(await forwarded).toBe('NOERROR')
   expect((await Promise.all(waiting)).filter((text) => text === 'REFUSED')).toHaveLength(21)
@@ -119,7 +119,7 @@ it('stops calling a stuck plugin for ever larger domains, and resumes when its c
   const plugin = definePlugin({ name: 'own', create: () => ({ handle, ignores: ({ name }) => name === 'ignored.' }) })
   const { server } = start([plugin], { pendingQueries: new ByteBudget(16 * 8192) })
   const answer = async (name) => {
-    const reply = askServer(server, name)
+    const reply = queryServer(server, name)
     await vi.advanceTimersByTimeAsync(5000)
     return reply
   }

@@ -165,10 +165,10 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
   const logError = (cause: unknown): void => ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
   /** Wraps a method so that it returns true only for the result `true`. An exception or rejection is logged. */
   const holds =
-    <A extends unknown[]>(ask: (...args: A) => unknown) =>
+    <A extends unknown[]>(method: (...args: A) => unknown) =>
     (...args: A): boolean => {
       try {
-        const result = ask.apply(handler, args)
+        const result = method.apply(handler, args)
         if (result instanceof Promise) result.catch(logError)
         return result === true
       } catch (cause) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { definePlugin, pluginKit as dns, plainPorts, queryDns } from '../index.ts'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 const configMap = (name, data, metadata) => ({
   apiVersion: 'v1',
@@ -68,7 +68,7 @@ it.each([
 it('answers SERVFAIL when a plugin reads a custom resource that the snapshot cannot contain', async () => {
   const plugins = [reading([custom], (cluster) => cluster.list('Host'))]
   const server = testServer('. {\nown\n}', { plugins, ports: { watchObjects: plainPorts().watchObjects } })
-  expect(await askServer(server, 'a.')).toBe('SERVFAIL')
+  expect(await queryServer(server, 'a.')).toBe('SERVFAIL')
 })
 
 /** Starts a plugin that runs after the cache and answers the keys of ConfigMaps, and a fake upstream. */
@@ -99,7 +99,7 @@ function start() {
     },
   }
   const server = testServer('. {\nown\ncache\nforward . 192.0.2.53\n}', { plugins: [plugin], ports })
-  return Object.assign(world, { server, ask: async (name) => (await askServer(server, name)).split(' ').at(-1) })
+  return Object.assign(world, { server, ask: async (name) => (await queryServer(server, name)).split(' ').at(-1) })
 }
 
 it('reports a plugin as not ready before its initial list, and fails only the queries that read the cluster', async () => {

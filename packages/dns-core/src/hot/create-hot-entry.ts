@@ -30,9 +30,9 @@ export function createHotEntry(query: Query, reply: Reply, form: HotForm, table:
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
-  const asked = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
-  const spelled = isCached || asked.name === query.name ? reply : foldReply(reply)
-  const bytes = borrowEncodedReply(asked, spelled, isCached || coversSubtree ? 'original' : 'compressed')
+  const canonicalQuery = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
+  const spelled = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
+  const bytes = borrowEncodedReply(canonicalQuery, spelled, isCached || coversSubtree ? 'original' : 'compressed')
   const questionEnd = skipName(bytes, 12) + 4
   const questionLength = questionEnd - 12
   const tailLength = bytes.length - questionEnd

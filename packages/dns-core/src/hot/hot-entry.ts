@@ -78,9 +78,10 @@ export function isTwin(a: HotEntry, b: HotEntry): boolean {
 }
 
 /** Reports whether a message's question, starting from the label at offset `start`, matches an entry. */
-export function isSameQuestion(entry: HotEntry, bytes: Uint8Array, asked: HotQuestion, start: number): boolean {
+export function isSameQuestion(entry: HotEntry, bytes: Uint8Array, hotQuestion: HotQuestion, start: number): boolean {
   const { memory, at, questionLength, isExactCase } = entry
-  if (questionLength !== asked.end - start || (entry.variant >= 0 && entry.variant !== asked.variant)) return false
+  if (questionLength !== hotQuestion.end - start || (entry.variant >= 0 && entry.variant !== hotQuestion.variant))
+    return false
   const nameLength = questionLength - 4
   for (let i = 0; i < nameLength; i++) {
     const code = bytes[start + i] as number
@@ -97,11 +98,11 @@ export function isSameQuestion(entry: HotEntry, bytes: Uint8Array, asked: HotQue
 export function writeHotEntry(
   entry: HotEntry,
   bytes: Uint8Array,
-  asked: HotQuestion,
+  hotQuestion: HotQuestion,
   limit: number,
   out: Uint8Array,
 ): number {
-  const { end, hasOpt } = asked
+  const { end, hasOpt } = hotQuestion
   const { memory } = entry
   const tailEnd = end + entry.tailLength
   const length = hasOpt ? tailEnd + 11 : tailEnd
@@ -117,9 +118,9 @@ export function writeHotEntry(
     writeUint16(out, 10, readUint16(out, 10) + 1)
     out[tailEnd] = 0
     writeUint16(out, tailEnd + 1, rrType.OPT)
-    writeUint16(out, tailEnd + 3, asked.udpSize)
+    writeUint16(out, tailEnd + 3, hotQuestion.udpSize)
     writeUint16(out, tailEnd + 5, 0)
-    writeUint16(out, tailEnd + 7, asked.dnssecOk ? 0x8000 : 0)
+    writeUint16(out, tailEnd + 7, hotQuestion.dnssecOk ? 0x8000 : 0)
     writeUint16(out, tailEnd + 9, 0)
   }
   return length

@@ -2,7 +2,7 @@
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 const ports = [{ name: 'sql', port: 5432, protocol: 'TCP' }]
 const objects = [
@@ -36,12 +36,12 @@ describe('a headless Service with an IP endpoint and an FQDN endpoint', () => {
     ],
   ])('%s', async (_name, type, reply) => {
     const server = testServer(corefile, { objects })
-    expect(await askServer(server, `db.shop.svc.cluster.local. ${type}`)).toBe(reply)
+    expect(await queryServer(server, `db.shop.svc.cluster.local. ${type}`)).toBe(reply)
   })
 
   it('lists the FQDN endpoint in a transfer as an SRV record with the target "."', async () => {
     const server = testServer(corefile, { objects })
-    const reply = await askServer(server, 'cluster.local. AXFR', { transport: 'tcp' })
+    const reply = await queryServer(server, 'cluster.local. AXFR', { transport: 'tcp' })
     expect(reply.split(' | ').filter((line) => /db/.test(line))).toEqual([
       'db.shop.svc.cluster.local. 5 A 10.20.3.4',
       '10-20-3-4.db.shop.svc.cluster.local. 5 A 10.20.3.4',

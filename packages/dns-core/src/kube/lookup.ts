@@ -4,7 +4,7 @@
 
 import { absoluteName, foldName, isUnder, labelsOf, type Name } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
-import { askingFor, type Query } from '../message/query.ts'
+import { type Query, withQuestion } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord, textRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
@@ -39,7 +39,7 @@ export interface ZoneLookup {
   /** The zone that contains the query name, in lower case. */
   readonly zone: Name
   /** The same zone in the letter case of the query. */
-  readonly askedZone: Name
+  readonly queryZone: Name
   /** Resolves a name outside the zone through the whole server. */
   readonly lookup: (query: Query) => Eventually<Reply | undefined>
   /** Called with each alias target that the lookup reads, whether it exists or not. */
@@ -79,20 +79,20 @@ export function lookupZone(at: ZoneLookup, query: Query): Eventually<LookupResul
     case rrType.IXFR:
       return { kind: 'refused' }
     case rrType.NS:
-      if (name === at.zone && at.askedZone === at.zone) return nameServerAnswer(at, query)
+      if (name === at.zone && at.queryZone === at.zone) return nameServerAnswer(at, query)
   }
   // COMPAT: any other type is looked up as A, so that an existing name gets NODATA and an unknown name NXDOMAIN
   // (CoreDNS plugin/kubernetes/handler.go).
-  return whenReady(addressAnswer(at, askingFor(query, query.name, rrType.A), name), (result) =>
+  return whenReady(addressAnswer(at, withQuestion(query, query.name, rrType.A), name), (result) =>
     result.kind === 'nxdomain' ? nxdomain : nodata,
   )
 }
 
 /** Returns the hosts and ports of a lower-case name in the zone, regardless of the query type. */
 function find(at: ZoneLookup, name: Name): Found {
-  const { index, options, zone, askedZone } = at
+  const { index, options, zone, queryZone } = at
   if (isDefaultNameServer(at, name)) {
-    const entries = nameServers(index, options, askedZone, at.localAddresses).map(({ address }): Entry => {
+    const entries = nameServers(index, options, queryZone, at.localAddresses).map(({ address }): Entry => {
       return { host: address, family: address.includes(':') ? 'AAAA' : 'A', port: noPort, target: name }
     })
     return { kind: 'entries', entries }
@@ -108,15 +108,15 @@ function find(at: ZoneLookup, name: Name): Found {
     case 'namespace':
       return request.tree === 'pod' && options.podMode === 'disabled' ? missing : nothing
     case 'pod':
-      return podEntries(index, options, request, askedZone)
+      return podEntries(index, options, request, queryZone)
     case 'service':
-      return serviceEntries(index, options, request, zone, askedZone)
+      return serviceEntries(index, options, request, zone, queryZone)
   }
 }
 
 function isDefaultNameServer(at: ZoneLookup, name: Name): boolean {
   // COMPAT: the query must spell the zone in lower case, because CoreDNS's isDefaultNS is case-sensitive.
-  return at.askedZone === at.zone && name.startsWith('ns.dns.') && name.slice('ns.dns.'.length) === at.zone
+  return at.queryZone === at.zone && name.startsWith('ns.dns.') && name.slice('ns.dns.'.length) === at.zone
 }
 
 function addressAnswer(at: ZoneLookup, query: Query, name: Name): Eventually<LookupResult> {
@@ -173,7 +173,7 @@ function followAlias(at: ZoneLookup, query: Query, host: string, previous: reado
   if (previous.some((r) => r.data.kind === 'name' && foldName(r.data.target) === foldName(target))) return notFollowed
   at.onAlias?.(target)
   if (isUnder(at.zone, foldName(target))) return followInside(at, query, record, target, previous)
-  return whenReady(at.lookup(askingFor(query, target)), (reply): Followed => {
+  return whenReady(at.lookup(withQuestion(query, target)), (reply): Followed => {
     if (reply === undefined) return notFollowed
     return { records: [record, ...reply.answer], truncated: reply.truncated }
   })
@@ -188,7 +188,7 @@ function followInside(
 ): Eventually<Followed> {
   const found = find(at, foldName(target))
   if (found.kind === 'missing') return notFollowed
-  const rest = addressesOf(at, askingFor(query, target), found.entries, [...previous, record])
+  const rest = addressesOf(at, withQuestion(query, target), found.entries, [...previous, record])
   return whenReady(rest, ({ records, truncated }): Followed => {
     return records.length === 0 ? { records: [], truncated } : { records: [record, ...records], truncated }
   })
@@ -248,7 +248,7 @@ function textAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
 
 function nameServerAnswer(at: ZoneLookup, query: Query): LookupResult {
   const { ttlSeconds } = at.options
-  const servers = nameServers(at.index, at.options, at.askedZone, at.localAddresses)
+  const servers = nameServers(at.index, at.options, at.queryZone, at.localAddresses)
   const names = [...new Set(servers.map((server) => server.name))]
   return answered(
     names.map((target) => nameRecord(query.name, rrType.NS, ttlSeconds, target)),

@@ -13,10 +13,10 @@ export function podEntries(
   index: ZoneIndex,
   options: ZoneOptions,
   request: { readonly namespace: string; readonly pod: string },
-  askedZone: Name,
+  queryZone: Name,
 ): Found {
   const address = podAddress(request.pod)
-  const target = joinName(`${request.pod}.${request.namespace}.pod`, askedZone)
+  const target = joinName(`${request.pod}.${request.namespace}.pod`, queryZone)
   const family = recordFamily(address)
   // COMPAT: the SRV record of a Pod name has port 0, and the name itself as its target.
   const found: Found = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }

@@ -12,7 +12,7 @@ import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the hosts and ports of a parsed Service name. `zone` is in lower case, and `askedZone` is the same zone in
+ * Returns the hosts and ports of a parsed Service name. `zone` is in lower case, and `queryZone` is the same zone in
  * the letter case of the query.
  */
 export function serviceEntries(
@@ -20,13 +20,13 @@ export function serviceEntries(
   options: ZoneOptions,
   request: ServiceRequest,
   zone: Name,
-  askedZone: Name,
+  queryZone: Name,
 ): Found {
   const { namespace, service: name } = request
   const isMulticluster = isMulticlusterZone(options, zone)
   const service = isMulticluster ? index.imported(namespace, name) : index.service(namespace, name)
   if (service === undefined) return missing
-  const target = serviceTarget(service, askedZone)
+  const target = serviceTarget(service, queryZone)
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
   if (request.zonal !== undefined) return zonalEntries(service, [...slices], request.zonal, options, target)
   if (options.ignoresEmptyServices && service.kind === 'clusterIP' && isEmpty(slices)) return missing

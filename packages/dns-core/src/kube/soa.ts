@@ -7,20 +7,20 @@ import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the zone's SOA with the current serial. `askedZone` is the zone in the letter case of the query. The record's
+ * Returns the zone's SOA with the current serial. `queryZone` is the zone in the letter case of the query. The record's
  * TTL is capped at 300 s (CoreDNS plugin.SOA).
  */
-export function soaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, askedZone: Name): DnsRecord {
+export function soaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, queryZone: Name): DnsRecord {
   const { internal, multicluster } = index.serials
   return {
-    name: askedZone,
+    name: queryZone,
     type: rrType.SOA,
     class: rrClass.IN,
     ttlSeconds: Math.min(options.ttlSeconds, 300),
     data: {
       kind: 'soa',
-      mname: joinName('ns.dns', askedZone),
-      rname: joinName('hostmaster', askedZone),
+      mname: joinName('ns.dns', queryZone),
+      rname: joinName('hostmaster', queryZone),
       serial: isMulticlusterZone(options, zone) ? multicluster : internal,
       refreshSeconds: 7200,
       retrySeconds: 1800,

@@ -14,8 +14,8 @@ import type { ZoneOptions } from './zone-options.ts'
  * `NAMESPACE/SERVICE` for a name at or below a Service name, whether or not the Service exists. It is the canonical
  * reverse name for an address or a verified Pod name, and otherwise the name itself.
  */
-export function subjectOf(asked: Name, options: ZoneOptions): string | undefined {
-  const name = foldName(asked)
+export function subjectOf(queryName: Name, options: ZoneOptions): string | undefined {
+  const name = foldName(queryName)
   const zone = longestZone(options.zones, name)
   if (zone === undefined) return undefined
   // Normalize, because an address can have several reverse names: an IPv4 address also has one in ip6.arpa.
@@ -28,8 +28,8 @@ export function subjectOf(asked: Name, options: ZoneOptions): string | undefined
 }
 
 /** Like `subjectOf`, for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
-export function externalSubjectOf(asked: Name, zones: readonly Name[]): string | undefined {
-  const name = foldName(asked)
+export function externalSubjectOf(queryName: Name, zones: readonly Name[]): string | undefined {
+  const name = foldName(queryName)
   const zone = longestZone(zones, name)
   if (zone === undefined) return undefined
   const address = addressOfReverseName(name)

@@ -68,13 +68,13 @@ export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Q
 }
 
 /** Returns a copy of the query with another name or type, and adjusts `sizeBytes`. */
-export function askingFor(query: Query, name: Name, type: number = query.type): Query {
+export function withQuestion(query: Query, name: Name, type: number = query.type): Query {
   return { ...query, name, type, sizeBytes: query.sizeBytes + nameBytes(name) - nameBytes(query.name) }
 }
 
 /** Returns a copy of the query for a CNAME target, and counts the step in `aliasSteps`. */
 export function followingAlias(query: Query, name: Name): Query {
-  return { ...askingFor(query, name), aliasSteps: (query.aliasSteps ?? 0) + 1 }
+  return { ...withQuestion(query, name), aliasSteps: (query.aliasSteps ?? 0) + 1 }
 }
 
 /** Reports whether so many CNAMEs led to this query that a loop is assumed (CoreDNS dnsserver.LoopKey). */

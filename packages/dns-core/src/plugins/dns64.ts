@@ -6,7 +6,7 @@ import { type ConfigureInput, definePlugin, type PluginDefinition } from '../cha
 import type { DirectiveToken } from '../corefile/directive.ts'
 import { foldName } from '../message/name.ts'
 import { failed, replied, whenReady } from '../message/outcome.ts'
-import { askingFor, type Query } from '../message/query.ts'
+import { type Query, withQuestion } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { rcode, rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
@@ -50,7 +50,7 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
       if (!isWanted || query.type !== rrType.AAAA || query.class !== rrClass.IN) return context.next(query)
       return whenReady(context.next(query), (outcome) => {
         if (outcome.kind !== 'reply' || !isTranslated(config, outcome.reply)) return outcome
-        const inner = askingFor(query, foldName(query.name), rrType.A)
+        const inner = withQuestion(query, foldName(query.name), rrType.A)
         return whenReady(context.lookup(inner), (reply) => {
           if (reply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
           ports.metrics.add('coredns_dns64_requests_translated_total', [context.server.server])

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 it('logs consolidated errors as one line, with the pattern as written in the Corefile', async () => {
   const lines: string[] = []
@@ -16,8 +16,8 @@ it('logs consolidated errors as one line, with the pattern as written in the Cor
       },
     },
   )
-  await askServer(server, 'a.example. A')
-  await askServer(server, 'b.example. A')
+  await queryServer(server, 'a.example. A')
+  await queryServer(server, 'b.example. A')
   for (const callback of delayed.splice(0)) callback()
   expect(lines.filter((line) => !line.startsWith('debug'))).toEqual([
     "warning plugin/errors: 2 errors like '.*/any: no (?P<what>next) plugin found$' occurred in last 5m0s",
@@ -28,6 +28,6 @@ it('logs a failure that rewrite turned into a reply, with code 0 and the rewritt
   const lines: string[] = []
   const corefile = '.:53 {\nerrors\nrewrite name a.example b.example\nany\n}'
   const server = testServer(corefile, { ports: { log: (level, line) => void lines.push(`${level} ${line}`) } })
-  expect(await askServer(server, 'a.example. A')).toBe('SERVFAIL')
+  expect(await queryServer(server, 'a.example. A')).toBe('SERVFAIL')
   expect(lines).toEqual(['error plugin/errors: 0 b.example. A: plugin/rewrite: no next plugin found'])
 })

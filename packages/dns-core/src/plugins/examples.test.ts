@@ -1,6 +1,6 @@
 import { namespace, pod, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 import { pluginExamples, printExample } from './examples.ts'
 import { pluginRegistry } from './registry.ts'
 
@@ -30,6 +30,6 @@ it.each(Object.entries(pluginExamples))('the example of %s starts, and answers a
   expect([errors, server.listeners.length]).toEqual([[], 1])
   if (example.answers === undefined) return
   const [query, result] = example.answers
-  const [code, record] = (await askServer(server, query, { transport: 'tcp' })).split(/ (?:\||\/\/) /)
+  const [code, record] = (await queryServer(server, query, { transport: 'tcp' })).split(/ (?:\||\/\/) /)
   expect(record?.replace(/^.*? \d+ [A-Z]+ /, '') ?? code).toBe(result)
 })

@@ -38,10 +38,11 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
     handle(query, context) {
       const queryRules = rules.filter((rule) => rule.on === 'query')
       const responseRules = rules.filter((rule) => rule.on === 'response')
-      const asked = queryRules.reduce(applyToQuery, query)
+      const modified = queryRules.reduce(applyToQuery, query)
       // The reply copies RD from the modified query, which is the one that later plugins saw.
-      const rd = asked.recursionDesired === query.recursionDesired ? {} : { recursionDesired: asked.recursionDesired }
-      return whenReady(context.next(asked), (outcome) => {
+      const rd =
+        modified.recursionDesired === query.recursionDesired ? {} : { recursionDesired: modified.recursionDesired }
+      return whenReady(context.next(modified), (outcome) => {
         if (outcome.kind === 'fail') return { ...outcome, ...rd }
         return editReply(outcome, (reply) => responseRules.reduce(applyToReply, { ...reply, ...rd }))
       })

@@ -24,7 +24,7 @@ import { addressOfReverseName } from '../kube/reverse.ts'
 import { isExposed } from '../kube/zone-options.ts'
 import { foldName, isUnder, joinName, labelsOf, longestZone, type Name } from '../message/name.ts'
 import { type Eventually, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
-import { askingFor, type Query } from '../message/query.ts'
+import { type Query, withQuestion } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord, targetOf } from '../message/record.ts'
 import { rcode, rrClass, rrType } from '../message/record-types.ts'
 import { authoritativeReply, type Reply } from '../message/reply.ts'
@@ -231,7 +231,7 @@ function lookUpAll(
   query: Query,
   context: Context,
 ): Eventually<readonly (Reply | undefined)[]> {
-  const questions = names.flatMap((name) => types.map((type) => askingFor(query, name, type)))
+  const questions = names.flatMap((name) => types.map((type) => withQuestion(query, name, type)))
   return questions.reduce<Eventually<readonly (Reply | undefined)[]>>(
     (before, question) =>
       whenReady(before, (replies) => whenReady(context.lookup(question), (reply) => replies.concat([reply]))),

@@ -47,8 +47,8 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
       }
       const zone = zones.find((candidate) => isUnder(candidate, name))
       if (zone === undefined) return next
-      const askedZone = query.name.slice(query.name.length - zone.length)
-      return replied(zoneReply(query.name, name, zone, askedZone, query.type))
+      const queryZone = query.name.slice(query.name.length - zone.length)
+      return replied(zoneReply(query.name, name, zone, queryZone, query.type))
     },
     isTransparent: true,
   }),
@@ -60,7 +60,7 @@ function localhostReply(owner: Name, type: number): Reply {
   return { ...emptyReply, authority: [soa(owner)] }
 }
 
-function zoneReply(owner: Name, name: Name, zone: Name, askedZone: Name, type: number): Reply {
+function zoneReply(owner: Name, name: Name, zone: Name, queryZone: Name, type: number): Reply {
   if (name === zone) {
     if (type === rrType.SOA) return { ...emptyReply, answer: [soa(owner)] }
     if (type === rrType.NS) {
@@ -69,10 +69,10 @@ function zoneReply(owner: Name, name: Name, zone: Name, askedZone: Name, type: n
     return zone === 'localhost.' ? localhostReply(owner, type) : { ...emptyReply, authority: [soa(owner)] }
   }
   if (name === '1.0.0.127.in-addr.arpa.') {
-    if (type !== rrType.PTR) return { ...emptyReply, authority: [soa(askedZone)] }
+    if (type !== rrType.PTR) return { ...emptyReply, authority: [soa(queryZone)] }
     return { ...emptyReply, answer: [nameRecord(owner, rrType.PTR, ttlSeconds, 'localhost.')] }
   }
-  return { ...emptyReply, rcode: rcode.NXDOMAIN, authority: [soa(askedZone)] }
+  return { ...emptyReply, rcode: rcode.NXDOMAIN, authority: [soa(queryZone)] }
 }
 
 function soa(owner: Name): DnsRecord {

@@ -21,8 +21,8 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
     const data = new Uint8Array([...text].map((c) => c.charCodeAt(0) & 255))
     return {
       handle(query, context) {
-        const isAsked = query.edns?.options.some((option) => option.code === nsidOption) ?? false
-        if (!isAsked) return context.next(query)
+        const isRequested = query.edns?.options.some((option) => option.code === nsidOption) ?? false
+        if (!isRequested) return context.next(query)
         return editReply(context.next(query), (reply) => ({
           ...reply,
           ednsOptions: [

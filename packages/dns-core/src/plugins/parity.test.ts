@@ -4,19 +4,19 @@ import { namespace, service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { emptyReply, extendedError } from '../message/reply.ts'
-import { askServer, problemsOf, testServer } from '../testing/ask-corefile.ts'
+import { problemsOf, queryServer, testServer } from '../testing/ask-corefile.ts'
 import { parseUpstream } from './forward/forward-config.ts'
 
 it('skips a rewrite rule whose metadata label is empty', async () => {
   const rule = 'rewrite name regex ^(\\w+)\\.test\\.$ {1}.{kubernetes/client-namespace}.svc.cluster.local. metadata'
   const server = testServer(`. {\nmetadata\n${rule}\nkubernetes cluster.local {\npods verified\n}\nwhoami\n}`)
-  expect(await askServer(server, 'web.test.')).toContain('web.test. 0 A 192.0.2.1')
+  expect(await queryServer(server, 'web.test.')).toContain('web.test. 0 A 192.0.2.1')
 })
 
 it('provides the name of a view as the metadata label view/name', async () => {
   const block = (lines, address) => `. {\n${lines}hosts {\n${address} a.test\n}\n}\n`
   const view = "metadata\nview blue {\nexpr metadata('view/name') == 'blue'\n}\n"
-  expect(await askServer(testServer(block(view, '192.0.2.1') + block('', '192.0.2.2')), 'a.test.')).toContain(
+  expect(await queryServer(testServer(block(view, '192.0.2.1') + block('', '192.0.2.2')), 'a.test.')).toContain(
     '192.0.2.1',
   )
 })
@@ -30,7 +30,7 @@ it.each([
     objects: [namespace('shop'), service('shop/out', { type: 'ExternalName', externalName: 'a.test' })],
     ports: { exchange },
   })
-  await askServer(server, question, { checkingDisabled: true, recursionDesired: false })
+  await queryServer(server, question, { checkingDisabled: true, recursionDesired: false })
   expect(exchange.mock.lastCall[1]).toMatchObject({ type: 1, checkingDisabled: true, recursionDesired: false })
 })
 
@@ -50,7 +50,7 @@ it.each([
 it('autopath uses the search path of the erratic plugin', async () => {
   const nxdomain = 'template ANY ANY a.example.org {\nrcode NXDOMAIN\n}'
   const server = testServer(`. {\nautopath @erratic\n${nxdomain}\nerratic {\ndrop 0\n}\n}`)
-  expect(await askServer(server, 'web.a.example.org.')).toContain('CNAME web.b.example.org.')
+  expect(await queryServer(server, 'web.a.example.org.')).toContain('CNAME web.b.example.org.')
 })
 
 it.each([

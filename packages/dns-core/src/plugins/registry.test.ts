@@ -4,7 +4,7 @@ import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/tes
 import { describe, expect, it } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { emptyReply } from '../message/reply.ts'
-import { askServer, type TestWorld, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, type TestWorld, testServer } from '../testing/ask-corefile.ts'
 import { pluginRegistry, unsupportedPlugins } from './registry.ts'
 
 const objects = [
@@ -70,7 +70,7 @@ describe('the responses of each plugin', () => {
   it.each(rows)('$plugin $says', async ({ lines, question, expected, world, client }) => {
     const server = testServer(`.:53 {\n${lines}\n}`, { objects, ...world })
     const extra = client === undefined ? {} : { client: { address: client, port: 5353 } }
-    expect(await askServer(server, question, extra)).toBe(expected)
+    expect(await queryServer(server, question, extra)).toBe(expected)
   })
 })
 
@@ -84,11 +84,13 @@ describe('plugins whose effect is not in the records of a reply', () => {
   }
   const logOf = (question: string) => async (line: string) => {
     const lines: string[] = []
-    await askServer(start(line, { log: (level, text) => lines.push(`${level} ${text}`) }), question, { sizeBytes: 44 })
+    await queryServer(start(line, { log: (level, text) => lines.push(`${level} ${text}`) }), question, {
+      sizeBytes: 44,
+    })
     return lines
   }
   const afterOneSecond = (line: string) =>
-    askServer(
+    queryServer(
       start(line, {
         schedule: (delayMs, callback) => {
           if (delayMs <= 1000) callback()
@@ -110,7 +112,7 @@ describe('plugins whose effect is not in the records of a reply', () => {
     })
     for (let i = 0; i < 3; i++) {
       if (isRetry) sent.onAttempt()
-      await askServer(server, `${sent.name} HINFO`)
+      await queryServer(server, `${sent.name} HINFO`)
     }
     return fatal
   }
@@ -125,7 +127,7 @@ describe('plugins whose effect is not in the records of a reply', () => {
     ['pprof', logOf(`${tea} A`), [expect.stringMatching(/^warning plugin\/pprof: .* ignored$/)]],
     [
       'transfer {\nto *\n}',
-      (line) => askServer(start(line), 'cluster.local. AXFR', { transport: 'tcp' }),
+      (line) => queryServer(start(line), 'cluster.local. AXFR', { transport: 'tcp' }),
       expect.stringContaining(`${tea} 5 A 10.96.4.4`),
     ],
   ])('%j has an effect that is absent without the directive', async (line, observe, expected) => {

@@ -2,7 +2,7 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 const objects = [
   namespace('shop'),
@@ -38,7 +38,7 @@ describe('an incremental transfer', () => {
     ['cluster.local.', 1, 'whole', 'sends the whole cluster zone if the client has a newer serial'],
   ] as const)('of %s from %d: %s: %s', async (zone, ixfrSerial, form, _says) => {
     const { server, lines } = setUp()
-    await askServer(server, `${zone} IXFR`, { transport: 'tcp', ixfrSerial })
+    await queryServer(server, `${zone} IXFR`, { transport: 'tcp', ixfrSerial })
     expect(lines).toEqual([
       expect.stringContaining(form === 'noop' ? 'Outgoing noop, incremental transfer' : 'Outgoing transfer of'),
     ])
@@ -46,7 +46,7 @@ describe('an incremental transfer', () => {
 })
 
 it('lists the hostname of a load balancer, without its first two labels in the SRV record of a named port', async () => {
-  const reply = await askServer(setUp().server, 'ext.example. AXFR', { transport: 'tcp' })
+  const reply = await queryServer(setUp().server, 'ext.example. AXFR', { transport: 'tcp' })
   expect(reply.split(' | ').filter((line) => line.includes('lb.shop'))).toEqual([
     'lb.shop.ext.example. 5 CNAME lb.partner.example.',
     'lb.shop.ext.example. 5 SRV 0 100 80 lb.partner.example.',

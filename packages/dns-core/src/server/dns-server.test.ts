@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { AnyPluginDefinition, MetricsPort, Plugin } from '../chain/plugin.ts'
-import { askServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../testing/ask-corefile.ts'
 import { createDnsServer } from './dns-server.ts'
 import { plainPorts } from './plain-ports.ts'
 
@@ -46,8 +46,8 @@ describe('an exception in a plugin', () => {
     async (_name, plugin) => {
       const seen: string[] = []
       const server = serverOf(plugin, [], seen)
-      expect(await askServer(server, 'a.example. A')).toBe('SERVFAIL')
-      expect(await askServer(server, 'b.example. A')).toBe('SERVFAIL')
+      expect(await queryServer(server, 'a.example. A')).toBe('SERVFAIL')
+      expect(await queryServer(server, 'b.example. A')).toBe('SERVFAIL')
       // The second failure within a second is counted but not logged.
       expect(seen).toEqual([
         'coredns_panics_total',
@@ -59,7 +59,7 @@ describe('an exception in a plugin', () => {
 
   it.each(faulty)('thrown %s: is rethrown if the block has the debug plugin', async (_name, plugin) => {
     const server = serverOf(plugin, ['debug'], [])
-    await expect(async () => await askServer(server, 'a.example. A')).rejects.toThrow('boom')
+    await expect(async () => await queryServer(server, 'a.example. A')).rejects.toThrow('boom')
   })
 })
 
@@ -95,7 +95,7 @@ b.org:53 {
     ['is that of the parent zone for DS', 'a.b.org. DS', {}, 'NOERROR aa'],
     ['does not exist for a name outside all zones, which gets REFUSED', 'example.net. A', {}, 'REFUSED'],
   ] as const)('%s', async (_name, question, extra, expected) => {
-    expect(await askServer(server, question, extra)).toBe(expected)
+    expect(await queryServer(server, question, extra)).toBe(expected)
   })
 })
 
@@ -119,7 +119,7 @@ describe('with two server blocks for the root zone', () => {
     ['an NS query for the root goes to the first block', '. NS', 'NOTAUTH aa'],
     ['a DS query for a name below the root goes to the first block', 'a.example. DS', 'NOTAUTH aa'],
   ])('%s', async (_name, question, expected) => {
-    expect(await askServer(server, question)).toContain(expected)
+    expect(await queryServer(server, question)).toContain(expected)
   })
 })
 
@@ -132,7 +132,7 @@ it.each([
   ['is not sent to a client without EDNS', {}, 'no reply'],
 ])('a response code above 15 %s', async (_name, extra, reply) => {
   const server = testServer('.:53 {\ntemplate ANY ANY {\n rcode BADCOOKIE\n}\n}')
-  expect(await askServer(server, 'a.example. A', extra)).toBe(reply)
+  expect(await queryServer(server, 'a.example. A', extra)).toBe(reply)
 })
 
 it('reports each internal lookup to askedItself, with its zone and the plugin that answered', async () => {
@@ -141,6 +141,6 @@ it('reports each internal lookup to askedItself, with its zone and the plugin th
     '.:53 {\ntemplate IN A a.example {\n answer "{{ .Name }} 60 IN CNAME b.example."\n}\nhosts /dev/null {\n 192.0.2.1 b.example\n}\n}',
     { ports: { askedItself: ({ name }, { zone }, { plugin }) => void told.push(`${name} ${zone} ${plugin}`) } },
   )
-  await askServer(server, 'a.example. A')
+  await queryServer(server, 'a.example. A')
   expect(told).toEqual(['b.example. . hosts'])
 })

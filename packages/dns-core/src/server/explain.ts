@@ -45,7 +45,7 @@ interface OpenStep extends Pick<Explanation, 'kind' | 'name'> {
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: OpenStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
   const stack: OpenStep[] = [root]
-  const asked: Query[] = [query]
+  const queryStack: Query[] = [query]
   // The upstreams that each failing step could not reach. They are not stored in the steps, because those are returned
   // to the caller.
   const unreached = new Map<OpenStep, readonly string[]>()
@@ -54,17 +54,17 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   const observer: ChainObserver = {
     enter(name, inner) {
       const step: OpenStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
-      const before = asked[asked.length - 1]
+      const before = queryStack[queryStack.length - 1]
       if (before !== undefined && (before.name !== inner.name || before.type !== inner.type)) {
         step.changed = `query ${questionText(before)} → ${questionText(inner)}`
       }
-      asked.push(inner)
+      queryStack.push(inner)
       stack[stack.length - 1]?.steps.push(step)
       stack.push(step)
     },
     leave(_name, outcome) {
       const step = stack.pop()
-      asked.pop()
+      queryStack.pop()
       if (step === undefined) return
       step.result = resultOf(outcome)
       const isFailing = isServerFailure(outcome)
@@ -75,7 +75,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
     },
     abort(cause) {
       const [thrower = root, ...callers] = stack.splice(1).reverse()
-      asked.splice(1)
+      queryStack.splice(1)
       thrown = cause instanceof Error ? cause.message : String(cause)
       for (const step of callers) step.what = 'is interrupted'
       thrower.what = 'throws an exception'

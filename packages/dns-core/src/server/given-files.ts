@@ -15,9 +15,9 @@ export interface GivenFiles extends Pick<Ports, 'readFile' | 'fileStamp' | 'list
 export function givenFiles(files: { readonly [path: string]: string }): GivenFiles {
   const texts = new Map(Object.entries(files).map(([path, text]) => [cleanPath(path), text]))
   const missing = new Set<string>()
-  const matching = (asked: string, isMatch: (path: string) => boolean): readonly string[] => {
+  const matching = (requested: string, isMatch: (path: string) => boolean): readonly string[] => {
     const found = [...texts.keys()].filter(isMatch).sort()
-    if (found.length === 0) missing.add(asked)
+    if (found.length === 0) missing.add(requested)
     return found
   }
   const readFile = (path: string): string | undefined => {

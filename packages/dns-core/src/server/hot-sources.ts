@@ -83,7 +83,9 @@ function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): Sk
     loggerFor(query, reply) {
       const logger = logging?.loggerFor?.(query, reply)
       // `bufsize` runs before `log`, so the logged query must have the capped size.
-      return logger && maxUdpBytes !== undefined ? (asked) => logger(withMaxUdpSize(asked, maxUdpBytes)) : logger
+      return logger && maxUdpBytes !== undefined
+        ? (repeatedQuery) => logger(withMaxUdpSize(repeatedQuery, maxUdpBytes))
+        : logger
     },
   }
 }

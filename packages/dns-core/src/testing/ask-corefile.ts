@@ -38,7 +38,7 @@ export function testServer(corefile: string, world: TestWorld = {}): DnsServer {
  * Sends the query `NAME TYPE [CLASS]` to the first listener, and returns the reply's code, flags and records as one
  * line.
  */
-export async function askServer(server: DnsServer, question: string, extra: Partial<Query> = {}): Promise<string> {
+export async function queryServer(server: DnsServer, question: string, extra: Partial<Query> = {}): Promise<string> {
   const [name = '', type = 'A', classText = 'IN'] = question.split(' ')
   const query = queryOf(name, typeNumber(type) ?? 1, { class: classNumber(classText) ?? 1, ...extra })
   const answer = await server.listeners[0]?.answer(query)

@@ -45,7 +45,7 @@ export function createRetryDelays(own: Backoff | undefined, clock: Clock, random
 }
 
 /** Returns the delay for a retry without backoff, or 0 if the error does not qualify for one. */
-function repeatDelayMs({ cause }: WatchError, askedMs: number): number {
+function repeatDelayMs({ cause }: WatchError, retryAfterMs: number): number {
   const isLost = cause instanceof Error && 'code' in cause && lostConnectionCodes.includes(cause.code)
-  return isLost ? afterLostConnectionMs : askedMs
+  return isLost ? afterLostConnectionMs : retryAfterMs
 }

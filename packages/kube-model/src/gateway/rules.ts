@@ -122,10 +122,10 @@ function ruleFault(
   if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
     return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
-  const asksTwice = [{ filters: [] }, ...backendRefs].some(
+  const hasTwoAuthFilters = [{ filters: [] }, ...backendRefs].some(
     (one) => [...filters, ...(one.filters ?? [])].filter(({ externalAuth }) => externalAuth).length > 1,
   )
-  if (asksTwice)
+  if (hasTwoAuthFilters)
     return {
       reason: 'IncompatibleFilters',
       path: field,

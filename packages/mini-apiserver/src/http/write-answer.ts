@@ -104,8 +104,8 @@ function listForm(list: ObjectList, options: RenderOptions): JsonObject {
   return listDocument(list)
 }
 
-function wrongForm(asked: string, but: string): Error {
-  return notAcceptable(`you requested ${asked}, but the requested object ${but}`)
+function wrongForm(requested: string, but: string): Error {
+  return notAcceptable(`you requested ${requested}, but the requested object ${but}`)
 }
 
 function renderDocument(

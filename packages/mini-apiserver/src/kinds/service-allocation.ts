@@ -103,20 +103,20 @@ export function allocateService(service: ApiObject, context: WriteContext, old?:
 }
 
 function setFamilies(spec: JsonObject, pools: ServicePools): Cause[] {
-  const asked = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
+  const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
   const isHeadlessWithoutSelector = spec['clusterIP'] === 'None' && Object.keys(objectAt(spec, 'selector')).length === 0
   const families = textsAt(spec, 'ipFamilies') as Family[]
   const given = textAt(spec, 'ipFamilyPolicy')
   const usual = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
   const policy = given === '' ? usual : given
-  const several = families.length > 1 ? 'IP families' : asked.length > 1 ? 'cluster IPs' : undefined
+  const several = families.length > 1 ? 'IP families' : requested.length > 1 ? 'cluster IPs' : undefined
   // A downgrade to SingleStack is allowed, and drops the second family and the second cluster IP.
-  const isDowngrade = given === 'SingleStack' && families.length > 1 && asked.length === families.length
+  const isDowngrade = given === 'SingleStack' && families.length > 1 && requested.length === families.length
   if (policy === 'SingleStack' && several !== undefined && !isDowngrade) {
     const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${several} are specified`
     return [invalidValue('spec.ipFamilyPolicy', policy, detail)]
   }
-  for (const [i, address] of asked.entries()) {
+  for (const [i, address] of requested.entries()) {
     const family: Family = familyOf(address) === 4 ? 'IPv4' : 'IPv6'
     const wanted = families[i]
     if (wanted === undefined) families.push(family)
@@ -152,8 +152,8 @@ function allocateAddresses(
     return []
   }
   const owned = new Set(before ? textsAt(before, 'clusterIPs') : [])
-  const asked = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
-  for (const address of asked) {
+  const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
+  for (const address of requested) {
     if (owned.has(address)) continue
     const problem =
       !trustsAddresses && !pools.isInRange(address)
@@ -162,12 +162,12 @@ function allocateAddresses(
           ? 'provided IP is already allocated'
           : undefined
     if (problem !== undefined) {
-      return [invalidValue('spec.clusterIPs', asked, `failed to allocate IP ${address}: ${problem}`)]
+      return [invalidValue('spec.clusterIPs', requested, `failed to allocate IP ${address}: ${problem}`)]
     }
   }
   const addresses = textsAt(spec, 'ipFamilies').map((family, i) => {
     // COMPAT: a dry run returns the network address of the Service CIDR.
-    return asked[i] ?? (isDryRun ? pools.rangeAddress(family as Family) : pools.freeAddress(family as Family))
+    return requested[i] ?? (isDryRun ? pools.rangeAddress(family as Family) : pools.freeAddress(family as Family))
   })
   const got = addresses.filter((address) => address !== undefined)
   if (got.length < addresses.length)
@@ -184,8 +184,8 @@ function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContex
   const owned = new Set(before ? [...nodePortsOf(before), numberAt(before, 'healthCheckNodePort') ?? -1] : [])
   const chosen = new Set(nodePortsOf(spec))
   for (const [i, port] of ports.entries()) {
-    const asked = numberAt(port, 'nodePort')
-    if (asked && type !== 'NodePort' && type !== 'LoadBalancer') {
+    const requested = numberAt(port, 'nodePort')
+    if (requested && type !== 'NodePort' && type !== 'LoadBalancer') {
       return [
         {
           reason: 'FieldValueForbidden',
@@ -194,14 +194,14 @@ function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContex
         },
       ]
     }
-    if (!asked) continue
+    if (!requested) continue
     const isTwice = ports
       .slice(0, i)
-      .some((other) => other['nodePort'] === asked && other['protocol'] === port['protocol'])
-    if (isTwice) return [invalidValue(`spec.ports[${i}].nodePort`, asked, 'provided port is already allocated')]
-    if (owned.has(asked)) continue
-    const problem = portProblem(asked, textAt(port, 'protocol'), pools, trustsAddresses)
-    if (problem !== undefined) return [invalidValue(`spec.ports[${i}].nodePort`, asked, problem)]
+      .some((other) => other['nodePort'] === requested && other['protocol'] === port['protocol'])
+    if (isTwice) return [invalidValue(`spec.ports[${i}].nodePort`, requested, 'provided port is already allocated')]
+    if (owned.has(requested)) continue
+    const problem = portProblem(requested, textAt(port, 'protocol'), pools, trustsAddresses)
+    if (problem !== undefined) return [invalidValue(`spec.ports[${i}].nodePort`, requested, problem)]
   }
   if (wantsPorts) {
     for (const port of ports) if (!numberAt(port, 'nodePort')) givePort(port, ports, chosen, pools)

@@ -59,11 +59,11 @@ export function parseDeleteOptions(query: URLSearchParams, body: JsonObject): De
   const preconditions = (body['preconditions'] ?? {}) as JsonObject
   const bodyDryRun = (body['dryRun'] ?? []) as readonly unknown[]
   const policy = body['propagationPolicy'] ?? query.get('propagationPolicy') ?? undefined
-  const asked = query.get('gracePeriodSeconds')
-  if (asked !== null && !/^-?[0-9]+$/.test(asked)) {
-    throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(asked)}: invalid syntax`)
+  const queryGrace = query.get('gracePeriodSeconds')
+  if (queryGrace !== null && !/^-?[0-9]+$/.test(queryGrace)) {
+    throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(queryGrace)}: invalid syntax`)
   }
-  const grace = body['gracePeriodSeconds'] ?? asked ?? undefined
+  const grace = body['gracePeriodSeconds'] ?? queryGrace ?? undefined
   const dryRun = [...query.getAll('dryRun'), ...bodyDryRun]
   const causes: Cause[] = []
   if (policy !== undefined && !['Background', 'Foreground', 'Orphan'].includes(String(policy))) {

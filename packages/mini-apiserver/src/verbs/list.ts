@@ -34,9 +34,11 @@ export async function listObjects(
   options: ListOptions,
 ): Promise<ObjectList> {
   const token = options.continueToken === '' ? undefined : parsePageToken(options.continueToken)
-  const asked = Number(options.resourceVersion || '0')
-  if (asked > state.storage.version()) await waitForVersion(state, asked)
-  return token ? nextPage(state, kind, selection, options, token) : firstPage(state, kind, selection, options, asked)
+  const requested = Number(options.resourceVersion || '0')
+  if (requested > state.storage.version()) await waitForVersion(state, requested)
+  return token
+    ? nextPage(state, kind, selection, options, token)
+    : firstPage(state, kind, selection, options, requested)
 }
 
 function firstPage(
@@ -44,14 +46,14 @@ function firstPage(
   kind: ApiKind,
   selection: Selection,
   options: ListOptions,
-  asked: number,
+  requested: number,
 ): ObjectList {
   const { resourceVersion, resourceVersionMatch } = options
   const isFromCache = resourceVersion === '0'
   const isExact =
     resourceVersionMatch === 'Exact' ||
     (resourceVersionMatch === '' && options.limit > 0 && resourceVersion !== '' && !isFromCache)
-  const version = isExact ? asked : state.storage.version()
+  const version = isExact ? requested : state.storage.version()
   const objects = isExact
     ? state.storage.collection(kind.storage).listAt(version)
     : state.storage.collection(kind.storage).list()

@@ -51,9 +51,9 @@ export function watchObjects(
   const timeoutMs = timeoutOf(state, options) * 1000
   const run = (): void => startFrames(state, kind, selection, options, sink, stops, timeoutMs, end)
   stops.push(state.clock.after(timeoutMs, end))
-  const asked = Number(options.resourceVersion || '0')
-  if (options.sendsInitialEvents === undefined || asked <= state.storage.version()) run()
-  else stops.push(waitThen(state, asked, run, (error) => fail(sink, error, end)))
+  const requested = Number(options.resourceVersion || '0')
+  if (options.sendsInitialEvents === undefined || requested <= state.storage.version()) run()
+  else stops.push(waitThen(state, requested, run, (error) => fail(sink, error, end)))
   return stop
 }
 
@@ -68,8 +68,8 @@ function startFrames(
   end: () => void,
 ): void {
   const collection = state.storage.collection(kind.storage)
-  const asked = Number(options.resourceVersion || '0')
-  const showsState = options.sendsInitialEvents ?? asked === 0
+  const requested = Number(options.resourceVersion || '0')
+  const showsState = options.sendsInitialEvents ?? requested === 0
   let shown = state.storage.version()
   if (showsState) {
     for (const stored of collection.list()) {
@@ -77,14 +77,14 @@ function startFrames(
       if (isSelected(selection, object, kind)) sink.send({ type: 'ADDED', object })
     }
     sendInitialBookmark(kind, options, shown, sink)
-  } else if (asked > 0) {
-    const changes = collection.changesAfter(asked)
+  } else if (requested > 0) {
+    const changes = collection.changesAfter(requested)
     if (!changes) {
-      fail(sink, expired(`too old resource version: ${asked} (${collection.oldest})`), end)
+      fail(sink, expired(`too old resource version: ${requested} (${collection.oldest})`), end)
       return
     }
     for (const change of changes) sendChange(change, kind, selection, sink)
-    shown = Math.max(shown, asked)
+    shown = Math.max(shown, requested)
   }
   const from = shown
   stops.push(

@@ -50,7 +50,7 @@ export function runIngressCase(
   const results: ProbeResult[] = [roundTrip('round trip', rendered)]
   if (data.safety !== undefined) results.push(...hostileAlone(objects, data))
   if (data.config !== undefined) results.push(...configProbes(rendered.text, data.config, file.suite))
-  const ask = (requests: readonly RequestSpec[], built: Rendered, prefix: string): ProbeResult[] => {
+  const checkRequests = (requests: readonly RequestSpec[], built: Rendered, prefix: string): ProbeResult[] => {
     const trace = createTracer(built, routes)
     const world = { model: built.model, backends: data.backends ?? [] }
     return requests.map((spec, at) =>
@@ -62,7 +62,7 @@ export function runIngressCase(
       ),
     )
   }
-  results.push(...ask(data.requests ?? [], rendered, ''))
+  results.push(...checkRequests(data.requests ?? [], rendered, ''))
   const admissions = Array.isArray(data.admission) ? (data.admission as readonly AdmissionSpec[]) : []
   results.push(...admissions.map((spec, at) => runAdmission(`admission[${at}]`, spec, objects, data)))
   const modelOf = createStepModels()
@@ -70,7 +70,7 @@ export function runIngressCase(
   if (data.steps !== undefined) served()
   for (const [at, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)
-    results.push(...ask(step.requests ?? [], renderModel(served()), `steps[${at}].`))
+    results.push(...checkRequests(step.requests ?? [], renderModel(served()), `steps[${at}].`))
     if (step.reload !== undefined) results.push(skip(`steps[${at}] reload`, 'needs the running controller'))
   }
   const rest = [data.metrics, data.status].some((part) => part !== undefined)

@@ -77,9 +77,9 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
-  const asking = inForce(levels, 'access_by_lua_block').find(({ code }) => code?.trim() === 'kubewire.ask()')
-  const node = asking ?? inForce(levels, 'auth_request')[0]
-  const uri = asking === undefined ? expand(node?.args[0] ?? 'off', state) : variable('auth_path', state)
+  const luaAuthHook = inForce(levels, 'access_by_lua_block').find(({ code }) => code?.trim() === 'kubewire.ask()')
+  const node = luaAuthHook ?? inForce(levels, 'auth_request')[0]
+  const uri = luaAuthHook === undefined ? expand(node?.args[0] ?? 'off', state) : variable('auth_path', state)
   if (node === undefined || uri === 'off') return undefined
   return {
     node,

@@ -15,7 +15,7 @@ export interface Branch extends GatewayBranch {
 }
 
 /** The result of simulating a request. */
-export interface ControllerAnswer {
+export interface ControllerResult {
   /** Set if a Gateway's listener receives the request. */
   readonly gateway: GatewayTrace | undefined
   /**
@@ -36,7 +36,7 @@ export function askController(
   request: SimulatedRequest,
   gateway?: string,
   traceIngresses: () => Trace = () => simulateIngress(model, request),
-): ControllerAnswer {
+): ControllerResult {
   const traced = simulateGateway(model, request, gateway)
   if (traced === undefined) return { gateway: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
   const decided = (branch: GatewayBranch): Branch => ({

@@ -83,8 +83,8 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   if (isOfIngress && !challengePath.test(target.uri)) return undefined
   const { table } = runningConfig(model)
   const routes = routesByName(model.gateway)
-  const asked = { ...full, ...target, host }
-  const [best, ...rest] = candidates(model.gateway, table, asked, gateway, isOfIngress).filter(
+  const normalized = { ...full, ...target, host }
+  const [best, ...rest] = candidates(model.gateway, table, normalized, gateway, isOfIngress).filter(
     ({ port }) => !isPassedThrough(model, port, host),
   )
   if (best === undefined) return undefined
@@ -98,7 +98,11 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
     const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
     if (aliases.some((alias) => matchesHost(alias, host))) return undefined
     const isSolved = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
-    const caught = matchRoute(lookupIn(table), { ...asked, host: isSolved ? catchAllHost : host, variable: () => '' })
+    const caught = matchRoute(lookupIn(table), {
+      ...normalized,
+      host: isSolved ? catchAllHost : host,
+      variable: () => '',
+    })
     // No match means that an Ingress has the default server as a server block, so it is not in the table.
     if (caught.kind !== 'class' || caught.set['ingress_name']) return undefined
   }

@@ -43,8 +43,8 @@ export function simulateSource(
   request: SimulatedRequest,
   options: SimulateOptions = {},
 ): Trace {
-  const asked = fullRequest(request)
-  const preread = followPreread(nodes, asked)
+  const original = fullRequest(request)
+  const preread = followPreread(nodes, original)
   if (preread?.kind === 'passed') {
     const what =
       'the TLS connection is passed through by its server name, so no path, header or access rule of HTTP applies'
@@ -52,9 +52,9 @@ export function simulateSource(
     return emptyTrace([{ phase: 'listen', node: preread.node, what, fact: 'passthrough' }], outcome)
   }
   const http = httpLevel(nodes)
-  const full = preread === undefined ? asked : afterPreread(http, asked, preread.port)
+  const full = preread === undefined ? original : afterPreread(http, original, preread.port)
   const steps: TraceStep[] = []
-  if (full.clientAddress !== asked.clientAddress)
+  if (full.clientAddress !== original.clientAddress)
     steps.push({
       phase: 'listen',
       node: preread?.node,

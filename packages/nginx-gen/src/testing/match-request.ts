@@ -15,11 +15,15 @@ import type { ExpectedAnswer } from './request-row.ts'
 /** The `toServe` matcher, to pass to `expect.extend` in Jest or Vitest. */
 export const requestMatchers: { readonly toServe: typeof toServe } = { toServe }
 
-function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answer: ExpectedAnswer): MatchResult {
+function toServe(
+  front: IngressUnderTest,
+  requestInput: string | SimulatedRequest,
+  answer: ExpectedAnswer,
+): MatchResult {
   if (typeof front?.request !== 'function') throw new Error('expected the result of ingressOf or loadCluster')
-  const request = readRequest(asked)
+  const request = readRequest(requestInput)
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
-    throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(asked)}`)
+    throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
   const wanted = readAnswer(front, answer)
   const { gateway: routed, branches } = askController(front.model, request, undefined, () => front.request(request))
   const [{ trace: first, decision }] = branches

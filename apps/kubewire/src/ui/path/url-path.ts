@@ -14,7 +14,7 @@ import {
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import {
   type Branch,
-  type ControllerAnswer,
+  type ControllerResult,
   type Decision,
   hostBlock,
   isBuiltInBackend,
@@ -49,7 +49,7 @@ export function gatewayPath(
   model: Model,
   request: SimulatedRequest,
   traced: GatewayTrace,
-  branches: ControllerAnswer['branches'],
+  branches: ControllerResult['branches'],
   index: ObjectIndex,
 ): PathAnswer {
   const { listener, rules } = traced

@@ -7,7 +7,7 @@ import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames }
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { askController, askIngresses, type ControllerAnswer } from '@kubewire/nginx-gen/internal'
+import { askController, askIngresses, type ControllerResult } from '@kubewire/nginx-gen/internal'
 import { forSimulation, withPassword } from '../../engine/demands.ts'
 import { hostRank, nginx, type Rule, rulesIn } from '../../engine/ingress-rules.ts'
 import type { Controller } from '../../input/find-controller.ts'
@@ -51,9 +51,9 @@ interface Entrance {
  */
 export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): AskRequest {
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
-  const ask = (model: Model, request: SimulatedRequest, gateway?: string): ControllerAnswer =>
+  const ask = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
     askController(simulated(model), request, gateway)
-  const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerAnswer): Entrance => {
+  const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerResult): Entrance => {
     const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntrance(model)
     const asked = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
     return { name, rank: simulatedRank(answer, request.host), ways: simulatedWays(asked, answer) }
@@ -124,7 +124,7 @@ function classEntrance({ options }: Model): string {
 // The rank of an entry point that has no rule for the host.
 const unclaimed = 3
 
-function simulatedRank({ gateway, branches: [{ decision }] }: ControllerAnswer, host: string): number {
+function simulatedRank({ gateway, branches: [{ decision }] }: ControllerResult, host: string): number {
   if (gateway !== undefined) return routeRank({ listeners: [gateway.listener] }, host)
   const { server, location } = decision
   if (server === undefined) return decision.kind === 'redirected' ? 0 : unclaimed

@@ -13,7 +13,7 @@ import {
 import { classOf } from '@kubewire/kube-model/infer'
 import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
-import type { Branch, ControllerAnswer } from '@kubewire/nginx-gen/internal'
+import type { Branch, ControllerResult } from '@kubewire/nginx-gen/internal'
 import { frontServices, replacingAddress } from '../../engine/client-address.ts'
 import { accessOf } from '../../engine/demands.ts'
 import { isInternalBalancer } from '../../input/access.ts'
@@ -51,7 +51,7 @@ interface Taken extends Place {
  * Returns one path for each backend that may receive the request, or one for the response that the controller sends
  * itself.
  */
-export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAnswer): readonly Way[] {
+export function simulatedWays(asked: Asked, { gateway, branches }: ControllerResult): readonly Way[] {
   const { input, snapshot, model, request } = asked
   const taken = gateway === undefined ? byIngress(asked, branches[0]) : byRoute(asked, gateway)
   const { rule, filters } = taken

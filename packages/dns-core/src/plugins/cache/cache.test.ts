@@ -7,7 +7,7 @@ import { queryOf } from '../../message/query.ts'
 import { addressRecord, type DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
-import { askServer, type TestWorld, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, type TestWorld, testServer } from '../../testing/ask-corefile.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 
 const soa = (minimum: number): DnsRecord => ({
@@ -51,7 +51,7 @@ function setUp(lines: string, first: Partial<Reply>) {
   const server = testServer(`.:53 {\n${lines}\nforward . 192.0.2.53 {\n max_connect_attempts 1\n max_fails 0\n}\n}`, {
     ports,
   })
-  const ask = (question = 'a.example.org. A'): Promise<string> => askServer(server, question)
+  const ask = (question = 'a.example.org. A'): Promise<string> => queryServer(server, question)
   const runDelayed = async (): Promise<void> => {
     for (const callback of delayed.splice(0)) callback()
     await new Promise((resolve) => setImmediate(resolve))
@@ -239,7 +239,7 @@ describe('cached cluster records', () => {
     const server = testServer('.:53 {\ncache 300\nkubernetes cluster.local\n}', { objects, ports: { metrics } })
     const plugin = server.blocks.flatMap((block) => block.plugins).find((named) => isKubernetes(named.plugin))?.plugin
     if (plugin === undefined || !isKubernetes(plugin)) throw new Error('no kubernetes plugin')
-    const ask = (name: string): Promise<string> => askServer(server, `${name}.shop.svc.cluster.local. A`)
+    const ask = (name: string): Promise<string> => queryServer(server, `${name}.shop.svc.cluster.local. A`)
     for (const name of ['tea', 'rum', 'new']) await ask(name)
     const moved = service('shop/tea', { clusterIPs: ['10.96.4.9'] })
     plugin.index.apply({ kind: 'Service', namespace: 'shop', name: 'tea', object: moved }, 0)

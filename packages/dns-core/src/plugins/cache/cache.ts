@@ -169,10 +169,10 @@ function refreshBehind(
   if (item.isRefreshing || (recheckMs > 0 && ports.nowMs() < item.retryAfterMs)) return
   item.isRefreshing = true
   // COMPAT: a background refresh uses TCP, so that its reply is not truncated (CoreDNS newPrefetchResponseWriter).
-  const asked: Query = { ...query, transport: 'tcp' }
+  const refreshQuery: Query = { ...query, transport: 'tcp' }
   ports.metrics.add('coredns_cache_prefetch_total', metricLabels(caching, context))
   ports.schedule(0, () => {
-    void whenReady(refresh(caching, asked, key, context, mode), (outcome) => {
+    void whenReady(refresh(caching, refreshQuery, key, context, mode), (outcome) => {
       item.isRefreshing = false
       const isGood = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
       if (!isGood && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
@@ -209,7 +209,7 @@ function refresh(
   context: Context,
   mode: RefreshMode,
 ): Eventually<Outcome> {
-  const askedAt = caching.store.changes.count
+  const changeCountAtQuery = caching.store.changes.count
   // COMPAT: the query is sent with AD set, so that the stored entry records whether the data is authenticated (CoreDNS
   // authenticatedRefreshState).
   return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
@@ -217,7 +217,15 @@ function refresh(
     if (outcome.kind === 'fail' && outcome.error !== undefined && outcome.rcode === rcode.SERVFAIL) {
       if (config.failSeconds > 0 && mode === 'first') {
         const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
-        keep(caching, key, query, { reply, sort: 'failure', seconds: config.failSeconds }, mode, context, askedAt)
+        keep(
+          caching,
+          key,
+          query,
+          { reply, sort: 'failure', seconds: config.failSeconds },
+          mode,
+          context,
+          changeCountAtQuery,
+        )
       }
       return failed(outcome.rcode, outcome.error)
     }
@@ -234,13 +242,13 @@ function refresh(
     const { reply, seconds, sort } = limited(caching, query, outcome.reply)
     const isTaken = takesPlace(config, mode, query, outcome.reply)
     if (seconds > 0 && isTaken && isStorable(query, sort, outcome.reply)) {
-      keep(caching, key, query, { reply: outcome.reply, sort, seconds }, mode, context, askedAt)
+      keep(caching, key, query, { reply: outcome.reply, sort, seconds }, mode, context, changeCountAtQuery)
     }
     return replied(reply)
   })
 }
 
-/** Stores a reply, unless cluster data that it depends on has changed since the change counter was `askedAt`. */
+/** Stores a reply, unless cluster data that it depends on has changed since the change counter was `changeCountAtQuery`. */
 function keep(
   caching: Caching,
   key: string,
@@ -248,7 +256,7 @@ function keep(
   sorted: SortedReply,
   mode: RefreshMode,
   context: Context,
-  askedAt: number,
+  changeCountAtQuery: number,
 ): void {
   const { config, store, ports } = caching
   const { reply, sort } = sorted
@@ -258,7 +266,7 @@ function keep(
   const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
   const readers = caching.readers.filter((reader) => reader.mayAffect(query, aliases))
   const subjects = [...store.subjectsOfNames(names), ...readers.map(({ subject }) => subject)]
-  if (subjects.some((subject) => store.changes.hasChanged(subject, askedAt))) return
+  if (subjects.some((subject) => store.changes.hasChanged(subject, changeCountAtQuery))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   const isBehind = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
   // A success replaces a stored denial if it may come from a background refresh, or with `prefer_positive`.

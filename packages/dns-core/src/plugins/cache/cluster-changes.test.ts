@@ -4,7 +4,7 @@ import { namespace, pod, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { addressRecord } from '../../message/record.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 
 const corefile = `.:53 {
@@ -33,7 +33,7 @@ function setUp(objects, onForward = () => {}) {
   const server = testServer(corefile, { objects: [namespace('shop'), ...objects], ports: { exchange } })
   const { index } = server.blocks[0].plugins.map(({ plugin }) => plugin).find(isKubernetes)
   return {
-    ask: (question) => askServer(server, question),
+    ask: (question) => queryServer(server, question),
     put: (kind, name, object) => index.apply({ kind, namespace: 'shop', name, object }, 0),
   }
 }

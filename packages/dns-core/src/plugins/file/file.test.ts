@@ -1,7 +1,7 @@
 // Tests when a zone file prevents startup, and how changes to it are reloaded.
 
 import { describe, expect, it } from 'vitest'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const soa = '@ 60 IN SOA ns admin 1 2 3 4 5\n'
 const startErrors = (lines: string, files: { readonly [path: string]: string }): readonly (string | undefined)[] =>
@@ -56,7 +56,7 @@ describe('reloading a zone file', () => {
         },
       },
     })
-    const address = async (): Promise<string> => (await askServer(server, 'a.example.org. A')).split(' | ')[1] ?? ''
+    const address = async (): Promise<string> => (await queryServer(server, 'a.example.org. A')).split(' | ')[1] ?? ''
     Object.assign(world, { text: `${soa}a A nonsense\n`, stamp: '2' })
     polls.shift()?.()
     expect([await address(), logged.length]).toEqual(['a.example.org. 60 A 192.0.2.1', 1])

@@ -45,7 +45,7 @@ const noAttempt: Attempt = {
  * Tries the upstreams until one replies, or the attempts or the time run out. `progress.upstream` is set to the
  * upstream that is currently being queried.
  */
-export async function askUpstreams(
+export async function queryUpstreams(
   group: UpstreamGroup,
   query: Query,
   acceptsEncoded: boolean,

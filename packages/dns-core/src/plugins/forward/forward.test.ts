@@ -5,7 +5,7 @@ import type { Ports } from '../../chain/plugin.ts'
 import { ByteBudget } from '../../limits/memory-limits.ts'
 import type { Query } from '../../message/query.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const corefile = '. {\nforward . 192.0.2.53\n}'
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
@@ -22,23 +22,23 @@ it.each<[string, Partial<Query>, Partial<Query>, number]>([
 ])('shares an exchange between concurrent queries only if it is safe: %s', async (_name, first, second, count) => {
   const exchange = vi.fn(answering)
   const server = testServer(corefile, { ports: { exchange } })
-  expect(await Promise.all([first, second].map((extra) => askServer(server, 'a.test.', extra)))).toEqual([
+  expect(await Promise.all([first, second].map((extra) => queryServer(server, 'a.test.', extra)))).toEqual([
     'NOERROR',
     'NOERROR',
   ])
   expect(exchange).toHaveBeenCalledTimes(count)
-  await askServer(server, 'a.test.', first)
+  await queryServer(server, 'a.test.', first)
   expect(exchange).toHaveBeenCalledTimes(count + 1)
 })
 
 it('answers REFUSED beyond the memory budget, and frees the memory of a failed exchange', async () => {
   const exchange = vi.fn(answering).mockRejectedValueOnce(new Error('boom'))
   const server = testServer(corefile, { ports: { exchange, pendingQueries: new ByteBudget(10_000) } })
-  expect(await Promise.all([askServer(server, 'a.test.'), askServer(server, 'b.test.')])).toEqual([
+  expect(await Promise.all([queryServer(server, 'a.test.'), queryServer(server, 'b.test.')])).toEqual([
     'SERVFAIL',
     'REFUSED',
   ])
-  expect(await askServer(server, 'a.test.')).toBe('NOERROR')
+  expect(await queryServer(server, 'a.test.')).toBe('NOERROR')
 })
 
 it('does not start with a resolv.conf that has no name servers', () => {
@@ -66,7 +66,7 @@ it.each([
   const server = testServer('. {\nforward . 192.0.2.53 {\nmax_connect_attempts 1\n}\n}', {
     ports: { exchange, log, schedule },
   })
-  await askServer(server, 'a.test.')
+  await queryServer(server, 'a.test.')
   while (timers.length > 0) {
     timers.pop()()
     await new Promise(setImmediate)

@@ -4,7 +4,7 @@ import { namespace, service } from '@kubewire/kube-model/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { ByteBudget } from '../../limits/memory-limits.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -38,7 +38,7 @@ function start(corefile: string, bad: (packet: number) => number | 'lost' | 'ref
   })
   const timed = async (name: string) => {
     const startMs = Date.now()
-    return `${(await askServer(server, name)).split(' ')[0]} ${Date.now() - startMs}`
+    return `${(await queryServer(server, name)).split(' ')[0]} ${Date.now() - startMs}`
   }
   return { timed, sent, abandoned }
 }

@@ -4,7 +4,7 @@
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
-import { type Attempt, askUpstreams, noRoom, type UpstreamGroup } from './ask-upstreams.ts'
+import { type Attempt, noRoom, queryUpstreams, type UpstreamGroup } from './ask-upstreams.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
 /**
@@ -44,7 +44,7 @@ export class SharedExchanges {
     const joined = running && this.join(running, running.startMs + youngMs - startMs, query, acceptsEncoded)
     if (joined !== undefined) return joined
     const exchange: Exchange = { startMs, upstream: undefined, attempt: undefined, joined: undefined }
-    const attempt = askUpstreams(group, query, acceptsEncoded, exchange)
+    const attempt = queryUpstreams(group, query, acceptsEncoded, exchange)
     if (key === undefined) return attempt
     exchange.attempt = attempt
     latest.set(key, exchange)
@@ -71,7 +71,7 @@ export class SharedExchanges {
     group.ports.metrics.add('kubewire_forward_merged_total', [])
     exchange.joined ??= new Promise((resolve, reject) => {
       const cancel = group.ports.schedule(leftMs, () => {
-        askUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((again) => {
+        queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((again) => {
           if (again.result.kind === 'reply') resolve(again)
         }, reject)
       })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const corefile = `. {
   hosts hostsfile {
@@ -31,6 +31,6 @@ describe('hosts', () => {
     ['does not answer PTR for the address of a wildcard', '2.2.0.192.in-addr.arpa. PTR', /^SERVFAIL/],
     ['ignores names after a #', 'c.example. A', /SERVFAIL/],
   ])('%s', async (_, question, wanted) => {
-    expect(await askServer(server, question)).toMatch(wanted)
+    expect(await queryServer(server, question)).toMatch(wanted)
   })
 })

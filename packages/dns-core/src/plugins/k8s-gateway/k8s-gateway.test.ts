@@ -3,7 +3,7 @@
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { definePlugin, pluginKit, queryDns } from '../../index.ts'
-import { askServer, problemsOf, testServer } from '../../testing/ask-corefile.ts'
+import { problemsOf, queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { dnsOf } from '../../testing/dns-of.ts'
 
 const object = (apiVersion, kind, name, spec, status, metadata) => ({
@@ -76,7 +76,7 @@ const routes = 'resources HTTPRoute GRPCRoute TLSRoute'
 const soa =
   'example.org. 60 SOA dns1.kube-system.example.org. hostmaster.dns1.kube-system.example.org. 12345 7200 1800 86400 60'
 const corefile = (lines, others = '') => `. {\nk8s_gateway example.org {\n${lines}\n}\n${others}\n}`
-const ask = (text, query) => askServer(testServer(text, { objects }), query)
+const ask = (text, query) => queryServer(testServer(text, { objects }), query)
 const brief = (text) =>
   text
     .replace(`NOERROR aa | authority: ${soa}`, 'NODATA')
@@ -157,7 +157,7 @@ it.each([
     question,
   })
   const server = testServer(corefile(lines, 'forward . 192.0.2.99'), { objects, ports: { exchange } })
-  expect(brief(await askServer(server, query))).toBe(expected)
+  expect(brief(await queryServer(server, query))).toBe(expected)
 })
 
 // Version 1.8.2 was observed to return an address from the system's resolver in each of these cases.
@@ -180,14 +180,14 @@ describe.each(['forward', "the system's resolver"])('a hostname that is resolved
     ['', 'dual.example.org. A', 'A 198.51.100.1'],
     ['', 'desktop.example.org. A', 'A 127.0.0.1'],
   ])('with %j, %s is %s', async (lines, query, expected) => {
-    expect(brief(await askServer(testServer(corefile(lines, others), { objects, ports }), query))).toBe(expected)
+    expect(brief(await queryServer(testServer(corefile(lines, others), { objects, ports }), query))).toBe(expected)
   })
 
   it('does not change NXDOMAIN, NODATA or the addresses of other names', async () => {
     const server = testServer(corefile('', others), { objects, ports })
     const answers = []
     for (const query of ['via A', 'via A', 'public A', 'elb AAAA', 'alias A'])
-      answers.push(brief(await askServer(server, query.replace(' ', '.example.org. '))))
+      answers.push(brief(await queryServer(server, query.replace(' ', '.example.org. '))))
     expect(answers).toEqual(['A 198.51.100.1', 'A 198.51.100.1', 'NXDOMAIN', 'NODATA', 'A 192.0.2.1'])
   })
 })
@@ -217,7 +217,7 @@ describe('the watches of k8s_gateway', () => {
     const server = testServer(corefile(lines, 'ready'), { ports: { watchObjects } })
     const sync = () => [open.Ingress, open.Service].map((sink) => sink.markSynced())
     const { isReady } = server.blocks[0].plugins.find(({ name }) => name === 'k8s_gateway').plugin
-    return { open, sync, isReady, db: async () => brief(await askServer(server, 'db.shop.example.org. A')) }
+    return { open, sync, isReady, db: async () => brief(await queryServer(server, 'db.shop.example.org. A')) }
   }
 
   it('include EndpointSlices only while a Service has the resolve-endpoints annotation', async () => {

@@ -8,7 +8,7 @@ import { pluginKit as dns } from '../../extension/plugin-kit.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import { foldName, isUnder, joinName, labelsOf, longestZone, type Name } from '../../message/name.ts'
 import { type Eventually, type Outcome, whenReady } from '../../message/outcome.ts'
-import { askingFor, type Query } from '../../message/query.ts'
+import { type Query, withQuestion } from '../../message/query.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrClass, rrType } from '../../message/record-types.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
@@ -119,7 +119,7 @@ function nameServers(lookup: Lookup): Eventually<Outcome> {
     dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(left, zone)),
   )
   const glue = config.nameServers.flatMap((left) =>
-    addressTypes.map((type) => nameServerAddresses(lookup, left, askingFor(query, joinName(left, zone), type))),
+    addressTypes.map((type) => nameServerAddresses(lookup, left, withQuestion(query, joinName(left, zone), type))),
   )
   return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }

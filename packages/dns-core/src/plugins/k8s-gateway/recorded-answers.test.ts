@@ -8,7 +8,7 @@
 import { describe, expect, it } from 'vitest'
 import { pluginKit as dns } from '../../extension/plugin-kit.ts'
 import { rcode } from '../../message/record-types.ts'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const object = (name, spec, ingress) => ({
   metadata: { name, namespace: 'shop' },
@@ -118,6 +118,6 @@ describe.each([
   it('is ready with Ingresses and Services alone', () => expect(start().notReady()).toEqual([]))
 
   it.each(rows)('answers %s', async (query, recorded, ours = recorded) => {
-    expect(await askServer(start(), query)).toBe(ours)
+    expect(await queryServer(start(), query)).toBe(ours)
   })
 })

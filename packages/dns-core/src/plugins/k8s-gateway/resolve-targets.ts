@@ -67,13 +67,13 @@ function resolveHostname(resolving: Resolving, name: Name): Eventually<readonly 
   if ((resolving.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
   const query = followingAlias(resolving.query, name)
   const own = ownTargets(name)
-  const askLaterPlugins = (): Eventually<Reply | undefined> =>
+  const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
   // The plugin's zone shadows public DNS. So the later plugins are queried for a name that is its own target, or that
   // no object has.
   const isOwnTarget = own?.some(({ value }) => foldName(absoluteName(value)) === name)
   const replied = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
-    isOwnTarget || (own?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? askLaterPlugins() : reply,
+    isOwnTarget || (own?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? queryLaterPlugins() : reply,
   )
   return whenReady(replied, (reply): Eventually<readonly string[] | undefined> => {
     if (reply?.rcode === rcode.NOERROR)

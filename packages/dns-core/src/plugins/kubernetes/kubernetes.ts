@@ -49,12 +49,12 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     handle(query, context) {
       const zone = longestZone(options.zones, foldName(query.name))
       if (zone === undefined) return next
-      const askedZone = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
+      const queryZone = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
       const { lookup, answeredBy } = context
       const onAlias = (target: Name): void => {
         answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
       }
-      const at: ZoneLookup = { index, options, localAddresses, zone, askedZone, lookup, onAlias }
+      const at: ZoneLookup = { index, options, localAddresses, zone, queryZone, lookup, onAlias }
       return whenReady(lookupZone(at, query), (result) => outcomeOf(result, at, config, query))
     },
     isReady: () => index.hasSynced(),
@@ -90,7 +90,7 @@ function ownIndex({ options, watch: request }: KubernetesConfig, ports: Ports): 
 function outcomeOf(result: LookupResult, at: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
   const soa = (): Outcome & { kind: 'reply' } => ({
     kind: 'reply',
-    reply: authoritativeReply([], [], [soaRecord(at.index, at.options, at.zone, at.askedZone)]),
+    reply: authoritativeReply([], [], [soaRecord(at.index, at.options, at.zone, at.queryZone)]),
   })
   switch (result.kind) {
     case 'records':

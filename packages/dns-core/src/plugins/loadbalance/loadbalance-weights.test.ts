@@ -1,7 +1,7 @@
 // Tests which address the weights put first, and which weight files are rejected.
 
 import { describe, expect, it } from 'vitest'
-import { askServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const lines = 'loadbalance weighted weights\nhosts {\n192.0.2.1 a.example\n192.0.2.2 a.example\n192.0.2.3 a.example\n}'
 const weights = '# two of three\na.example\n192.0.2.1 3\n192.0.2.2 6\n'
@@ -19,12 +19,12 @@ describe('loadbalance weighted', () => {
     // An address that the file does not list has weight 1.
     [0.95, '192.0.2.3 192.0.2.1 192.0.2.2'],
   ])('with the random number %s, answers in the order %s', async (draw, expected) => {
-    const reply = await askServer(serverOf(weights, draw), 'a.example. A')
+    const reply = await queryServer(serverOf(weights, draw), 'a.example. A')
     expect([...reply.matchAll(/192\.0\.2\.[0-9]/g)].join(' ')).toBe(expected)
   })
 
   it('keeps the order for a name that the weight file does not list', async () => {
-    const reply = await askServer(serverOf('b.example\n192.0.2.3 9\n', 0.99), 'a.example. A')
+    const reply = await queryServer(serverOf('b.example\n192.0.2.3 9\n', 0.99), 'a.example. A')
     expect([...reply.matchAll(/192\.0\.2\.[0-9]/g)].join(' ')).toBe('192.0.2.1 192.0.2.2 192.0.2.3')
   })
 

@@ -140,11 +140,11 @@ function writeLine(
   if (!logsClass(rule, logClass)) return
   const replies = repliesOf(outcome).map(withDecodedRecords)
   const last = replies.at(-1)
-  const asked = context.answeredBy.rewritten ?? query
+  const rewrittenQuery = context.answeredBy.rewritten ?? query
   const entry = {
     // COMPAT: log the rewritten query, but with its original name.
-    query: asked === query ? query : { ...asked, name: query.name },
-    queryBytes: loggedBytes(query, asked, outcome),
+    query: rewrittenQuery === query ? query : { ...rewrittenQuery, name: query.name },
+    queryBytes: loggedBytes(query, rewrittenQuery, outcome),
     // Truncation happens after this plugin, so the log shows the TC flag but the untruncated size.
     reply: last && { ...last, truncated: truncateReply(query, last).truncated },
     replyBytes: replies.reduce((sum, reply) => sum + wholeLength(query, reply), 0),
@@ -172,13 +172,14 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
  * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS reuses the query's for
  * it and strips the options that are not echoed, which shrinks the query (request.SizeAndDo).
  */
-function loggedBytes(query: Query, asked: Query, outcome: Outcome): number {
+function loggedBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
   const others = query.sizeBytes - questionBytes(query)
-  const { edns } = asked
-  if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop') return others + questionBytes(asked)
+  const { edns } = rewrittenQuery
+  if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')
+    return others + questionBytes(rewrittenQuery)
   const reply = outcome.kind === 'reply' ? outcome.reply : undefined
   const options = reply?.ednsOptions === undefined ? (reply?.repeatedOptions ?? []) : edns.options
-  return others + questionBytes({ name: asked.name, edns: { ...edns, options } })
+  return others + questionBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
 }
 
 /** Returns the size of a reply without compression, truncation or the OPT record that the server adds. */

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Query, queryOf } from '../../message/query.ts'
 import { rrType } from '../../message/record-types.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { askServer, problemsOf, testServer } from '../../testing/ask-corefile.ts'
+import { problemsOf, queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { encodeReply } from '../../wire/writer.ts'
 
 const client4 = { address: '192.0.2.77', port: 4660 }
@@ -20,7 +20,7 @@ async function optionsSeen(rule: string, extra: Partial<Query>): Promise<string>
       },
     },
   })
-  await askServer(server, 'a.example. A', extra)
+  await queryServer(server, 'a.example. A', extra)
   const options = seen?.edns?.options ?? []
   return options.map(({ code, data }) => `${code}:${Buffer.from(data).toString('hex')}`).join(' ')
 }

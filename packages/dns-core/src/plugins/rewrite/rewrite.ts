@@ -23,38 +23,41 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
   properties: undefined,
   configure: (input) => ({ rules: input.directives.map((directive) => rewriteRule(input, directive)) }),
   create: ({ rules }) => ({
-    handle: (query, context) => rewriteAndAsk(rules, query, context),
+    handle: (query, context) => handleQuery(rules, query, context),
     ignores: (query) => rules.every((rule) => !rule.dependsOnClient && rule.apply(query, new Map()) === undefined),
     treatsAlike: (suffix) =>
       rules.every(({ nameEnding = '' }) => !suffix.endsWith(nameEnding) && !nameEnding.endsWith(suffix)),
   }),
 })
 
-function rewriteAndAsk(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
+function handleQuery(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
   const replyRules: ReplyRule[] = []
   const undone: NonNullable<RuleEffect['undoneOption']>[] = []
-  let asked = query
+  let rewrittenQuery = query
   let isDone = false
   for (const rule of rules) {
-    const effect = rule.apply(asked, context.metadata)
+    const effect = rule.apply(rewrittenQuery, context.metadata)
     if (effect === undefined) continue
     if (!isValidName(effect.query.name)) {
       return failed(rcode.SERVFAIL, `invalid name after rewrite: ${effect.query.name}`)
     }
-    asked = effect.query
+    rewrittenQuery = effect.query
     replyRules.push(...effect.replyRules)
     if (effect.undoneOption !== undefined) undone.unshift(effect.undoneOption)
     isDone = rule.mode === 'stop' && effect.isIgnored !== true
     if (isDone) break
   }
-  if (asked !== query) {
-    asked = { ...asked, sizeBytes: query.sizeBytes + questionBytes(asked) - questionBytes(query) }
-    context.answeredBy.rewritten = asked
+  if (rewrittenQuery !== query) {
+    rewrittenQuery = {
+      ...rewrittenQuery,
+      sizeBytes: query.sizeBytes + questionBytes(rewrittenQuery) - questionBytes(query),
+    }
+    context.answeredBy.rewritten = rewrittenQuery
   }
-  const repeated = repeatedOptions(rules, query, asked, undone)
+  const repeated = repeatedOptions(rules, query, rewrittenQuery, undone)
   const isReverting = replyRules.length > 0 || undone.length > 0 || isDone
-  if (!isReverting && repeated === undefined) return context.next(asked)
-  return whenReady(context.next(asked), (outcome) => {
+  if (!isReverting && repeated === undefined) return context.next(rewrittenQuery)
+  return whenReady(context.next(rewrittenQuery), (outcome) => {
     if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
     if (outcome.kind === 'stream') {
       return { kind: 'stream', replies: outcome.replies.map((reply) => revertReply(reply, replyRules)) }
@@ -63,9 +66,9 @@ function rewriteAndAsk(rules: readonly RewriteRule[], query: Query, context: Con
       return repeated === undefined ? outcome : { ...outcome, repeatedOptions: repeated }
     }
     // Convert a failure to a reply, so that `rcode` rules apply to it.
-    const reply = outcome.kind === 'reply' ? outcome.reply : failureOf(outcome, asked, repeated, context)
-    return whenReady(rewriteTargets(reply, replyRules, asked, context), (whole) =>
-      replied(withOptions(revertReply(whole, replyRules), repeated, query, asked)),
+    const reply = outcome.kind === 'reply' ? outcome.reply : failureOf(outcome, rewrittenQuery, repeated, context)
+    return whenReady(rewriteTargets(reply, replyRules, rewrittenQuery, context), (whole) =>
+      replied(withOptions(revertReply(whole, replyRules), repeated, query, rewrittenQuery)),
     )
   })
 }
@@ -110,16 +113,16 @@ function withOptions(
  */
 function failureOf(
   outcome: Outcome & { readonly kind: 'fail' },
-  asked: Query,
+  rewrittenQuery: Query,
   repeated: readonly EdnsOption[] | undefined,
   context: Context,
 ): Reply {
   const reply = failureReply(outcome)
   if (outcome.error !== undefined) context.answeredBy.error = outcome.error
-  const { edns } = asked
+  const { edns } = rewrittenQuery
   if (edns === undefined) return reply
   const options = repeated ?? []
-  context.answeredBy.rewritten = { ...asked, edns: { ...edns, options } }
+  context.answeredBy.rewritten = { ...rewrittenQuery, edns: { ...edns, options } }
   return { ...reply, ednsOptions: options, saysDnssecOk: edns.dnssecOk, ednsSize: edns.udpSize }
 }
 

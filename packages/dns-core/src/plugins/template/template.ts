@@ -14,7 +14,7 @@ import { compileTemplate, type Template } from '../../go/template/go-template.ts
 import type { TemplateObject } from '../../go/template/go-template-values.ts'
 import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
-import { askingFor, type Query } from '../../message/query.ts'
+import { type Query, withQuestion } from '../../message/query.ts'
 import { type DnsRecord, targetOf } from '../../message/record.ts'
 import { className, rcode, rrClass, rrType, typeName } from '../../message/record-types.ts'
 import { emptyReply, extendedError, type Reply } from '../../message/reply.ts'
@@ -335,7 +335,7 @@ function completeAliases(
       whenReady(before, (done) => {
         const target = record.type === rrType.CNAME && isAddress ? targetOf(record) : undefined
         if (target === undefined) return { ...done, answer: [...done.answer, record] }
-        return whenReady(context.lookup(askingFor(query, target)), (reply) => ({
+        return whenReady(context.lookup(withQuestion(query, target)), (reply) => ({
           answer: [...done.answer, record, ...(reply?.answer ?? [])],
           truncated: reply === undefined ? done.truncated : reply.truncated,
         }))

@@ -30,8 +30,8 @@ export async function openTunnel(socket: Socket, proxy: URL, server: URL): Promi
   if (isSocks(proxy)) return openSocksTunnel(socket, proxy, server)
   const target = `${server.hostname}:${socketAddress(server).port}`
   const headers = { host: target, connection: 'keep-alive', ...proxyHeaders(proxy) }
-  const asking = request({ createConnection: () => socket, method: 'CONNECT', path: target, headers }).end()
-  const [{ statusCode }] = await once(asking, 'connect')
+  const connectRequest = request({ createConnection: () => socket, method: 'CONNECT', path: target, headers }).end()
+  const [{ statusCode }] = await once(connectRequest, 'connect')
   if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} answered CONNECT with ${statusCode}`)
 }
 

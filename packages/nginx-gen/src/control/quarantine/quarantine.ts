@@ -60,7 +60,7 @@ export class Quarantine {
     extension: NamedExtension | undefined
   } = { ingresses: new Map(), pairs: new Map(), settings: {}, extension: undefined }
   readonly #entries = new Map<string, Quarantined>()
-  readonly #asked = new Set<string>()
+  readonly #usedContentKeys = new Set<string>()
   readonly #graph: Graph
   readonly #onChange: (entry: Quarantined) => void
   #settings: SettingTexts | undefined
@@ -111,7 +111,7 @@ export class Quarantine {
    */
   reasonOf(content: string, settings: SettingTexts): string | undefined {
     this.#graph.read(`content ${content}`)
-    this.#asked.add(content)
+    this.#usedContentKeys.add(content)
     const entry = this.#entries.get(`content ${content}`) as OfKind<'content'> | undefined
     if (entry?.settings === undefined || deepEqual(entry.settings, settings)) return entry?.reason
     this.#entries.delete(`content ${content}`)
@@ -120,7 +120,7 @@ export class Quarantine {
 
   /** Returns the keys of the contents that are in use and not quarantined. */
   usedContents(): readonly string[] {
-    return [...this.#asked].filter((key) => !this.#entries.has(`content ${key}`))
+    return [...this.#usedContentKeys].filter((key) => !this.#entries.has(`content ${key}`))
   }
 
   releaseContent(key: string): void {
@@ -140,9 +140,9 @@ export class Quarantine {
 
   /** Drops the contents and last good Secrets that the pipeline no longer reads. */
   forgetUnused(): void {
-    for (const key of this.#asked) {
+    for (const key of this.#usedContentKeys) {
       if (this.#graph.isRead(`content ${key}`)) continue
-      this.#asked.delete(key)
+      this.#usedContentKeys.delete(key)
       this.#entries.delete(`content ${key}`)
     }
     for (const key of this.lastGood.pairs.keys())

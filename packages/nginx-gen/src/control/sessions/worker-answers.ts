@@ -11,7 +11,7 @@ import { judgeSession } from './judge-session.ts'
 import { describeRefusal, type Refusal } from './refusal.ts'
 import { RuleReads } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
-import type { AskedSession, WorkerQuestion } from './worker-question.ts'
+import type { SubmittedSession, WorkerQuestion } from './worker-question.ts'
 
 /** The controller's instructions to a worker, apart from the decisions on its sessions. */
 export interface WorkerOrders {
@@ -88,12 +88,12 @@ export class WorkerAnswers {
     const refusals: (string | false)[] = []
     const notes: WorkerAnswer['notes'][number][] = []
     const begun: Refusal[] = []
-    for (const asked of question.sessions) {
-      const { site, refusal, reason, heir } = this.#judge(asked, worker)
+    for (const submitted of question.sessions) {
+      const { site, refusal, reason, heir } = this.#judge(submitted, worker)
       refusals.push(reason ?? false)
       notes.push({ site, cause: refusal?.cause, heir })
       if (isReleased) continue
-      if (refusal !== undefined && !asked.wasRefused) begun.push(refusal)
+      if (refusal !== undefined && !submitted.wasRefused) begun.push(refusal)
       if (!hasTime()) break
     }
     const settings = rules.settings()
@@ -139,7 +139,7 @@ export class WorkerAnswers {
     return worker
   }
 
-  #judge({ session, redirected }: AskedSession, worker: Worker): Judged {
+  #judge({ session, redirected }: SubmittedSession, worker: Worker): Judged {
     if (session === undefined) return {}
     const name = `${session.protocol} ${session.port} ${session.host}`
     const site = worker.sites.get(name) ?? { name, worker }

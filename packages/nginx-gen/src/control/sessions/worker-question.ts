@@ -6,7 +6,7 @@ import { decodeSession, fieldsOf } from './decode-session.ts'
 import { type Refusal, refusalCauses } from './refusal.ts'
 
 /** A session to re-authorize. `session` is `undefined` if this release cannot decode it; such a session continues. */
-export interface AskedSession {
+export interface SubmittedSession {
   readonly session: Session | undefined
   /** The same request after an internal redirect to another rule, for example by X-Accel-Redirect. */
   readonly redirected: Session | undefined
@@ -18,7 +18,7 @@ export interface WorkerQuestion {
   readonly pid: number
   /** One more than in the worker's last query. A larger step means that the worker missed a response. */
   readonly sequence: number | undefined
-  readonly sessions: readonly AskedSession[]
+  readonly sessions: readonly SubmittedSession[]
   /** The sites (protocol, port and host) on which the worker no longer has a session. */
   readonly left: readonly string[]
   /**
@@ -39,7 +39,7 @@ export function decodeQuestion(value: unknown): WorkerQuestion | undefined {
   return {
     pid,
     sequence: typeof sequence === 'number' ? sequence : undefined,
-    sessions: listOf(sessions).map(decodeAsked),
+    sessions: listOf(sessions).map(decodeSubmitted),
     left: listOf(left).map(String),
     stuck: listOf(stuck).flatMap((one): string | Session | [] =>
       typeof one === 'string' ? one : (decodeSession(one) ?? []),
@@ -49,7 +49,7 @@ export function decodeQuestion(value: unknown): WorkerQuestion | undefined {
   }
 }
 
-function decodeAsked(value: unknown): AskedSession {
+function decodeSubmitted(value: unknown): SubmittedSession {
   const { redirected, wasRefused } = fieldsOf(value)
   return { session: decodeSession(value), redirected: decodeSession(redirected), wasRefused: wasRefused === true }
 }

@@ -55,7 +55,11 @@ const table: { readonly [name: string]: HostEntry } = {
   _: host('_', { prefix: { '/': 0 }, odd: [['/healthz', 3]] }),
 }
 
-function ask(name: string, uri: string, more: { readonly args?: string; readonly bodyBytes?: number } = {}): string {
+function describeMatch(
+  name: string,
+  uri: string,
+  more: { readonly args?: string; readonly bodyBytes?: number } = {},
+): string {
   const match = matchRoute((one) => (Object.hasOwn(table, one) ? table[one] : undefined), {
     host: name,
     uri,
@@ -78,7 +82,7 @@ describe('matching the host', () => {
     ['a www redirect host answers 308', 'www.example.org', '308 https://example.org'],
     ['an unknown host gets the catch-all routes', 'nobody.test', 'a'],
   ])('%s', (_, name, found) => {
-    expect(ask(name, '/')).toBe(found)
+    expect(describeMatch(name, '/')).toBe(found)
   })
 })
 
@@ -95,14 +99,14 @@ describe('matching the path', () => {
     ['a later regex is used if the first does not match', 'regex.example.org', '/tea', 'b'],
     ['/healthz/x on an unknown host matches the built-in health check', 'nobody.test', '/healthz/x', 'd'],
   ])('%s', (_, name, uri, found) => {
-    expect(ask(name, uri)).toBe(found)
+    expect(describeMatch(name, uri)).toBe(found)
   })
 
   it('the trailing-slash redirect keeps the query', () => {
-    expect(ask('tea.example.org', '/foo', { args: 'a=b' })).toBe('c /foo/?a=b')
+    expect(describeMatch('tea.example.org', '/foo', { args: 'a=b' })).toBe('c /foo/?a=b')
   })
 
   it('a body above the limit of the route is flagged as too large', () => {
-    expect(ask('tea.example.org', '/', { bodyBytes: 11 })).toBe('a too large')
+    expect(describeMatch('tea.example.org', '/', { bodyBytes: 11 })).toBe('a too large')
   })
 })

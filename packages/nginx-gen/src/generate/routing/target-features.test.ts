@@ -26,7 +26,7 @@ const header = {
   type: 'RequestHeaderModifier',
   requestHeaderModifier: { set: [{ name: 'X-Original-URL', value: '/admin' }] },
 }
-const asks = (change = {}) => ({
+const externalAuthFilter = (change = {}) => ({
   type: 'ExternalAuth',
   externalAuth: { protocol: 'HTTP', backendRef: { name: 'sso', port: 80 }, http: {}, ...change },
 })
@@ -190,7 +190,7 @@ describe("a Gateway's parameters", () => {
       'different auth-url values on the Gateway and the route',
       { policy: sso, extension: { 'auth-url': 'http://open.example.org/' } },
     ],
-    ['ExternalAuth on a Gateway with auth-url', { policy: sso, rule: { filters: [asks()] } }],
+    ['ExternalAuth on a Gateway with auth-url', { policy: sso, rule: { filters: [externalAuthFilter()] } }],
     [
       'different auth-secret values on the Gateway and the route',
       { policy: basic, extension: { ...basic, 'auth-secret': 'others' } },
@@ -205,13 +205,16 @@ describe("a Gateway's parameters", () => {
     ],
     [
       'ExternalAuth on a Gateway with satisfy: any',
-      { policy: { ...office, satisfy: 'any' }, rule: { filters: [asks()] } },
+      { policy: { ...office, satisfy: 'any' }, rule: { filters: [externalAuthFilter()] } },
     ],
-    ['ExternalAuth with auth-url', { extension: sso, rule: { filters: [asks(), own] } }],
-    ['ExternalAuth with satisfy: any', { extension: { ...office, satisfy: 'any' }, rule: { filters: [asks(), own] } }],
+    ['ExternalAuth with auth-url', { extension: sso, rule: { filters: [externalAuthFilter(), own] } }],
+    [
+      'ExternalAuth with satisfy: any',
+      { extension: { ...office, satisfy: 'any' }, rule: { filters: [externalAuthFilter(), own] } },
+    ],
     [
       'ExternalAuth with satisfy in a server-snippet',
-      { settings: { 'server-snippet': 'satisfy any;' }, rule: { filters: [asks()] } },
+      { settings: { 'server-snippet': 'satisfy any;' }, rule: { filters: [externalAuthFilter()] } },
     ],
   ])('cause 500 and IncompatibleFilters for %s', (_, world) => {
     expect(serve(world)).toMatchObject({ answer: 500, problems: expect.stringContaining('IncompatibleFilters') })
@@ -282,7 +285,7 @@ describe('the ExternalAuth filter', () => {
   })
 
   it("replaces global-auth-url with its Service, and removes the client's values for allowedResponseHeaders", () => {
-    const filter = asks({
+    const filter = externalAuthFilter({
       ...far,
       forwardBody: { maxSize: 0 },
       http: { path: '/check/', allowedResponseHeaders: ['X-User'] },
@@ -301,23 +304,33 @@ describe('the ExternalAuth filter', () => {
   })
 
   it.each([
-    ['the GRPC protocol', [asks({ protocol: 'GRPC' })], 'UnsupportedValue'],
-    ['forwardBody', [asks({ forwardBody: { maxSize: 1 } })], 'UnsupportedValue'],
-    ['no backendRef', [asks({ backendRef: undefined })], 'UnsupportedValue'],
+    ['the GRPC protocol', [externalAuthFilter({ protocol: 'GRPC' })], 'UnsupportedValue'],
+    ['forwardBody', [externalAuthFilter({ forwardBody: { maxSize: 1 } })], 'UnsupportedValue'],
+    ['no backendRef', [externalAuthFilter({ backendRef: undefined })], 'UnsupportedValue'],
     ['no settings', [{ type: 'ExternalAuth' }], 'UnsupportedValue'],
-    ['a path with a space', [asks({ http: { path: '/a b' } })], 'UnsupportedValue'],
-    ['a header name that contains a variable', [asks({ http: { allowedHeaders: ['a$uri'] } })], 'UnsupportedValue'],
-    ['a missing Service', [asks({ backendRef: { name: 'absent', port: 80 } })], 'BackendNotFound'],
-    ['a missing port', [asks({ backendRef: { name: 'sso', port: 81 } })], 'BackendNotFound'],
-    ['a backendRef that is not a Service', [asks({ backendRef: { kind: 'Backend', name: 'sso' } })], 'InvalidKind'],
-    ['no ReferenceGrant', [asks(far)], 'RefNotPermitted'],
-    ['two filters', [asks(), asks()], 'IncompatibleFilters'],
+    ['a path with a space', [externalAuthFilter({ http: { path: '/a b' } })], 'UnsupportedValue'],
+    [
+      'a header name that contains a variable',
+      [externalAuthFilter({ http: { allowedHeaders: ['a$uri'] } })],
+      'UnsupportedValue',
+    ],
+    ['a missing Service', [externalAuthFilter({ backendRef: { name: 'absent', port: 80 } })], 'BackendNotFound'],
+    ['a missing port', [externalAuthFilter({ backendRef: { name: 'sso', port: 81 } })], 'BackendNotFound'],
+    [
+      'a backendRef that is not a Service',
+      [externalAuthFilter({ backendRef: { kind: 'Backend', name: 'sso' } })],
+      'InvalidKind',
+    ],
+    ['no ReferenceGrant', [externalAuthFilter(far)], 'RefNotPermitted'],
+    ['two filters', [externalAuthFilter(), externalAuthFilter()], 'IncompatibleFilters'],
   ])('answers 500 and reports a reason for %s', (_, filters, reason) => {
     expect(serve({ rule: { filters } })).toMatchObject({ answer: 500, problems: expect.stringContaining(reason) })
   })
 
   it('answers 400 for a path with a dot segment', () => {
-    expect(serve({ rule: { filters: [asks()] }, request: { path: '/a%2Fb/../../ping' } }).answer).toBe(400)
+    expect(serve({ rule: { filters: [externalAuthFilter()] }, request: { path: '/a%2Fb/../../ping' } }).answer).toBe(
+      400,
+    )
   })
 })
 
@@ -367,7 +380,7 @@ it.each([
   [
     'is authenticated first if an ExternalAuth filter precedes the redirect',
     undefined,
-    [asks(), moves],
+    [externalAuthFilter(), moves],
     '10.0.0.1',
     302,
     true,
@@ -375,7 +388,7 @@ it.each([
   [
     'is not authenticated if an ExternalAuth filter follows the redirect',
     undefined,
-    [moves, asks()],
+    [moves, externalAuthFilter()],
     '10.0.0.1',
     302,
     false,
@@ -389,7 +402,11 @@ it.each([
   ['X-App', 1],
   ['CF-Connecting-IP', 0],
 ])('a change to %s that precedes an ExternalAuth filter gives changesBefore %d', (name, count) => {
-  const filters = [{ ...header, requestHeaderModifier: { set: [{ name, value: '10.0.0.1' }] } }, asks(), header]
+  const filters = [
+    { ...header, requestHeaderModifier: { set: [{ name, value: '10.0.0.1' }] } },
+    externalAuthFilter(),
+    header,
+  ]
   const { model } = serve({ rule: { filters }, settings: { 'forwarded-for-header': 'CF-Connecting-IP' } })
   expect(Object.values(renderRouted(model).table).join()).toContain(`"changesBefore":${count}`)
 })

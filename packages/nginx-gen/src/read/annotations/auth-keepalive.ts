@@ -17,7 +17,7 @@ import { flag, integer } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
 import { type Annotation, type AnnotationReader, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
-import { luaAsk, luaQuestionUpstream } from './lua-directives.ts'
+import { luaAuthRequest, luaQuestionUpstream } from './lua-directives.ts'
 
 /** The pool of keepalive connections to one auth service. */
 export interface AuthKeepalive {
@@ -164,7 +164,7 @@ export function renderLuaQuestion(
     directive('set', '$auth_path', path),
     directive('set', '$auth_shares_variables', value.sharesVariables ? 'true' : 'false'),
     directive('set', '$auth_response_headers', literal(responseHeaders.join(','))),
-    luaAsk(),
+    luaAuthRequest(),
   ]
 }
 

@@ -59,7 +59,7 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
     inHttp(pass.http),
-    at('auth', ...renderAsking(value, literal(path))),
+    at('auth', ...renderAuthRequest(value, literal(path))),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
     ...(value.signin === undefined ? [] : renderSignin(value, context)),
   ]
@@ -103,7 +103,7 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
 /**
  * Renders the directives with which the protected location starts the subrequest and copies headers from its response.
  */
-function renderAsking(value: ExternalAuth, path: TextArgument): readonly ConfigNode[] {
+function renderAuthRequest(value: ExternalAuth, path: TextArgument): readonly ConfigNode[] {
   const { keepalive, responseHeaders } = value
   if (keepalive !== undefined) return renderLuaQuestion(keepalive, path, responseHeaders)
   return [

@@ -98,7 +98,7 @@ export function luaQuestionUpstream(): readonly ConfigNode[] {
 }
 
 /** Renders the hook that sends the auth subrequest over keepalive connections. */
-export function luaAsk(): ConfigNode {
+export function luaAuthRequest(): ConfigNode {
   return lua('access_by_lua_block', 'kubewire.ask()')
 }
 

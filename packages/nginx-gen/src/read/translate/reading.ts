@@ -71,25 +71,25 @@ export class Reading {
     const namespace = namespaceOf(ingress)
     const key = ingress === undefined ? '' : `${namespace}/${ingress.metadata?.name ?? ''}`
     // Records that a family read more than the annotations, so its result cannot be reused for other Ingresses.
-    const asked = (): void => {
+    const markIngressSpecific = (): void => {
       this.#looksAtIngress = true
     }
     this.context = {
       get ingress() {
-        asked()
+        markIngressSpecific()
         return ingress
       },
       get namespace() {
-        asked()
+        markIngressSpecific()
         return namespace
       },
       get key() {
-        asked()
+        markIngressSpecific()
         return key
       },
       isBuiltIn: ingress === undefined,
       get snapshot() {
-        asked()
+        markIngressSpecific()
         return snapshot
       },
       settings,
