@@ -177,12 +177,12 @@ async function writeInput(
   stdin.end()
 }
 
-function onLine(stream: NodeJS.ReadableStream, line: string, tell: () => void): void {
+function onLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void): void {
   let rest = ''
   stream.on('data', (chunk: Buffer) => {
     const lines = (rest + chunk.toString('latin1')).split('\n')
     rest = lines.pop() ?? ''
-    if (lines.includes(line)) tell()
+    if (lines.includes(line)) onMatch()
   })
 }
 

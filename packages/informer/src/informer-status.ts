@@ -37,7 +37,7 @@ const progressEveryMs = 1000
 /** Creates a tracker in the `idle` phase. */
 export function createStatusTracker(): StatusTracker {
   const status = new BehaviorSubject<InformerStatus>(idleStatus)
-  let toldAtMs = Number.NEGATIVE_INFINITY
+  let emittedAtMs = Number.NEGATIVE_INFINITY
   const update = (change: Partial<InformerStatus>): void => {
     if (status.value.phase !== 'closed') status.next({ ...status.value, ...change })
   }
@@ -50,8 +50,8 @@ export function createStatusTracker(): StatusTracker {
       const hasSynced = value.hasSynced || state.hasSynced
       const isChanged =
         phase !== value.phase || hasSynced !== value.hasSynced || consecutiveFailures !== value.consecutiveFailures
-      if (!isChanged && nowMs - toldAtMs < progressEveryMs) return
-      toldAtMs = nowMs
+      if (!isChanged && nowMs - emittedAtMs < progressEveryMs) return
+      emittedAtMs = nowMs
       const lastFrameAtMs = state.connection?.lastFrameAtMs ?? value.lastFrameAtMs
       update({ phase, hasSynced, resourceVersion, consecutiveFailures, lastFrameAtMs })
     },

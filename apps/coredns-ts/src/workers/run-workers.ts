@@ -19,7 +19,7 @@ export interface Workers {
 }
 
 /** A worker that does not report its metrics or readiness within this time is omitted from the result. */
-const tellLimitMs = 2000
+const reportTimeoutMs = 2000
 /** The timeout for one worker's reload, which may have to wait for lists from the API server. */
 const reloadLimitMs = 60_000
 
@@ -128,7 +128,7 @@ class WorkerGroup implements Workers {
     // `/metrics` before the others exist.
     const [first] = this.workers.values()
     const targets = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
-    const parts = targets.map((worker) => this.ask(worker, (id) => ({ kind: 'tell', id, fact }), tellLimitMs))
+    const parts = targets.map((worker) => this.ask(worker, (id) => ({ kind: 'tell', id, fact }), reportTimeoutMs))
     return (await Promise.all(parts)).filter((value) => value !== undefined)
   }
 

@@ -14,17 +14,17 @@ const soonMs = 10 * 24 * 60 * 60 * 1000
 export type ExpiryReport = (certificates: readonly CertificateDetails[], nowMs: number, isPartial?: boolean) => void
 
 export function createExpiryReport(log: Pick<Log, 'warn'>): ExpiryReport {
-  let told = new Set<string>()
+  let logged = new Set<string>()
   return (certificates, nowMs, isPartial) => {
-    const news = isPartial ? told : new Set<string>()
+    const current = isPartial ? logged : new Set<string>()
     for (const { host, namespace, secretName, notAfterMs } of certificates) {
       if (notAfterMs - nowMs >= soonMs) continue
       const message = notAfterMs <= nowMs ? 'a certificate has expired' : 'a certificate expires within ten days'
       const secret = `${namespace}/${secretName}`
       const key = `${message} ${host} ${secret} ${notAfterMs}`
-      if (!told.has(key)) log.warn(message, { host, secret, notAfter: new Date(notAfterMs).toISOString() })
-      news.add(key)
+      if (!logged.has(key)) log.warn(message, { host, secret, notAfter: new Date(notAfterMs).toISOString() })
+      current.add(key)
     }
-    told = news
+    logged = current
   }
 }

@@ -43,9 +43,9 @@ export function createOldWorkerCheck(
   const stopping = new Map<number, number>()
   const check: OldWorkerCheck['check'] = (masters, timeout) => {
     const nowMs = performance.now()
-    for (const [pid, toldMs] of stopping) {
+    for (const [pid, orderedMs] of stopping) {
       if (bytesOf(pid) === 0) stopping.delete(pid)
-      else if (nowMs - toldMs > stopLimitMs) terminate(pid)
+      else if (nowMs - orderedMs > stopLimitMs) terminate(pid)
     }
     const groups = masters.map((master) => {
       const workers = workersOf(master).filter(({ pid }) => !stopping.has(pid))

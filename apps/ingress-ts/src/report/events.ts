@@ -8,7 +8,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { limitByNamespace } from '../cluster/limit-parallel.ts'
 
 /** An Event to write about an object. */
-export interface News {
+export interface EventInput {
   readonly object: KubeObject
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
@@ -17,7 +17,7 @@ export interface News {
 
 /** Queues Events, and writes them in the background. */
 export interface EventWriter {
-  tell(news: News): void
+  tell(event: EventInput): void
 }
 
 /** The maximum number of queued Events per namespace. Further ones are dropped. */
@@ -28,31 +28,31 @@ const silenceMs = 10 * 60 * 1000
 
 /** Creates a writer. `host` becomes the Events' `source.host`. Failures are logged at debug level only. */
 export function createEventWriter(cluster: Cluster, host: string, log: Log): EventWriter {
-  const told = new Map<string, number>()
+  const recorded = new Map<string, number>()
   const waiting = new Map<string, number>()
   const limit = limitByNamespace(1, 4)
   return {
-    tell: (news) => {
-      const { metadata } = news.object
+    tell: (event) => {
+      const { metadata } = event.object
       const key = [
         metadata?.namespace,
         metadata?.name,
         metadata?.uid,
         metadata?.resourceVersion,
-        news.reason,
-        news.message,
+        event.reason,
+        event.message,
       ].join('\n')
       const nowMs = systemClock.nowMs()
-      for (const [old, atMs] of told) {
-        if (nowMs - atMs < silenceMs && told.size <= rememberedLimit) break
-        told.delete(old)
+      for (const [old, atMs] of recorded) {
+        if (nowMs - atMs < silenceMs && recorded.size <= rememberedLimit) break
+        recorded.delete(old)
       }
       const { namespace = '' } = metadata ?? {}
       const count = waiting.get(namespace) ?? 0
-      if (told.has(key) || count >= waitingLimit) return
-      told.set(key, nowMs)
+      if (recorded.has(key) || count >= waitingLimit) return
+      recorded.set(key, nowMs)
       waiting.set(namespace, count + 1)
-      void limit(namespace, () => send(cluster, news, host))
+      void limit(namespace, () => send(cluster, event, host))
         .catch((error: unknown) => log.debug('event', { error: String(error) }))
         .finally(() => {
           const left = (waiting.get(namespace) ?? 1) - 1
@@ -63,7 +63,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
   }
 }
 
-async function send(cluster: Cluster, { object, type, reason, message }: News, host: string): Promise<void> {
+async function send(cluster: Cluster, { object, type, reason, message }: EventInput, host: string): Promise<void> {
   const { name = '', namespace = 'default', uid, resourceVersion } = object.metadata ?? {}
   const now = new Date()
   const stamp = now.toISOString().replace(/\.\d+/, '')

@@ -58,69 +58,69 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
   // Each retry of a failing reload repeats the same two errors, so repeats are logged at debug level.
   let lastRejection: string | undefined
   let lastFailure: string | undefined
-  const tellFailure = (reason: string): void => {
+  const reportFailure = (reason: string): void => {
     metrics.reloaded(false, [])
     events.tell({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
   }
-  const report = (news: SyncReport): void => {
-    switch (news.kind) {
+  const report = (result: SyncReport): void => {
+    switch (result.kind) {
       case 'accepted':
-        accepted(news)
+        accepted(result)
         break
       case 'reloaded': {
         lastFailure = undefined
-        const reasons = news.reasons.join('; ')
-        log.info(news.causes.includes('start') ? 'nginx started' : 'nginx reloaded', { reasons })
-        metrics.reloaded(true, news.causes)
-        metrics.configHash(hashOf(news.text))
+        const reasons = result.reasons.join('; ')
+        log.info(result.causes.includes('start') ? 'nginx started' : 'nginx reloaded', { reasons })
+        metrics.reloaded(true, result.causes)
+        metrics.configHash(hashOf(result.text))
         const message = `NGINX reload triggered due to a change in configuration: ${reasons}`
         events.tell({ object: pod, type: 'Normal', reason: 'RELOAD', message })
         break
       }
       case 'adopted':
-        metrics.configHash(hashOf(news.text))
+        metrics.configHash(hashOf(result.text))
         log.info('took over the running nginx without a reload')
         break
       case 'rejected': {
-        const level = lastFailure !== undefined && news.message === lastRejection ? 'debug' : 'error'
-        lastRejection = news.message
-        log[level]('nginx rejected the configuration, searching for the cause', { message: news.message })
-        tellFailure(news.message)
+        const level = lastFailure !== undefined && result.message === lastRejection ? 'debug' : 'error'
+        lastRejection = result.message
+        log[level]('nginx rejected the configuration, searching for the cause', { message: result.message })
+        reportFailure(result.message)
         break
       }
       case 'quarantined':
-        tellQuarantine(base, pipeline, news.entry)
+        reportQuarantine(base, pipeline, result.entry)
         break
       case 'access-pending':
-        reportPendingAccess(base, pipeline, news)
+        reportPendingAccess(base, pipeline, result)
         break
       case 'extension-rejected':
         log.error('the extension is ignored until it changes or nginx accepts it', {
-          file: news.file,
-          message: news.message,
+          file: result.file,
+          message: result.message,
         })
-        tellFailure(`${news.file}: ${news.message}`)
+        reportFailure(`${result.file}: ${result.message}`)
         break
       case 'unread-secrets':
-        log.info('waiting for referenced Secrets before starting nginx', { unread: news.count })
+        log.info('waiting for referenced Secrets before starting nginx', { unread: result.count })
         break
       case 'push-failed':
-        tellFailure(messageOf(news.error))
+        reportFailure(messageOf(result.error))
         break
       case 'failed': {
-        const level = news.failures > 1 && messageOf(news.error) === lastFailure ? 'debug' : 'error'
-        lastFailure = messageOf(news.error)
+        const level = result.failures > 1 && messageOf(result.error) === lastFailure ? 'debug' : 'error'
+        lastFailure = messageOf(result.error)
         log[level]('sync failed, retrying; nginx keeps its current configuration', {
           error: lastFailure,
-          failures: news.failures,
+          failures: result.failures,
         })
         // If no object is found to cause a rejection, `failed` follows `rejected` for the same attempt. Count it only
         // once.
-        if (previous !== 'rejected') tellFailure(lastFailure)
+        if (previous !== 'rejected') reportFailure(lastFailure)
         break
       }
     }
-    previous = news.kind
+    previous = result.kind
   }
   const refresh = (): void => {
     if (!hasAccepted) return
@@ -131,9 +131,9 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
   return { report, refresh, poll: problemReporter.poll }
 }
 
-function tellQuarantine({ log, events, flags }: Base, pipeline: Pipeline, entry: Quarantined): void {
+function reportQuarantine({ log, events, flags }: Base, pipeline: Pipeline, entry: Quarantined): void {
   const { key, reason: message } = entry
-  const tell = (object: KubeObject, why: string): void =>
+  const recordEvent = (object: KubeObject, why: string): void =>
     events.tell({
       object,
       type: 'Warning',
@@ -147,11 +147,11 @@ function tellQuarantine({ log, events, flags }: Base, pipeline: Pipeline, entry:
         ? deniedPaths
         : 'it is not served'
     log.error(`Ingress is quarantined until nginx accepts it, ${what}`, { ingress: key, message })
-    tell(entry.ingress, `${message}; ${what}`)
+    recordEvent(entry.ingress, `${message}; ${what}`)
   } else if (entry.kind === 'setting') {
     const [namespace = '', name = ''] = flags.configmap.split('/')
     log.error('nginx rejected a ConfigMap value, it is not applied until nginx accepts it', { key, message })
-    tell(eventObject({ kind: 'ConfigMap', namespace, name }, pipeline), `setting ${key}: ${message}`)
+    recordEvent(eventObject({ kind: 'ConfigMap', namespace, name }, pipeline), `setting ${key}: ${message}`)
   }
 }
 

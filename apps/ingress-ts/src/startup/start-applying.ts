@@ -62,7 +62,7 @@ export function startApplying(base: Base, parts: ApplyingParts): Applying {
     : createStaticPush(() => nginx.pid)
   const onPorts = (): void => streamPorts$.next()
   const streams = startStreams(base, { ...parts, found: parts.foundStreams, push, onPorts, beforeRestart })
-  const report = (news: SyncReport): void => reports$.next(news)
+  const report = (result: SyncReport): void => reports$.next(result)
   const controller = createController({ ...parts, nginx, push, flags, log, streams, report })
   return { nginx, push, streams, controller, reports$, streamPorts$ }
 }

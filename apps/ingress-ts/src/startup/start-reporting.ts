@@ -50,12 +50,12 @@ export async function startReporting(
   }, sweepMs).unref()
   const polling = setInterval(reporter.poll, problemPollMs).unref()
   shutdown.defer('problem reports', () => clearInterval(polling))
-  const report = (news: SyncReport): void => {
-    reporter.report(news)
+  const report = (result: SyncReport): void => {
+    reporter.report(result)
     owners.note()
-    if (news.kind !== 'accepted') return
-    gateways?.onAccepted(news)
-    if (news.ingresses.length > 0) status?.wake(news.ingresses.map(keyOf))
+    if (result.kind !== 'accepted') return
+    gateways?.onAccepted(result)
+    if (result.ingresses.length > 0) status?.wake(result.ingresses.map(keyOf))
   }
   const onStreamPorts = (): void => gateways?.onAccepted({ routes: [], haveGatewaysChanged: true })
   return { report, refresh: reporter.refresh, status, onStreamPorts }

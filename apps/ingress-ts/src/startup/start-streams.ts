@@ -57,15 +57,15 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
     parts.beforeRestart()
     sync.noteExit()
   }
-  const report = (news: StreamReport): void => {
-    if (news.kind === 'accepted') {
+  const report = (result: StreamReport): void => {
+    if (result.kind === 'accepted') {
       if (lastError !== undefined) metrics.accepted('streams')
       lastError = undefined
       const before = pipeline.acceptedStreams
-      pipeline.acceptedStreams = news.streams
-      if (before === undefined || portsOf(before) !== portsOf(news.streams)) parts.onPorts()
-    } else if (news.kind === 'failed') {
-      const error = news.error instanceof Error ? news.error.message : String(news.error)
+      pipeline.acceptedStreams = result.streams
+      if (before === undefined || portsOf(before) !== portsOf(result.streams)) parts.onPorts()
+    } else if (result.kind === 'failed') {
+      const error = result.error instanceof Error ? result.error.message : String(result.error)
       log[error === lastError ? 'debug' : 'error']('failed to update the nginx for streams, retrying', { error })
       lastError = error
       metrics.reloaded(false, [], 'streams')
@@ -75,12 +75,12 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
         reason: 'RELOAD',
         message: `Error reloading NGINX for streams: ${error}`,
       })
-    } else if (news.kind === 'stopped') log.info('the nginx for streams stopped, since there are none')
+    } else if (result.kind === 'stopped') log.info('the nginx for streams stopped, since there are none')
     else {
       reloads++
-      log.info(`the nginx for streams ${news.kind}`)
+      log.info(`the nginx for streams ${result.kind}`)
       metrics.reloaded(true, ['stream'], 'streams')
-      if (news.kind === 'started' && pipeline.options.streamNginx?.script === undefined)
+      if (result.kind === 'started' && pipeline.options.streamNginx?.script === undefined)
         log.warn('ngx_stream_js_module is not usable, so each endpoint change of a stream ends all UDP sessions')
     }
   }

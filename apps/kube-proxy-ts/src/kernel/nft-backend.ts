@@ -137,13 +137,13 @@ function judge(faults: readonly NftFault[], state: State): string | undefined {
   for (const { what } of asBefore) state.spellings.add(what)
   if (asBefore.length === found.length && asBefore[0] !== undefined)
     throw new Error(
-      `the table still differs after a resync (${tellFaults(asBefore)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
+      `the table still differs after a resync (${describeDifferences(asBefore)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
     )
   const rest = found.filter((fault) => !asBefore.includes(fault))
-  return rest.length === 0 ? undefined : tellFaults(rest)
+  return rest.length === 0 ? undefined : describeDifferences(rest)
 }
 
-function tellFaults(faults: readonly NftFault[]): string {
+function describeDifferences(faults: readonly NftFault[]): string {
   const rest = faults.length - 1
   return `${faults[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
 }

@@ -61,7 +61,7 @@ export function createProxyMetrics(
   registry: Metrics = createMetrics(),
 ): ProxyMetrics {
   const metrics = { registry, ...syncMetrics(registry), ...changeMetrics(registry), ...otherMetrics(registry) }
-  tellVersion(registry)
+  registerBuildInfo(registry)
   for (const ip_family of families) {
     metrics.restoreFailures.inc({ ip_family }, 0)
     metrics.partialRestoreFailures.inc({ ip_family }, 0)
@@ -78,7 +78,7 @@ export function createProxyMetrics(
 }
 
 // Registers `kubernetes_build_info`, which alerts use to compare the versions of cluster components.
-function tellVersion(registry: Metrics): void {
+function registerBuildInfo(registry: Metrics): void {
   const labels = {
     build_date: '',
     compiler: 'node',

@@ -141,13 +141,13 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         for (const { object, path, message, fallback } of newProblems(installed, built, isFull))
           log.warn(`${object.kind} ${object.namespace ?? ''}/${object.name} ${path}: ${message}; ${fallback}`)
         installed = built
-        tellSuccess({ built, isFull, startMs, written, ip_family }, options)
+        recordSuccess({ built, isFull, startMs, written, ip_family }, options)
         for (const ms of triggers.take())
           metrics.programmingSeconds.observe({ ip_family }, Math.max(0, wallMs(clock) - ms) / 1000)
         await updateHealthPorts(built, options)
         return true
       } catch (error) {
-        tellFailure(error, isFull, ip_family, options)
+        recordFailure(error, isFull, ip_family, options)
         state.hasSynced = false
         return false
       } finally {
@@ -166,7 +166,7 @@ interface State {
   isLargeCluster: boolean
 }
 
-function tellSuccess(
+function recordSuccess(
   result: {
     readonly built: BuiltRuleset
     readonly isFull: boolean
@@ -196,7 +196,7 @@ function hasClusterIp({ spec }: Service, family: IpFamily): boolean {
   return isOfFamily(spec?.clusterIP) || (spec?.clusterIPs ?? []).some(isOfFamily)
 }
 
-function tellFailure(error: unknown, isFull: boolean, ip_family: string, options: FamilyProxierOptions): void {
+function recordFailure(error: unknown, isFull: boolean, ip_family: string, options: FamilyProxierOptions): void {
   const { metrics, log, isNftables } = options
   if (isNftables) metrics.nftSyncFailures.inc({ ip_family })
   else metrics.restoreFailures.inc({ ip_family })

@@ -90,17 +90,17 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
   }
   const listeners: ((changed: ChangedNames) => void)[] = []
   let isSynced = false
-  const tell = (changed: ChangedNames): void => {
+  const notify = (changed: ChangedNames): void => {
     for (const listener of listeners) listener(changed)
   }
   return {
     apply(change, nowMs) {
       const changed = applyChange(stores, change, Math.floor(nowMs / 1000))
-      if (changed !== undefined) tell(changed)
+      if (changed !== undefined) notify(changed)
     },
     markSynced() {
       isSynced = true
-      tell({ addresses: [], isEverything: true })
+      notify({ addresses: [], isEverything: true })
     },
     hasSynced: () => isSynced,
     onChange: (listener) => listeners.push(listener),

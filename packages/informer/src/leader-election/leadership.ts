@@ -187,28 +187,28 @@ async function campaign(
   cluster: Cluster,
   election: Election,
   signal: AbortSignal,
-  tell: (leadership: Leadership) => void | Promise<void>,
+  onChange: (leadership: Leadership) => void | Promise<void>,
   beforeRelease: () => Promise<void> = async () => undefined,
 ): Promise<void> {
   const { clock, retryMs, random } = election
   let state = initialLeaseState
-  let told: Leadership | undefined
+  let reported: Leadership | undefined
   let isClaimInDoubt = false
   const announce = async (isLeader: boolean): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
-    if (told?.isLeader === isLeader && told.leader === leadership.leader) return
-    told = leadership
-    await tell(leadership)
+    if (reported?.isLeader === isLeader && reported.leader === leadership.leader) return
+    reported = leadership
+    await onChange(leadership)
   }
   while (!signal.aborted) {
     const attempt = await tryClaim(cluster, election, state, signal)
     state = attempt.state
     isClaimInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
-    if (attempt.isDecided || told?.isLeader) await announce(stillLeads(state, election))
-    const pauseMs = told?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
-    await clock.sleep(Math.min(pauseMs, leadRestMs(state, election, told?.isLeader === true)), signal)
-    if (told?.isLeader && !stillLeads(state, election)) await announce(false)
+    if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
+    const pauseMs = reported?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
+    await clock.sleep(Math.min(pauseMs, leadRestMs(state, election, reported?.isLeader === true)), signal)
+    if (reported?.isLeader && !stillLeads(state, election)) await announce(false)
   }
   await beforeRelease()
   if (signal.reason === clusterClosed) return

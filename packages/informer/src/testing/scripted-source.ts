@@ -114,18 +114,18 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   add(object: T): void {
-    this.#tell({ type: 'ADDED', object: this.#store(object) })
+    this.#notify({ type: 'ADDED', object: this.#store(object) })
   }
 
   modify(object: T): void {
-    this.#tell({ type: 'MODIFIED', object: this.#store(object) })
+    this.#notify({ type: 'MODIFIED', object: this.#store(object) })
   }
 
   delete(object: T): void {
     const last = this.objects.get(keyOf(object)) ?? object
     this.objects.delete(keyOf(object))
     this.version++
-    this.#tell({
+    this.#notify({
       type: 'DELETED',
       object: { ...last, metadata: { ...last.metadata, resourceVersion: String(this.version) } },
     })
@@ -171,7 +171,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
     return stored
   }
 
-  #tell(frame: WatchFrame<T>): void {
+  #notify(frame: WatchFrame<T>): void {
     if (this.#isSilent) return
     this.#history.push({ version: this.version, frame })
     this.frame(frame)

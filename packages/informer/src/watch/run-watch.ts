@@ -68,7 +68,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #pending = new Set<Promise<void>>()
   #wake = new AbortController()
   #asleepUntilMs = Number.POSITIVE_INFINITY
-  #toldAliveAtMs = Number.NEGATIVE_INFINITY
+  #reportedAliveAtMs = Number.NEGATIVE_INFINITY
   #lastDelayMs = 0
   #hasResponse = false
 
@@ -193,7 +193,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const frames = await this.#source.watch(options, signal)
     if (signal.aborted) return
     this.#landmark = undefined
-    this.#toldAliveAtMs = Number.NEGATIVE_INFINITY
+    this.#reportedAliveAtMs = Number.NEGATIVE_INFINITY
     this.#dispatch({ kind: 'opened' })
     const slice = createSlices(this.#clock)
     for await (const frame of frames) {
@@ -214,11 +214,11 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #initialEvent(object: T): void {
     this.#landmark = laterLandmark(this.#landmark, object)
     const nowMs = this.#clock.nowMs()
-    if (nowMs - this.#toldAliveAtMs < aliveEveryMs) {
+    if (nowMs - this.#reportedAliveAtMs < aliveEveryMs) {
       this.#sink.event({ type: 'initApply', object })
       return
     }
-    this.#toldAliveAtMs = nowMs
+    this.#reportedAliveAtMs = nowMs
     this.#dispatch({ kind: 'frame', frame: { type: 'ADDED', object }, landmark: this.#landmark })
   }
 

@@ -207,8 +207,8 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: Served): string 
   if (trace.outcome.kind !== 'proxy') return undefined
   if (isInspected(model, trace) && [spec.expect?.status].flat().includes(403))
     return 'ModSecurity rules need a running nginx'
-  const isTold = Object.keys(spec.headers ?? {}).some((name) => name.toLowerCase() === 'x-echo-status')
-  if (isTold && trace.location.length > 0) return 'the result depends on the backend response'
+  const setsEchoStatus = Object.keys(spec.headers ?? {}).some((name) => name.toLowerCase() === 'x-echo-status')
+  if (setsEchoStatus && trace.location.length > 0) return 'the result depends on the backend response'
 
   return undefined
 }

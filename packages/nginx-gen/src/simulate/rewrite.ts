@@ -19,15 +19,15 @@ export type RewriteResult =
     }
 
 /** Adds a step to the trace, with the directive and a description of its effect. */
-export type TellStep = (node: SourceNode, what: string) => void
+export type RecordStep = (node: SourceNode, what: string) => void
 
 /**
  * Runs the rewrite directives of one block, and updates `state`. If the result has `uriChanged`, the caller must select
  * a location again.
  */
-export function runRewrite(level: readonly SourceNode[], state: RequestState, tell: TellStep): RewriteResult {
+export function runRewrite(level: readonly SourceNode[], state: RequestState, recordStep: RecordStep): RewriteResult {
   const progress: Progress = { uriChanged: false, stopped: false, ifBlocks: [] }
-  const ended = runLevel(level, state, tell, progress)
+  const ended = runLevel(level, state, recordStep, progress)
   const { ifBlocks, uriChanged } = progress
   return ended === undefined ? { kind: 'continue', ifBlocks, uriChanged } : { ...ended, ifBlocks }
 }
@@ -43,16 +43,16 @@ type Returned = Omit<Extract<RewriteResult, { kind: 'return' }>, 'ifBlocks'>
 function runLevel(
   level: readonly SourceNode[],
   state: RequestState,
-  tell: TellStep,
+  recordStep: RecordStep,
   progress: Progress,
 ): Returned | undefined {
   for (const node of level) {
     if (progress.stopped) return undefined
     if (node.name === 'if') {
       if (!holds(node, state)) continue
-      tell(node, 'the condition holds')
+      recordStep(node, 'the condition holds')
       progress.ifBlocks.push(node)
-      const ended = runLevel(node.children, state, tell, progress)
+      const ended = runLevel(node.children, state, recordStep, progress)
       if (ended !== undefined) return ended
     } else if (node.name === 'set') {
       state.values.set((node.args[0] ?? '').slice(1), expand(node.args[1] ?? '', state))
@@ -61,7 +61,7 @@ function runLevel(
     } else if (node.name === 'return') {
       return returned(node, state)
     } else if (node.name === 'rewrite') {
-      const ended = rewriteUri(node, state, tell, progress)
+      const ended = rewriteUri(node, state, recordStep, progress)
       if (ended !== undefined) return ended
     }
   }
@@ -76,7 +76,12 @@ function returned(node: SourceNode, state: RequestState): Returned {
   return { kind: 'return', status: Number(first), text, node }
 }
 
-function rewriteUri(node: SourceNode, state: RequestState, tell: TellStep, progress: Progress): Returned | undefined {
+function rewriteUri(
+  node: SourceNode,
+  state: RequestState,
+  recordStep: RecordStep,
+  progress: Progress,
+): Returned | undefined {
   const [pattern = '', replacement = '', flag] = node.args
   const match = compilePattern(pattern, false)?.exec(state.uri)
   if (!match) return undefined
@@ -95,7 +100,7 @@ function rewriteUri(node: SourceNode, state: RequestState, tell: TellStep, progr
     const own = query.join('?')
     state.args = target.endsWith('?') || state.args === '' ? own.replace(/\?$/, '') : `${own}&${state.args}`
   }
-  tell(node, `the URI becomes ${state.uri}${before === state.uri ? ' (as it was)' : ''}`)
+  recordStep(node, `the URI becomes ${state.uri}${before === state.uri ? ' (as it was)' : ''}`)
   progress.uriChanged = flag !== 'break'
   progress.stopped = flag === 'break' || flag === 'last'
   return undefined

@@ -121,7 +121,7 @@ function runServer(run: Run): RequestOutcome {
 // Runs the rewrite directives of a block. An `if` whose condition is true acts as a nested location, so its settings
 // apply from then on.
 function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
-  const result = runRewrite(level, run.state, tellRewrite(run))
+  const result = runRewrite(level, run.state, rewriteStepRecorder(run))
   run.levels = [...run.levels, ...result.ifBlocks.slice(-1).map((block) => block.children)]
   return result
 }
@@ -251,7 +251,7 @@ function absolute({ state, levels }: Run, target: string): string {
   return `${scheme}://${name}${isUsual || isOff('port_in_redirect') ? '' : `:${port}`}${target}`
 }
 
-function tellRewrite(run: Run): (node: SourceNode, what: string) => void {
+function rewriteStepRecorder(run: Run): (node: SourceNode, what: string) => void {
   return (node, what) => run.steps.push({ phase: 'rewrite', node, what })
 }
 

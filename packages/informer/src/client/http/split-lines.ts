@@ -26,10 +26,10 @@ export function createLineSplitter(maxBytes: number = longestLineBytes): LineSpl
     push: (chunk, line) => {
       let start = 0
       for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
-        if (restBytes === 0) tell(line, chunk, start, end)
+        if (restBytes === 0) emitLine(line, chunk, start, end)
         else {
           const whole = Buffer.concat([...rest, chunk.subarray(start, end)])
-          tell(line, whole, 0, whole.length)
+          emitLine(line, whole, 0, whole.length)
         }
         rest = []
         restBytes = 0
@@ -47,7 +47,7 @@ export function createLineSplitter(maxBytes: number = longestLineBytes): LineSpl
   }
 }
 
-function tell(
+function emitLine(
   line: (bytes: Buffer, start: number, end: number) => void,
   bytes: Buffer,
   start: number,

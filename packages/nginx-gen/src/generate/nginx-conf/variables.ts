@@ -87,9 +87,9 @@ function renderScheme(trusts: boolean, proxied: boolean): readonly ConfigNode[] 
   const header = '$http_x_forwarded_proto'
   const forwarded = (target: string): ConfigNode => map(header, target, ['default', header], ['', '$scheme'])
   if (!proxied) return [trusts ? forwarded(name) : map('$scheme', name, ['default', '$scheme'])]
-  const told = trusts ? '$forwarded_scheme' : '$scheme'
-  const byPort = map('$proxy_protocol_server_port', name, ['default', told], ['443', 'https'])
-  return trusts ? [forwarded(told), byPort] : [byPort]
+  const reportedScheme = trusts ? '$forwarded_scheme' : '$scheme'
+  const byPort = map('$proxy_protocol_server_port', name, ['default', reportedScheme], ['443', 'https'])
+  return trusts ? [forwarded(reportedScheme), byPort] : [byPort]
 }
 
 /**
