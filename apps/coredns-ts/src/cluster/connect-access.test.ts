@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { planCorefile } from '../server/instance.ts'
-import { chooseLogin, connectAccess } from './connect-access.ts'
+import { chooseClientOptions, connectAccess } from './connect-access.ts'
 import { connectPlugins } from './connect-plugins.ts'
 
 const pod = { KUBERNETES_SERVICE_HOST: 'api.invalid', KUBERNETES_SERVICE_PORT: '443' }
@@ -23,11 +23,11 @@ it.each([
   ],
   [{ endpoint: 'a:8080' }, { server: 'http://a:8080', tlsFiles: {} }],
 ])('in a Pod, turns the access settings %j into the client options %j', (access, expected) =>
-  expect(chooseLogin(access, pod)).toEqual(expected),
+  expect(chooseClientOptions(access, pod)).toEqual(expected),
 )
 
 it.each(Object.keys(pod))("throws instead of using the user's kubeconfig when %s is unset", (name) => {
-  expect(() => chooseLogin({}, { ...pod, [name]: undefined })).toThrow('in-cluster configuration')
+  expect(() => chooseClientOptions({}, { ...pod, [name]: undefined })).toThrow('in-cluster configuration')
 })
 
 it("rejects a missing kubeconfig file with CoreDNS's error message", async () => {

@@ -18,18 +18,18 @@ export async function connectAccess(
   metrics: MetricsPort,
   log: Pick<Log, 'warn'>,
 ): Promise<Cluster> {
-  const login = chooseLogin(access, process.env)
-  if (login.kubeconfig !== undefined && !existsSync(login.kubeconfig))
-    throw new Error(`stat ${login.kubeconfig}: no such file or directory`)
-  const cluster = await connectCluster({ ...login, ...clientIdentity('coredns-ts', version, log) })
-  return meterCluster(cluster, { limits: access, host: await apiServerHost(login), metrics })
+  const clientOptions = chooseClientOptions(access, process.env)
+  if (clientOptions.kubeconfig !== undefined && !existsSync(clientOptions.kubeconfig))
+    throw new Error(`stat ${clientOptions.kubeconfig}: no such file or directory`)
+  const cluster = await connectCluster({ ...clientOptions, ...clientIdentity('coredns-ts', version, log) })
+  return meterCluster(cluster, { limits: access, host: await apiServerHost(clientOptions), metrics })
 }
 
 /**
  * Chooses the server and credentials in the same order as CoreDNS: `kubeconfig`, then `endpoint` with `tls`, then the
  * Pod's service account. Throws if none is available.
  */
-export function chooseLogin(
+export function chooseClientOptions(
   { kubeconfig, endpoint, tls }: ClusterAccess,
   env: NodeJS.ProcessEnv,
 ): ConnectClusterOptions {

@@ -35,7 +35,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
   const token = fileReader(`${directory}/token`)
   // If the file is missing, the system's CAs are used.
   const ca = fileReader(`${directory}/ca.crt`, '')
-  const login: Login = {
+  const auth: Login = {
     server: `https://${host.includes(':') ? `[${host}]` : host}:${port}`,
     credentials: async () => ({
       headers: { authorization: `Bearer ${(await token.read()).trim()}` },
@@ -48,7 +48,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
   }
   // Fail now if the token is missing. Otherwise the watches would retry forever.
   await readFile(`${directory}/token`)
-  return createHttpCluster(login, options)
+  return createHttpCluster(auth, options)
 }
 
 /** Returns the Pod's namespace from its service account directory, or `undefined` outside a Pod. */

@@ -57,8 +57,8 @@ export interface HttpClientOptions extends ClientOptions, TransportOptions {
 const maxRedirects = 10
 const rememberedWarnings = 100
 
-/** Creates a client for the server and credentials of `login`. */
-export function createHttpClient(login: Login, options: HttpClientOptions = {}): HttpClient {
+/** Creates a client for the server and credentials of `auth`. */
+export function createHttpClient(auth: Login, options: HttpClientOptions = {}): HttpClient {
   const { clock = systemClock } = options
   const transport = createTransport(options)
   const warn = onceEach(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
@@ -68,9 +68,9 @@ export function createHttpClient(login: Login, options: HttpClientOptions = {}):
     const { method, body, signal, idleTimeoutMs } = request
     // Only closing the client cancels a credential plugin. It must outlive this request, because signing in with a
     // browser can take longer than the request's timeout.
-    const credentials = await cancellable([signal, closing.signal], () => login.credentials(closing.signal))
+    const credentials = await cancellable([signal, closing.signal], () => auth.credentials(closing.signal))
     const headers = requestHeaders(request, credentials, options)
-    let server = new URL(login.server)
+    let server = new URL(auth.server)
     let path = server.pathname.replace(/\/$/, '') + request.target
     if (/[^!-~]/.test(path)) throw new Error('the path has characters that are not escaped')
     for (let redirects = 0; ; redirects++) {
@@ -96,7 +96,7 @@ export function createHttpClient(login: Login, options: HttpClientOptions = {}):
     let response = await attempt(request)
     if (response.statusCode === 401) {
       response.cancel()
-      login.refresh()
+      auth.refresh()
       response = await attempt(request)
     }
     for (const text of readWarnings(response)) warn(text)
@@ -110,7 +110,7 @@ export function createHttpClient(login: Login, options: HttpClientOptions = {}):
     (request: HttpRequest) =>
     (thrown: unknown): never => {
       const error = transportError(thrown, request)
-      if (error.code === 'INF_TLS') login.refresh()
+      if (error.code === 'INF_TLS') auth.refresh()
       throw error
     }
   return {

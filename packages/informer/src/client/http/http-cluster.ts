@@ -15,10 +15,10 @@ import { withRateLimit, withRetries } from './throttle.ts'
 /** The default request timeout, which is longer than the API server's own limit of 60 s. */
 const requestTimeoutMs = 70_000
 
-/** Creates a `Cluster` for the server and credentials of `login`, with rate limiting and retries. */
-export function createHttpCluster(login: Login, options: HttpClientOptions = {}): Cluster {
+/** Creates a `Cluster` for the server and credentials of `auth`, with rate limiting and retries. */
+export function createHttpCluster(auth: Login, options: HttpClientOptions = {}): Cluster {
   const { clock = systemClock } = options
-  const client = withRateLimit(createHttpClient(login, options), options, clock)
+  const client = withRateLimit(createHttpClient(auth, options), options, clock)
   const retrying = withRetries(client)
   const running = new Set<() => void | Promise<void>>()
   const onClose: NonNullable<Cluster['onClose']> = (stop) => {

@@ -24,7 +24,7 @@ export function checkAdmission(
   object: ObjectRef | undefined,
 ): Refusal | undefined {
   const address = checkChangedRanges(admission, session)
-  const passed = admission.logins.filter((login) => session.logins.includes(login))
+  const passed = admission.logins.filter((authMethod) => session.logins.includes(authMethod))
   if (admission.satisfiesAny && (address === 'allowed' || passed.length > 0)) return undefined
   if (address === 'denied') return { cause: 'address', object }
   return passed.length < admission.logins.length ? { cause: 'login', object } : undefined
@@ -39,8 +39,8 @@ function checkChangedRanges(
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
   // With `satisfy any`, the client may have been admitted by its credentials, without passing the lists.
-  const hasLogin = logins.some((login) => login !== 'certificate')
-  const hasPassed = !applied.includes('any') || (admission.satisfiesAny && !hasLogin)
+  const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
+  const hasPassed = !applied.includes('any') || (admission.satisfiesAny && !hasAuthenticated)
   const changed = (list: RangeList): readonly string[] =>
     client === '' || (hasPassed && applied.includes(rangesWord(list, admission[list]))) ? [] : admission[list]
   const address = checkAddress(

@@ -67,7 +67,7 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
     '$kubewire_request',
   ]
   const record = at('variables', directive('set', '$kubewire_session', interpolated(fields.join('\t'))))
-  if (admission.satisfiesAny && admission.logins.length > 0) return [record, ...renderUsedLogin(admission)]
+  if (admission.satisfiesAny && admission.logins.length > 0) return [record, ...renderUsedAuthMethod(admission)]
   return isAddressLate ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
 }
 
@@ -108,35 +108,39 @@ function listApplied(admission: Admission, context: RenderContext): readonly str
  * password, then the external auth service. `$kubewire_login` contains that method, or the name of a variable that
  * contains it. lua/kubewire/requests.lua reads it.
  */
-function renderUsedLogin(admission: Admission): readonly Placed[] {
+function renderUsedAuthMethod(admission: Admission): readonly Placed[] {
   const [first = '', second] = admission.logins
   const byAddress = `kubewire_login_${hashText(JSON.stringify(admission)).slice(0, 16)}`
   const hasList = admission.allowed.length > 0
   const placed = [at('variables', directive('set', '$kubewire_login', hasList ? byAddress : first))]
-  if (hasList) placed.push(inHttp(renderLoginByAddress(`$${byAddress}`, admission, first)))
+  if (hasList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, admission, first)))
   if (second !== undefined) placed.push(at('auth', directive('auth_request_set', '$kubewire_login', second)))
   return placed
 }
 
 /** Marks requests as externally authenticated, in the shared location of a route with an ExternalAuth filter. */
-export function renderFilterLogin({ options }: Model): readonly ConfigNode[] {
+export function renderFilterAuthMethod({ options }: Model): readonly ConfigNode[] {
   return watchesSessions(options) ? [directive('set', '$kubewire_filter_login', 'external')] : []
 }
 
 /**
  * Renders a `geo` block that sets `variable` to the empty string for allowed addresses, which need no authentication
- * under `satisfy any`, and to `login` for the others. In nginx's access check `deny` takes precedence, but in `geo` the
+ * under `satisfy any`, and to `authMethod` for the others. In nginx's access check `deny` takes precedence, but in `geo` the
  * longest prefix does, so allowed ranges inside a denied range are omitted.
  */
-function renderLoginByAddress(variable: string, { allowed, denied, blocked }: Admission, login: string): ConfigNode {
+function renderAuthMethodByAddress(
+  variable: string,
+  { allowed, denied, blocked }: Admission,
+  authMethod: string,
+): ConfigNode {
   const barred = [...parseRanges(blocked), ...parseRanges(denied)]
   const isBarred = ({ family, first, last }: Cidr): boolean =>
     barred.some((outer) => outer.family === family && outer.first <= first && last <= outer.last)
   const byRange = new Map<string, string>()
   for (const cidr of parseRanges(allowed)) if (!isBarred(cidr)) byRange.set(cidr.text, '')
-  for (const cidr of barred) byRange.set(cidr.text, login)
+  for (const cidr of barred) byRange.set(cidr.text, authMethod)
   const entries = [...byRange].map(([range, text]) => directive(range, literal(text)))
-  return block('geo', ['$remote_addr', variable], [directive('default', literal(login)), ...entries])
+  return block('geo', ['$remote_addr', variable], [directive('default', literal(authMethod)), ...entries])
 }
 
 /**

@@ -16,7 +16,7 @@ import type { FeatureValues, Location, Route } from '../../read/model/location.t
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { locationSettings } from '../nginx-conf/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
-import { renderFilterLogin } from '../nginx-conf/sessions.ts'
+import { renderFilterAuthMethod } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { renderMirrors } from './gateway-mirrors.ts'
 import { setsBuffers, snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
@@ -138,7 +138,7 @@ function withTransport(
 
   const body: ConfigNode[] = []
   if (hasAction) body.push(...renderHeaderVariables(render))
-  if (transport.auth !== undefined) body.push(...renderFilterLogin(render.model))
+  if (transport.auth !== undefined) body.push(...renderFilterAuthMethod(render.model))
   body.push(...mirrors.body, ...withoutDirectives(common.body, ownNames), ...own)
   return {
     redirects: [],

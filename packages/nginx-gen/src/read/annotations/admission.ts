@@ -16,7 +16,7 @@ import { snippets } from './snippets.ts'
 import { sourceRanges } from './source-ranges.ts'
 
 /** A kind of authentication. The kind stays the same when only the password file or the auth URL changes. */
-export type Login = 'basic' | 'external'
+export type AuthKind = 'basic' | 'external'
 
 /** The access requirements of one rule. */
 export interface Admission {
@@ -25,7 +25,7 @@ export interface Admission {
   readonly denied: readonly string[]
   /** The ranges of the ConfigMap key `block-cidrs`. */
   readonly blocked: readonly string[]
-  readonly logins: readonly Login[]
+  readonly logins: readonly AuthKind[]
   /** Whether either an allowed address or one successful authentication is enough (`satisfy any`). */
   readonly satisfiesAny: boolean
 }
@@ -39,7 +39,7 @@ export function readAdmission(
 ): Admission {
   const isExempt = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
   const rule: ProtectedRule = { settings, isExempt, readFile: () => '' }
-  const logins: Login[] = []
+  const logins: AuthKind[] = []
   if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) logins.push('basic')
   if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined) logins.push('external')
   const { allowed, denied, satisfy } = featureOf(features, sourceRanges)
