@@ -66,17 +66,17 @@ export function parseFlags<const T extends FlagTable>(
   const reading = newReading(table, options)
   const args: string[] = []
   const queue = [...argv]
-  for (let word = queue.shift(); word !== undefined; word = queue.shift()) {
-    if (word === '--') {
+  for (let arg = queue.shift(); arg !== undefined; arg = queue.shift()) {
+    if (arg === '--') {
       args.push(...queue.splice(0))
-    } else if (word === '-' || !word.startsWith('-')) {
-      args.push(word)
+    } else if (arg === '-' || !arg.startsWith('-')) {
+      args.push(arg)
       // Go's `flag` package stops at the first positional argument, whereas pflag continues.
       if (reading.dialect === 'flag') args.push(...queue.splice(0))
-    } else if (reading.dialect === 'pflag' && !word.startsWith('--')) {
-      readShorthands(reading, word.slice(1), queue)
+    } else if (reading.dialect === 'pflag' && !arg.startsWith('--')) {
+      readShorthands(reading, arg.slice(1), queue)
     } else {
-      readLong(reading, word.replace(/^--?/, ''), queue)
+      readLong(reading, arg.replace(/^--?/, ''), queue)
     }
   }
   const { values, given, problems } = reading

@@ -117,8 +117,8 @@ interface Line {
 const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string } = {
   // The format of CoreDNS's plugin/pkg/log, which has no timestamp: `[WARNING] plugin/kubernetes: text`.
   coredns: ({ level, message, fields, name }) => {
-    const word = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]
-    return `[${word}] ${name === '' ? '' : `${name}: `}${oneLine(message)}${printFields(fields)}\n`
+    const label = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]
+    return `[${label}] ${name === '' ? '' : `${name}: `}${oneLine(message)}${printFields(fields)}\n`
   },
   // klog v2 header: Lmmdd hh:mm:ss.uuuuuu threadid file:line] msg; structured messages are quoted.
   klog: ({ level, message, fields, name, nowMs, processId }) => {

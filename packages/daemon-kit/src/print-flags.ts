@@ -9,21 +9,21 @@ export function printFlags(table: FlagTable, options: FlagOptions = {}): string 
     .filter(([, flag]) => flag.isHidden !== true)
     .sort(([a], [b]) => (a < b ? -1 : 1))
   if (options.dialect === 'pflag') return printPflags(flags)
-  return flags.map(([name, flag]) => `  -${name}${typeWord(flag)}\n    \t${flag.help}${defaultNote(flag)}\n`).join('')
+  return flags.map(([name, flag]) => `  -${name}${typeName(flag)}\n    \t${flag.help}${defaultNote(flag)}\n`).join('')
 }
 
 function printPflags(flags: readonly (readonly [string, FlagDefinition])[]): string {
   const heads = flags.map(([name, flag]) => {
     const short = flag.shorthand === undefined ? '      ' : `  -${flag.shorthand}, `
-    return `${short}--${name}${typeWord(flag)}`
+    return `${short}--${name}${typeName(flag)}`
   })
   const width = Math.max(0, ...heads.map((head) => head.length)) + 3
   return flags.map(([, flag], i) => `${heads[i]?.padEnd(width)}${flag.help}${defaultNote(flag)}\n`).join('')
 }
 
-function typeWord(flag: FlagDefinition): string {
-  const words = { bool: '', list: ' strings', array: ' stringArray', map: ' mapStringString' } as const
-  return flag.kind in words ? words[flag.kind as keyof typeof words] : ` ${flag.kind}`
+function typeName(flag: FlagDefinition): string {
+  const names = { bool: '', list: ' strings', array: ' stringArray', map: ' mapStringString' } as const
+  return flag.kind in names ? names[flag.kind as keyof typeof names] : ` ${flag.kind}`
 }
 
 function defaultNote(flag: FlagDefinition): string {

@@ -14,7 +14,7 @@ import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './p
 import type { Chain } from './ruleset/chain.ts'
 import { type Part, type PartMaker, PartTable } from './ruleset/part-table.ts'
 import { parseSave } from './text/parse-save.ts'
-import { restoreWords } from './text/print-rule.ts'
+import { printRestoreArguments } from './text/print-rule.ts'
 import { unprintedTables } from './text/unprinted-tables.ts'
 
 /** Builds and prints rules for one set of options. Earlier calls affect only its speed, never its results. */
@@ -32,7 +32,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const [tableOf, printLoad] = [keepingNftTables(options), keepingNftLoads(family)]
   // Use `join`, because a string built by appending retains all its pieces in memory.
   const printChain = oncePer(({ name, rules }: Chain) =>
-    [...rules.map((rule) => `-A ${name}${restoreWords(rule, family)}`), ''].join('\n'),
+    [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
   const keeping = oncePer((maker: PartMaker<Part>) => ({
     ...maker,

@@ -29,11 +29,11 @@ export function splitWords(line: string): string[] {
   return words
 }
 
-const plainWord = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
+const plainArgument = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
 /** Quotes an argument if it contains special characters. Control characters become spaces. */
 export function quoteWord(word: string): string {
-  return plainWord.test(word) ? word : forceQuotes(word)
+  return plainArgument.test(word) ? word : forceQuotes(word)
 }
 
 const special = /[\u0000-\u001f\u007f"'\\]/

@@ -133,8 +133,8 @@ export function invalid(
   name: string,
   causes: readonly Cause[],
 ): ApiStatusError {
-  const words = causes.map(({ field, message }) => `${field}: ${message}`)
-  const list = words.length === 1 ? words[0] : `[${words.join(', ')}]`
+  const messages = causes.map(({ field, message }) => `${field}: ${message}`)
+  const list = messages.length === 1 ? messages[0] : `[${messages.join(', ')}]`
   const details: JsonObject = {
     ...(name === '' ? {} : { name }),
     ...(resource.group === '' ? {} : { group: resource.group }),

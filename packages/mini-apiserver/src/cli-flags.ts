@@ -40,11 +40,11 @@ A small in-memory Kubernetes API server for development and tests.
 export function parseCliFlags(argv: readonly string[]): { readonly options: CliOptions } | { readonly error: string } {
   const values = new Map<string, string[]>()
   for (let i = 0; i < argv.length; i++) {
-    const word = argv[i] ?? ''
-    const match = /^--?([a-z-]+)(?:=(.*))?$/s.exec(word)
+    const arg = argv[i] ?? ''
+    const match = /^--?([a-z-]+)(?:=(.*))?$/s.exec(arg)
     const name = match?.[1] ?? ''
     const isSwitch = switches.has(name)
-    if (!match || (!isSwitch && !valued.has(name))) return { error: `unknown flag ${JSON.stringify(word)}` }
+    if (!match || (!isSwitch && !valued.has(name))) return { error: `unknown flag ${JSON.stringify(arg)}` }
     const value = match[2] ?? (isSwitch ? 'true' : argv[++i])
     if (value === undefined) return { error: `flag --${name} needs a value` }
     values.set(name, [...(values.get(name) ?? []), value])

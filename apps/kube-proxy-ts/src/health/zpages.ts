@@ -104,8 +104,8 @@ function chooseForm(kind: string, accept = ''): Form | undefined {
 }
 
 function parseClause(clause: string) {
-  const [mediaType = '', ...rest] = clause.split(';').map((word) => word.trim())
-  const parameters = new Map(rest.map((word): [string, string] => [word.split('=')[0] ?? '', word.split('=')[1] ?? '']))
+  const [mediaType = '', ...rest] = clause.split(';').map((part) => part.trim())
+  const parameters = new Map(rest.map((part): [string, string] => [part.split('=')[0] ?? '', part.split('=')[1] ?? '']))
   return { mediaType, parameters, quality: Number(parameters.get('q') ?? 1) }
 }
 

@@ -29,7 +29,7 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
   const runTool = async (args: readonly string[]): Promise<string> => outputOf(args, await run(args, quiet))
   return {
     async list(family, isStale) {
-      const args = ['-L', '-p', 'udp', '-f', familyWord(family), '-o', 'extended']
+      const args = ['-L', '-p', 'udp', '-f', familyArg(family), '-o', 'extended']
       for (let attempt = 1; ; attempt++) {
         const groups = new Map<string, { readonly line: string; count: number }>()
         const onOutputLine = (line: string): void => {
@@ -56,13 +56,13 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
         const [first] = groups
         if (groups.length > walksPerDestination && first?.groups === groups.length) {
           // Every flow to this destination is stale, so one call can delete them all.
-          await runTool(deletionWords(family, first))
+          await runTool(deletionArgs(family, first))
           deleted.push(...groups)
           continue
         }
         for (const group of groups.slice(0, walksPerDestination)) {
           const reply = ['--reply-src', group.replySource, '--reply-port-src', String(group.replySourcePort)]
-          await runTool([...deletionWords(family, group), ...reply])
+          await runTool([...deletionArgs(family, group), ...reply])
           deleted.push(group)
         }
       }
@@ -85,13 +85,13 @@ function byDestination<F extends TrackedFlow>(flows: readonly F[]): ReadonlyMap<
   return lists
 }
 
-function deletionWords(family: IpFamily, flow: TrackedFlow): string[] {
+function deletionArgs(family: IpFamily, flow: TrackedFlow): string[] {
   return [
     '-D',
     '-p',
     'udp',
     '-f',
-    familyWord(family),
+    familyArg(family),
     '--orig-dst',
     flow.destination,
     '--dport',
@@ -127,7 +127,7 @@ function canonical(text: string | undefined): string {
   return parseIp(text ?? '')?.text ?? text ?? ''
 }
 
-function familyWord(family: IpFamily): string {
+function familyArg(family: IpFamily): string {
   return family === 4 ? 'ipv4' : 'ipv6'
 }
 

@@ -71,15 +71,15 @@ export interface Iptables {
   /** Returns the output of `-S CHAIN`, or `undefined` if the chain does not exist. Throws on exit status 4. */
   listChain(table: string, chain: string): Promise<string | typeof unprintable | undefined>
   /** Reports whether a rule exists, using `-C`. */
-  hasRule(table: string, chain: string, words: readonly string[]): Promise<boolean>
+  hasRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<boolean>
   /** Deletes a rule with `-D`. A missing rule or chain is not an error. */
-  deleteRule(table: string, chain: string, words: readonly string[]): Promise<void>
+  deleteRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<void>
 }
 
 const commandLimitMs = 5 * 60_000
 const maxOutputBytes = 512 * 1024 * 1024
-const lockWords = ['-w', '5']
-const restoreWords = [...lockWords, '--noflush', '--counters', '--verbose']
+const lockArgs = ['-w', '5']
+const restoreArgs = [...lockArgs, '--noflush', '--counters', '--verbose']
 // With --verbose, iptables-restore echoes a comment line when it reaches it, which shows that the preceding COMMIT has
 // taken effect. Waiting for the process to exit would take longer, because iptables-nft then waits for the kernel to
 // free the deleted rules.
@@ -109,14 +109,14 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   const runNow = (program: string, args: readonly string[], more: CommandOptions = {}): Promise<CommandResult> =>
     asIptables(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...more }))
   const run: typeof runNow = (program, args, more) => inTurn(() => runNow(program, args, more))
-  const standing = createStandingProgram(`${name}-restore`, restoreWords, { doneLine, timeoutMs: commandLimitMs })
+  const standing = createStandingProgram(`${name}-restore`, restoreArgs, { doneLine, timeoutMs: commandLimitMs })
   let isStaying: Promise<boolean> | undefined
   const restore = async (pieces: Iterable<string>): Promise<void> => {
-    const result = await run(`${name}-restore`, restoreWords, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
+    const result = await run(`${name}-restore`, restoreArgs, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
     if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
   }
   const command = async (args: readonly string[]): Promise<CommandResult> => {
-    const result = await run(name, [...lockWords, ...args])
+    const result = await run(name, [...lockArgs, ...args])
     if (result.exitCode === 4)
       throw failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     if (result.signal === 'SIGKILL') throw failure('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
@@ -124,15 +124,15 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   }
   // `-C` and `-D` fail at the first native nft rule in a chain, so in that case nft is used to find and delete the
   // jump.
-  const nft = async (verb: string, table: string, ...words: readonly string[]): Promise<string> => {
-    const args = ['-a', ...verb.split(' '), family === 4 ? 'ip' : 'ip6', table, ...words]
+  const nft = async (verb: string, table: string, ...ruleArgs: readonly string[]): Promise<string> => {
+    const args = ['-a', ...verb.split(' '), family === 4 ? 'ip' : 'ip6', table, ...ruleArgs]
     const result = await run('nft', args)
     if (result.exitCode !== 0) throw failure('IPT_COMMAND', `nft ${args.join(' ')}`, result)
     return result.stdout
   }
-  const handleOfJump = async (table: string, chain: string, words: readonly string[]): Promise<string | undefined> =>
+  const handleOfJump = async (table: string, chain: string, ruleArgs: readonly string[]): Promise<string | undefined> =>
     [...(await nft('list chain', table, chain)).matchAll(/ jump (\S+) .*# handle (\d+)$/gm)].find(
-      ([, target]) => target === words.at(-1),
+      ([, target]) => target === ruleArgs.at(-1),
     )?.[2]
   return {
     family,
@@ -180,18 +180,18 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (result.exitCode === 1) return isIncompatible(result) && isBuiltIn(chain) ? unprintable : undefined
       throw failure('IPT_COMMAND', `${name} -S ${chain}`, result)
     },
-    async hasRule(table, chain, words) {
-      const result = await command(['-t', table, '-C', chain, ...words])
+    async hasRule(table, chain, ruleArgs) {
+      const result = await command(['-t', table, '-C', chain, ...ruleArgs])
       if (result.exitCode === 0 || result.exitCode === 1) return result.exitCode === 0
-      if (metNativeRule(result)) return (await handleOfJump(table, chain, words)) !== undefined
+      if (metNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
       // The rule cannot exist, because the chain that it jumps to is missing.
       if (result.exitCode === 2 && /does not exist|Couldn't load target/.test(result.stderr)) return false
       throw failure('IPT_COMMAND', `${name} -C ${chain}`, result)
     },
-    async deleteRule(table, chain, words) {
-      const result = await command(['-t', table, '-D', chain, ...words])
+    async deleteRule(table, chain, ruleArgs) {
+      const result = await command(['-t', table, '-D', chain, ...ruleArgs])
       if (metNativeRule(result)) {
-        const handle = await handleOfJump(table, chain, words)
+        const handle = await handleOfJump(table, chain, ruleArgs)
         if (handle !== undefined) await nft('delete rule', table, chain, 'handle', handle)
       } else if (result.exitCode !== 0 && result.exitCode !== 1 && result.exitCode !== 2)
         throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)

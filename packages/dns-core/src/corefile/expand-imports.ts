@@ -15,7 +15,7 @@ export interface ImportFiles {
 const maxSnippets = 10_000
 const maxFiles = 100_000
 /** Bounds the total number of tokens. Within the limits above, repeating a large snippet could still exhaust memory. */
-const maxWords = 5_000_000
+const maxTokens = 5_000_000
 
 interface Expansion {
   readonly files: ImportFiles
@@ -50,7 +50,7 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
   }
   const out: Token[] = []
   const open = [sourceOf('', tokens)]
-  let wordCount = 0
+  let tokenCount = 0
   for (let source = open.at(-1); source !== undefined; source = open.at(-1)) {
     expansion.within.add(source.name)
     const target = copyUntilImport(source, out, expansion)
@@ -60,11 +60,11 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
       continue
     }
     for (const imported of importOne(target, expansion).toReversed()) {
-      wordCount += imported.tokens.length
+      tokenCount += imported.tokens.length
       open.push(imported)
     }
-    if (wordCount <= maxWords) continue
-    problems.push(corefileProblem(`imports expand to more than ${maxWords} words`, target))
+    if (tokenCount <= maxTokens) continue
+    problems.push(corefileProblem(`imports expand to more than ${maxTokens} words`, target))
     return []
   }
   return out

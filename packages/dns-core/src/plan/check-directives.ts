@@ -21,10 +21,10 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
       continue
     }
     if (properties === undefined || checksItself) continue
-    const unknown = (word: DirectiveToken): Problem => {
-      const hint = nearestWord(word.text, Object.keys(properties))
-      const text = (unknownProperty ?? "unknown property '%'").replace('%', () => word.text)
-      return pluginProblem(name, `${text}${hintText(hint)}`, word)
+    const unknown = (propertyToken: DirectiveToken): Problem => {
+      const hint = nearestWord(propertyToken.text, Object.keys(properties))
+      const text = (unknownProperty ?? "unknown property '%'").replace('%', () => propertyToken.text)
+      return pluginProblem(name, `${text}${hintText(hint)}`, propertyToken)
     }
     for (const line of directive.block ?? []) {
       const spec = Object.hasOwn(properties, line.name.text) ? properties[line.name.text] : undefined

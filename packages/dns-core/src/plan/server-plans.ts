@@ -97,7 +97,7 @@ function planBlock(
     if (directives.length === 0) return []
     return [{ definition, config: configure(definition, directives, blockInfo, problems) }]
   })
-  const source = [block.keys.map((key) => key.text), block.directives.map(wordsOf)]
+  const source = [block.keys.map((key) => key.text), block.directives.map(tokensOf)]
   return { facts: blockInfo, plugins, bind: bindOf(plugins), source }
 }
 
@@ -135,8 +135,8 @@ function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefin
   ]
 }
 
-function wordsOf({ name, args, block }: Directive): unknown {
-  return [name.text, args.map((arg) => arg.text), (block ?? []).map(wordsOf)]
+function tokensOf({ name, args, block }: Directive): unknown {
+  return [name.text, args.map((arg) => arg.text), (block ?? []).map(tokensOf)]
 }
 
 function bindOf(plugins: readonly PlannedPlugin[]): readonly string[] {

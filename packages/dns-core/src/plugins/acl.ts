@@ -15,7 +15,7 @@ import { drop, next, type Outcome, replied } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import { emptyReply, extendedError } from '../message/reply.ts'
-import { typeWord } from './shared/known-words.ts'
+import { parseTypeMnemonic } from './shared/known-words.ts'
 import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 type Action = 'allow' | 'block' | 'filter' | 'drop'
@@ -67,9 +67,9 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
   const nets: DirectiveToken[] = []
   let section: DirectiveToken[] | undefined
   for (const token of line.args) {
-    const word = token.text.toLowerCase()
-    if (word === 'type') section = types
-    else if (word === 'net') section = nets
+    const keyword = token.text.toLowerCase()
+    if (keyword === 'type') section = types
+    else if (keyword === 'net') section = nets
     else if (section === undefined)
       input.fail(`unexpected token ${JSON.stringify(token.text)}; expect 'type | net'`, token)
     else section.push(token)
@@ -87,7 +87,7 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
 }
 
 function typeOf(input: ConfigureInput, token: DirectiveToken): number[] {
-  const type = typeWord(token.text)
+  const type = parseTypeMnemonic(token.text)
   if (type === undefined) input.fail(`unexpected token ${JSON.stringify(token.text)}; expect legal QTYPE`, token)
   return type === undefined ? [] : [type]
 }

@@ -76,7 +76,7 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
   let level: Consolidation['level'] | undefined
   let showsFirst = false
   for (const { text } of options) {
-    const found = levels.find((word) => word === text)
+    const found = levels.find((levelName) => levelName === text)
     if (found !== undefined) {
       if (level !== undefined) input.fail('multiple log levels specified in consolidate', line.end)
       else if (showsFirst) input.fail('log level must come before show_first in consolidate', line.end)

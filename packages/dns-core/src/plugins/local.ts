@@ -24,12 +24,12 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
     },
   },
   configure(input) {
-    const words = input.directives.flatMap(({ block = [] }) => block.flatMap(({ args }) => args))
-    for (const word of words) {
-      if (word.text === 'on' || word.text === 'off') continue
-      input.fail(`localhost_prefix expects 'on' or 'off', got ${JSON.stringify(word.text)}`, word)
+    const tokens = input.directives.flatMap(({ block = [] }) => block.flatMap(({ args }) => args))
+    for (const token of tokens) {
+      if (token.text === 'on' || token.text === 'off') continue
+      input.fail(`localhost_prefix expects 'on' or 'off', got ${JSON.stringify(token.text)}`, token)
     }
-    return { usesPrefix: words.at(-1)?.text !== 'off' }
+    return { usesPrefix: tokens.at(-1)?.text !== 'off' }
   },
   create: ({ usesPrefix }, ports) => ({
     handle(query) {

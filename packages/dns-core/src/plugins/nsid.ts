@@ -13,8 +13,8 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
   properties: {},
   isOnce: true,
   configure(input) {
-    const words = input.directives[0]?.args.map((arg) => arg.text) ?? []
-    return words.length === 0 ? {} : { data: words.join(' ') }
+    const texts = input.directives[0]?.args.map((arg) => arg.text) ?? []
+    return texts.length === 0 ? {} : { data: texts.join(' ') }
   },
   create(config, ports) {
     const text = config.data ?? ports.hostName()

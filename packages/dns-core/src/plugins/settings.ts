@@ -87,10 +87,10 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
   isOnce: true,
   configure(input) {
     const mode = input.directives[0]?.block?.find((line) => line.name.text === 'client_auth')
-    const word = mode?.args[0]
-    const clientAuth = clientAuths.find((one) => one === word?.text)
-    if (word !== undefined && word.text !== 'nocert' && clientAuth === undefined) {
-      input.fail(`unknown authentication type '${word.text}'`, word)
+    const token = mode?.args[0]
+    const clientAuth = clientAuths.find((one) => one === token?.text)
+    if (token !== undefined && token.text !== 'nocert' && clientAuth === undefined) {
+      input.fail(`unknown authentication type '${token.text}'`, token)
     }
     const [cert = '', key = '', ca] = input.directives[0]?.args.map((arg) => atRoot(input, arg.text)) ?? []
     const keyLog = input.directives[0]?.block?.findLast((line) => line.name.text === 'keylog')?.args[0]

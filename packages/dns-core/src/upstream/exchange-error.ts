@@ -19,9 +19,9 @@ export function timeoutText(failed: FailedExchange): string {
 /** Formats a socket error, such as `dial tcp 192.0.2.53:53: connect: connection refused`. */
 export function exchangeErrorText(cause: unknown, failed: FailedExchange): string {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
-  const words = systemWords[code]
-  if (words === undefined) return cause instanceof Error ? cause.message : String(cause)
-  return `${placeOf(failed)}: ${failed.local === undefined ? 'connect' : 'read'}: ${words}`
+  const description = systemErrorTexts[code]
+  if (description === undefined) return cause instanceof Error ? cause.message : String(cause)
+  return `${placeOf(failed)}: ${failed.local === undefined ? 'connect' : 'read'}: ${description}`
 }
 
 /** Formats `ADDRESS:PORT`, with an IPv6 address in brackets. */
@@ -33,7 +33,7 @@ function placeOf({ network, local, remote }: FailedExchange): string {
   return local === undefined ? `dial ${network} ${remote}` : `read ${network} ${hostPort(local)}->${remote}`
 }
 
-const systemWords: { readonly [code: string]: string } = {
+const systemErrorTexts: { readonly [code: string]: string } = {
   ECONNREFUSED: 'connection refused',
   ECONNRESET: 'connection reset by peer',
   EHOSTUNREACH: 'no route to host',

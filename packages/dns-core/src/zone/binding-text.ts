@@ -25,15 +25,15 @@ const keys = [
 
 /** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseBindingText(
-  words: readonly string[],
+  tokens: readonly string[],
   absolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
-  const [priority = '', target = '', ...others] = words
+  const [priority = '', target = '', ...others] = tokens
   const name = absolute(target)
   if (!/^[0-9]{1,5}$/.test(priority) || Number(priority) > 65_535 || name === undefined) return undefined
   const parameters = new Map<number, Uint8Array>()
-  for (const word of joinQuoted(others)) {
-    const [, key = '', , value] = /^([^=]+)(=(.*))?$/s.exec(word) ?? []
+  for (const token of joinQuoted(others)) {
+    const [, key = '', , value] = /^([^=]+)(=(.*))?$/s.exec(token) ?? []
     const number = keyNumber(key)
     const bytes = number === undefined ? undefined : encodeParameter(number, value)
     if (number === undefined || bytes === undefined || parameters.has(number)) return undefined
@@ -51,11 +51,11 @@ export function parseBindingText(
 }
 
 /** Rejoins a parameter such as `alpn="h2,h3"`, which the lexer splits before the quote. */
-function joinQuoted(words: readonly string[]): string[] {
+function joinQuoted(tokens: readonly string[]): string[] {
   const joined: string[] = []
-  for (const word of words) {
+  for (const token of tokens) {
     const key = joined.at(-1)?.endsWith('=') ? joined.pop() : ''
-    joined.push(`${key}${word}`)
+    joined.push(`${key}${token}`)
   }
   return joined
 }
@@ -119,15 +119,15 @@ function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | u
 export function printBindingText(bytes: Uint8Array): string | undefined {
   const target = bytes.length < 3 ? undefined : readName(bytes, 2)
   if (target === undefined) return undefined
-  const words = [String(readUint16(bytes, 0)), target.name]
+  const tokens = [String(readUint16(bytes, 0)), target.name]
   for (let at = target.end; at < bytes.length; ) {
     if (at + 4 > bytes.length) return undefined
     const end = at + 4 + readUint16(bytes, at + 2)
     if (end > bytes.length) return undefined
-    words.push(printParameter(readUint16(bytes, at), bytes.subarray(at + 4, end)))
+    tokens.push(printParameter(readUint16(bytes, at), bytes.subarray(at + 4, end)))
     at = end
   }
-  return words.join(' ')
+  return tokens.join(' ')
 }
 
 function printParameter(key: number, data: Uint8Array): string {

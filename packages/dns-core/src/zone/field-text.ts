@@ -43,7 +43,7 @@ const byNumber: ReadonlyMap<number, readonly Field[]> = new Map(
  */
 export function parseFieldText(
   type: number,
-  words: readonly string[],
+  tokens: readonly string[],
   absolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
   const fields = byNumber.get(type)
@@ -51,40 +51,40 @@ export function parseFieldText(
   const out: number[] = []
   for (const [i, field] of fields.entries()) {
     const takesRest = field === 'base64'
-    const bytes = encodeField(field, takesRest ? words.slice(i).join('') : words[i], absolute)
+    const bytes = encodeField(field, takesRest ? tokens.slice(i).join('') : tokens[i], absolute)
     if (bytes === undefined) return undefined
     out.push(...bytes)
     if (takesRest) return Uint8Array.from(out)
   }
-  return words.length === fields.length ? Uint8Array.from(out) : undefined
+  return tokens.length === fields.length ? Uint8Array.from(out) : undefined
 }
 
 function encodeField(
   field: Field,
-  word: string | undefined,
+  token: string | undefined,
   absolute: (text: string) => Name | undefined,
 ): Iterable<number> | undefined {
-  if (word === undefined) return undefined
+  if (token === undefined) return undefined
   switch (field) {
     case 'u8':
     case 'u16': {
-      const value = /^[0-9]{1,5}$/.test(word) ? Number(word) : Number.NaN
+      const value = /^[0-9]{1,5}$/.test(token) ? Number(token) : Number.NaN
       if (!(value < (field === 'u8' ? 256 : 65_536))) return undefined
       return field === 'u8' ? [value] : [value >> 8, value & 255]
     }
     case 'name': {
-      const name = absolute(word)
+      const name = absolute(token)
       if (name === undefined) return undefined
       const bytes = new Uint8Array(256)
       return bytes.subarray(0, writeName(bytes, 0, bytes.length, name, undefined, false))
     }
     case 'base64':
-      return word.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(word) ? Buffer.from(word, 'base64') : undefined
+      return token.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(token) ? Buffer.from(token, 'base64') : undefined
     case 'text':
-      return Buffer.from(unescapeText(word), 'latin1')
+      return Buffer.from(unescapeText(token), 'latin1')
     case 'salt': {
-      const bytes = word === '-' ? Buffer.alloc(0) : Buffer.from(word, 'hex')
-      return bytes.length * 2 === word.length || word === '-' ? [bytes.length, ...bytes] : undefined
+      const bytes = token === '-' ? Buffer.alloc(0) : Buffer.from(token, 'hex')
+      return bytes.length * 2 === token.length || token === '-' ? [bytes.length, ...bytes] : undefined
     }
   }
 }
@@ -96,15 +96,15 @@ function encodeField(
 export function printFieldText(type: number, bytes: Uint8Array): string | undefined {
   const fields = byNumber.get(type)
   if (fields === undefined) return undefined
-  const words: string[] = []
+  const tokens: string[] = []
   let at = 0
   for (const field of fields) {
     const read = decodeField(field, bytes, at)
     if (read === undefined) return undefined
-    words.push(read.text)
+    tokens.push(read.text)
     at = read.end
   }
-  return at === bytes.length ? words.join(' ') : undefined
+  return at === bytes.length ? tokens.join(' ') : undefined
 }
 
 function decodeField(field: Field, bytes: Uint8Array, at: number): { text: string; end: number } | undefined {

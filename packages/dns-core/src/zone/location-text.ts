@@ -3,11 +3,11 @@
 import { Buffer } from '../wire/buffer.ts'
 
 /** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
-export function parseLocationText(words: readonly string[]): Uint8Array | undefined {
-  const reader = { words, at: 0 }
+export function parseLocationText(tokens: readonly string[]): Uint8Array | undefined {
+  const reader = { words: tokens, at: 0 }
   const latitude = readAngle(reader, 90, 'NS')
   const longitude = readAngle(reader, 180, 'EW')
-  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', none] = words.slice(reader.at)
+  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', none] = tokens.slice(reader.at)
   const meters = altitude === undefined ? undefined : centimeters(altitude)
   const sizes = [size, horizontal, vertical].map((text) => precision(centimeters(text)))
   if (latitude === undefined || longitude === undefined || meters === undefined || none !== undefined) return undefined
@@ -37,16 +37,16 @@ function readAngle(
 ): number | undefined {
   const numbers: number[] = []
   for (; numbers.length < 4; reader.at++) {
-    const word = reader.words[reader.at] ?? ''
-    if (letters.includes(word.toUpperCase()) && word.length === 1) {
+    const token = reader.words[reader.at] ?? ''
+    if (letters.includes(token.toUpperCase()) && token.length === 1) {
       reader.at++
       const [degrees = Number.NaN, minutes = 0, seconds = 0] = numbers
       if (!(degrees <= most && minutes < 60 && seconds < 60)) return undefined
       const milliseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
-      return word.toUpperCase() === letters[0] ? equator + milliseconds : equator - milliseconds
+      return token.toUpperCase() === letters[0] ? equator + milliseconds : equator - milliseconds
     }
-    if (!/^[0-9]+(?:\.[0-9]+)?$/.test(word)) return undefined
-    numbers.push(Number(word))
+    if (!/^[0-9]+(?:\.[0-9]+)?$/.test(token)) return undefined
+    numbers.push(Number(token))
   }
   return undefined
 }

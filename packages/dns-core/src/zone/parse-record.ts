@@ -9,7 +9,7 @@ import { parseBindingText } from './binding-text.ts'
 import { parseFieldText } from './field-text.ts'
 import { parseLocationText } from './location-text.ts'
 import { parseRareText } from './rare-text.ts'
-import { splitZoneText, unescapeText, type ZoneWord } from './words.ts'
+import { splitZoneText, unescapeText, type ZoneToken } from './words.ts'
 
 /** What a record line inherits from the lines before it. */
 export interface RecordDefaults {
@@ -31,40 +31,40 @@ export function parseRecord(text: string): ParsedRecord {
 
 /** Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. TTL and class may come in either order. */
 export function parseRecordLine(
-  words: readonly ZoneWord[],
+  tokens: readonly ZoneToken[],
   isIndented: boolean,
   defaults: RecordDefaults,
 ): ParsedRecord {
   let at = 0
-  const owner = isIndented ? defaults.owner : absolute(words[at++]?.text ?? '', defaults.origin)
+  const owner = isIndented ? defaults.owner : absolute(tokens[at++]?.text ?? '', defaults.origin)
   let ttlSeconds = defaults.ttlSeconds
   let recordClass: number | undefined
   let hasTtl = false
-  for (; at < words.length; at++) {
-    const text = words[at]?.text ?? ''
+  for (; at < tokens.length; at++) {
+    const text = tokens[at]?.text ?? ''
     const ttl: number | undefined = hasTtl ? undefined : parseTtl(text)
     const found = recordClass === undefined ? classNumber(text) : undefined
     if (ttl !== undefined) [ttlSeconds, hasTtl] = [ttl, true]
     else if (found !== undefined && found !== rrClass.ANY) recordClass = found
     else break
   }
-  const typeText = words[at]?.text ?? ''
+  const typeText = tokens[at]?.text ?? ''
   const type = typeNumber(typeText)
-  const fail = (what: string, word = words[words.length - 1]): ParsedRecord => {
-    return { error: `${what}: ${JSON.stringify(word?.text ?? '')}`, place: word?.place ?? '1:0' }
+  const fail = (what: string, token = tokens[tokens.length - 1]): ParsedRecord => {
+    return { error: `${what}: ${JSON.stringify(token?.text ?? '')}`, place: token?.place ?? '1:0' }
   }
-  if (owner === undefined) return fail('bad owner name', words[0])
-  if (type === undefined) return fail(typeProblem(hasTtl, recordClass !== undefined), words[at])
+  if (owner === undefined) return fail('bad owner name', tokens[0])
+  if (type === undefined) return fail(typeProblem(hasTtl, recordClass !== undefined), tokens[at])
   // COMPAT: without a TTL, a record that has a class or no owner gets TTL 0 instead of an error (miekg/dns ZoneParser).
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
-  if (ttlSeconds === undefined) return fail('missing TTL with no previous value', words[at])
-  const dataWords = words.slice(at + 1)
-  const open = dataWords.find(({ isOpen }) => isOpen)
+  if (ttlSeconds === undefined) return fail('missing TTL with no previous value', tokens[at])
+  const dataTokens = tokens.slice(at + 1)
+  const open = dataTokens.find(({ isOpen }) => isOpen)
   if (open !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, open)
-  const extra = dataWords[0]?.text === '\\#' ? undefined : dataWords[wordCounts.get(type) ?? dataWords.length]
+  const extra = dataTokens[0]?.text === '\\#' ? undefined : dataTokens[maxTokenCounts.get(type) ?? dataTokens.length]
   if (extra !== undefined) return fail('garbage after rdata', extra)
-  const data = parseData(type, dataWords, defaults.origin)
-  if (data === undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, words[at + 1])
+  const data = parseData(type, dataTokens, defaults.origin)
+  if (data === undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, tokens[at + 1])
   return { record: { name: owner, type, class: recordClass ?? rrClass.IN, ttlSeconds, data } }
 }
 
@@ -75,7 +75,7 @@ function typeProblem(hasTtl: boolean, hasClass: boolean): string {
 }
 
 /** The maximum number of data tokens of each type. Types that are not listed have no limit here. */
-const wordCounts: ReadonlyMap<number, number> = new Map([
+const maxTokenCounts: ReadonlyMap<number, number> = new Map([
   [rrType.A, 1],
   [rrType.AAAA, 1],
   [rrType.NS, 1],
@@ -127,8 +127,8 @@ export function absolute(text: string, origin: Name): Name | undefined {
   return isValidName(name) ? name : undefined
 }
 
-function parseData(type: number, words: readonly ZoneWord[], origin: Name): RecordData | undefined {
-  const texts = words.map((word) => word.text)
+function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): RecordData | undefined {
+  const texts = tokens.map((token) => token.text)
   const nameAt = (index: number): Name | undefined => absolute(texts[index] ?? '', origin)
   const numbers = (count: number): number[] | undefined => {
     const values = texts.slice(0, count).map(Number)
@@ -164,7 +164,7 @@ function parseData(type: number, words: readonly ZoneWord[], origin: Name): Reco
     case rrType.TXT:
     case rrType.SPF:
     case rrType.HINFO:
-      return words.length === 0 ? undefined : { kind: 'text', strings: texts.flatMap(splitLongText) }
+      return tokens.length === 0 ? undefined : { kind: 'text', strings: texts.flatMap(splitLongText) }
     case rrType.SOA:
       return soaData(texts, nameAt)
     case rrType.NAPTR: {

@@ -14,11 +14,11 @@ import { unescapeText } from './words.ts'
  */
 export function parseRareText(
   type: number,
-  words: readonly string[],
+  tokens: readonly string[],
   absolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
   const kind = rareKind(type)
-  const data = kind === undefined ? undefined : parsers[kind]({ words, absolute })
+  const data = kind === undefined ? undefined : parsers[kind]({ words: tokens, absolute })
   return data === undefined ? undefined : encodeRareData(data)
 }
 
@@ -30,77 +30,77 @@ export function printRareText(type: number, bytes: Uint8Array): string | undefin
 }
 
 /** The input of a parser: the data tokens, and a function that resolves relative names. */
-interface RareWords {
+interface RareInput {
   readonly words: readonly string[]
   absolute(text: string): Name | undefined
 }
 
-const parsers: { readonly [K in RareKind]: (input: RareWords) => RareData | undefined } = {
-  CAA({ words }) {
-    const [flags] = numbersOf(words, [8]) ?? []
-    const [, tag = '', value] = words
-    if (flags === undefined || value === undefined || words.length !== 3 || !/^[0-9A-Za-z]{1,255}$/.test(tag)) return
+const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
+  CAA({ words: tokens }) {
+    const [flags] = numbersOf(tokens, [8]) ?? []
+    const [, tag = '', value] = tokens
+    if (flags === undefined || value === undefined || tokens.length !== 3 || !/^[0-9A-Za-z]{1,255}$/.test(tag)) return
     const text = Buffer.from(unescapeText(value), 'latin1').toString('utf8')
     // Any tag is valid, but dns-packet's type lists only a few.
     return { kind: 'CAA', data: { flags, tag: tag as 'issue', value: text } }
   },
-  DS({ words }) {
-    const [keyTag, algorithm, digestType] = numbersOf(words, [16, 8, 8]) ?? []
-    const digest = hexOf(words.slice(3))
+  DS({ words: tokens }) {
+    const [keyTag, algorithm, digestType] = numbersOf(tokens, [16, 8, 8]) ?? []
+    const digest = hexOf(tokens.slice(3))
     if (keyTag === undefined || algorithm === undefined || digestType === undefined || digest === undefined) return
     return { kind: 'DS', data: { keyTag, algorithm, digestType, digest } }
   },
-  DNSKEY({ words }) {
-    const [flags, protocol, algorithm] = numbersOf(words, [16, 8, 8]) ?? []
-    const key = base64Of(words.slice(3))
+  DNSKEY({ words: tokens }) {
+    const [flags, protocol, algorithm] = numbersOf(tokens, [16, 8, 8]) ?? []
+    const key = base64Of(tokens.slice(3))
     // RFC 4034 §2.1.2: any other protocol makes the key invalid.
     if (flags === undefined || protocol !== 3 || algorithm === undefined || key === undefined) return
     return { kind: 'DNSKEY', data: { flags, algorithm, key } }
   },
-  NSEC({ words, absolute }) {
-    const nextDomain = plainName(absolute(words[0] ?? ''))
-    const rrtypes = typesOf(words.slice(1))
+  NSEC({ words: tokens, absolute }) {
+    const nextDomain = plainName(absolute(tokens[0] ?? ''))
+    const rrtypes = typesOf(tokens.slice(1))
     return nextDomain === undefined || rrtypes === undefined
       ? undefined
       : { kind: 'NSEC', data: { nextDomain, rrtypes } }
   },
-  NSEC3({ words }) {
-    const [algorithm, flags, iterations] = numbersOf(words, [8, 8, 16]) ?? []
-    const salt = words[3] === '-' ? Buffer.alloc(0) : hexOf(words.slice(3, 4))
-    const nextDomain = base32Of(words[4] ?? '')
-    const rrtypes = typesOf(words.slice(5))
+  NSEC3({ words: tokens }) {
+    const [algorithm, flags, iterations] = numbersOf(tokens, [8, 8, 16]) ?? []
+    const salt = tokens[3] === '-' ? Buffer.alloc(0) : hexOf(tokens.slice(3, 4))
+    const nextDomain = base32Of(tokens[4] ?? '')
+    const rrtypes = typesOf(tokens.slice(5))
     if (algorithm === undefined || flags === undefined || iterations === undefined) return
     if (salt === undefined || salt.length > 255 || nextDomain === undefined || rrtypes === undefined) return
     return { kind: 'NSEC3', data: { algorithm, flags, iterations, salt, nextDomain, rrtypes } }
   },
-  RP({ words, absolute }) {
-    const [mbox, txt] = [absolute(words[0] ?? ''), plainName(absolute(words[1] ?? ''))]
+  RP({ words: tokens, absolute }) {
+    const [mbox, txt] = [absolute(tokens[0] ?? ''), plainName(absolute(tokens[1] ?? ''))]
     // dns-packet supports an escaped dot in the mailbox, but no other escapes.
-    if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || words.length !== 2) return
+    if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || tokens.length !== 2) return
     return { kind: 'RP', data: { mbox, txt } }
   },
-  RRSIG({ words, absolute }) {
-    const covered = typeNumber(words[0] ?? '')
-    const [algorithm, labels, originalTTL] = numbersOf(words.slice(1), [8, 8, 32]) ?? []
-    const [expiration, inception] = [timeOf(words[4] ?? ''), timeOf(words[5] ?? '')]
-    const [keyTag] = numbersOf(words.slice(6), [16]) ?? []
-    const signersName = plainName(absolute(words[7] ?? ''))
-    const signature = base64Of(words.slice(8))
+  RRSIG({ words: tokens, absolute }) {
+    const covered = typeNumber(tokens[0] ?? '')
+    const [algorithm, labels, originalTTL] = numbersOf(tokens.slice(1), [8, 8, 32]) ?? []
+    const [expiration, inception] = [timeOf(tokens[4] ?? ''), timeOf(tokens[5] ?? '')]
+    const [keyTag] = numbersOf(tokens.slice(6), [16]) ?? []
+    const signersName = plainName(absolute(tokens[7] ?? ''))
+    const signature = base64Of(tokens.slice(8))
     if (covered === undefined || algorithm === undefined || labels === undefined || originalTTL === undefined) return
     if (expiration === undefined || inception === undefined || keyTag === undefined) return
     if (signersName === undefined || signature === undefined) return
     const numbers = { algorithm, labels, originalTTL, expiration, inception, keyTag }
     return { kind: 'RRSIG', data: { typeCovered: `UNKNOWN_${covered}`, ...numbers, signersName, signature } }
   },
-  SSHFP({ words }) {
-    const [algorithm, hash] = numbersOf(words, [8, 8]) ?? []
-    const fingerprint = hexOf(words.slice(2))
+  SSHFP({ words: tokens }) {
+    const [algorithm, hash] = numbersOf(tokens, [8, 8]) ?? []
+    const fingerprint = hexOf(tokens.slice(2))
     if (algorithm === undefined || hash === undefined || fingerprint === undefined) return
     return { kind: 'SSHFP', data: { algorithm, hash, fingerprint: fingerprint.toString('hex') } }
   },
-  TLSA({ words }) {
-    const [usage, selector, matchingType] = numbersOf(words, [8, 8, 8]) ?? []
-    const certificate = hexOf(words.slice(3))
+  TLSA({ words: tokens }) {
+    const [usage, selector, matchingType] = numbersOf(tokens, [8, 8, 8]) ?? []
+    const certificate = hexOf(tokens.slice(3))
     if (usage === undefined || selector === undefined || matchingType === undefined || certificate === undefined) return
     return { kind: 'TLSA', data: { usage, selector, matchingType, certificate } }
   },
@@ -142,13 +142,13 @@ function printRare({ kind, data }: RareData): string {
 }
 
 /** Parses the leading tokens as unsigned numbers of the given bit widths. */
-function numbersOf(words: readonly string[], bits: readonly number[]): number[] | undefined {
-  const values = bits.map((_, i) => (/^[0-9]{1,10}$/.test(words[i] ?? '') ? Number(words[i]) : Number.NaN))
+function numbersOf(tokens: readonly string[], bits: readonly number[]): number[] | undefined {
+  const values = bits.map((_, i) => (/^[0-9]{1,10}$/.test(tokens[i] ?? '') ? Number(tokens[i]) : Number.NaN))
   return values.every((value, i) => value < 2 ** (bits[i] ?? 0)) ? values : undefined
 }
 
-function hexOf(words: readonly string[]): Buffer | undefined {
-  const text = words.join('')
+function hexOf(tokens: readonly string[]): Buffer | undefined {
+  const text = tokens.join('')
   return /^(?:[0-9a-fA-F]{2})+$/.test(text) ? Buffer.from(text, 'hex') : undefined
 }
 
@@ -156,8 +156,8 @@ function hexText(bytes: Buffer): string {
   return bytes.toString('hex').toUpperCase()
 }
 
-function base64Of(words: readonly string[]): Buffer | undefined {
-  const text = words.join('')
+function base64Of(tokens: readonly string[]): Buffer | undefined {
+  const text = tokens.join('')
   return text.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(text) ? Buffer.from(text, 'base64') : undefined
 }
 
@@ -188,8 +188,8 @@ function base32Text(bytes: Buffer): string {
   return bits === 0 ? text : text + (base32Digits[(value << (5 - bits)) & 31] ?? '')
 }
 
-function typesOf(words: readonly string[]): string[] | undefined {
-  const numbers = words.map(typeNumber)
+function typesOf(tokens: readonly string[]): string[] | undefined {
+  const numbers = tokens.map(typeNumber)
   return numbers.includes(undefined) ? undefined : numbers.map((number) => `UNKNOWN_${number}`)
 }
 

@@ -4,7 +4,7 @@
 /**
  * A token, without its quotes. `place` is its position for error messages: the line, and the column after the token.
  */
-export interface ZoneWord {
+export interface ZoneToken {
   readonly text: string
   readonly isQuoted: boolean
   /** Whether the closing quote is missing. */
@@ -16,7 +16,7 @@ export interface ZoneWord {
 export interface ZoneLine {
   readonly line: number
   readonly isIndented: boolean
-  readonly words: readonly ZoneWord[]
+  readonly words: readonly ZoneToken[]
 }
 
 /**
@@ -38,15 +38,15 @@ export function decodeZoneText(bytes: Uint8Array): string {
 export function splitZoneText(whole: string): ZoneLine[] {
   const text = whole.replace(/^\ufeff/, '')
   const lines: ZoneLine[] = []
-  let words: ZoneWord[] = []
+  let tokens: ZoneToken[] = []
   let depth = 0
   let line = 1
   let start = 1
   let lineStart = 0
   let isIndented = false
   const finish = (): void => {
-    if (words.length > 0) lines.push({ line: start, isIndented, words })
-    words = []
+    if (tokens.length > 0) lines.push({ line: start, isIndented, words: tokens })
+    tokens = []
   }
   for (let i = 0; i < text.length; ) {
     const c = text[i] ?? ''
@@ -68,11 +68,11 @@ export function splitZoneText(whole: string): ZoneLine[] {
       i++
     } else {
       const isQuoted = c === '"'
-      const { text: word, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
+      const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
       // COMPAT: the column is the one after the token, or that of its last character at the end of a line (miekg/dns
       // scan.go).
       const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
-      words.push({ text: word, isQuoted, isOpen: end > text.length, place: `${line}:${column}` })
+      tokens.push({ text: tokenText, isQuoted, isOpen: end > text.length, place: `${line}:${column}` })
       line += text.slice(i, end).split('\n').length - 1
       i = end
     }

@@ -50,13 +50,13 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
   let owner = origin
   const records: DnsRecord[] = []
   for (const line of splitZoneText(text)) {
-    const { words, isIndented } = line
-    const second = words[1]
-    const fail = (what: string, word = second): ZoneRecords => {
-      const place = word?.place ?? words[words.length - 1]?.place ?? `${line.line}:0`
-      return { error: `${fileName}: dns: ${what}: ${JSON.stringify(word?.text ?? '')} at line: ${place}` }
+    const { words: tokens, isIndented } = line
+    const second = tokens[1]
+    const fail = (what: string, token = second): ZoneRecords => {
+      const place = token?.place ?? tokens[tokens.length - 1]?.place ?? `${line.line}:0`
+      return { error: `${fileName}: dns: ${what}: ${JSON.stringify(token?.text ?? '')} at line: ${place}` }
     }
-    switch (words[0]?.text) {
+    switch (tokens[0]?.text) {
       case '$ORIGIN': {
         const name = second === undefined ? undefined : absolute(second.text, origin)
         if (name === undefined) return fail('bad origin name')
@@ -72,7 +72,7 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
       case '$INCLUDE':
       case '$GENERATE': {
         const inner =
-          words[0].text === '$INCLUDE'
+          tokens[0].text === '$INCLUDE'
             ? includedRecords(line, { ...start, origin, ttlSeconds }, read)
             : generatedRecords(line, { ...start, origin }, read)
         if ('failure' in inner) return fail(inner.failure)
@@ -81,7 +81,7 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
         continue
       }
     }
-    const parsed = parseRecordLine(words, isIndented, { origin, owner, ttlSeconds })
+    const parsed = parseRecordLine(tokens, isIndented, { origin, owner, ttlSeconds })
     if ('error' in parsed) return { error: `${fileName}: dns: ${parsed.error} at line: ${parsed.place}` }
     owner = parsed.record.name
     // Without a `$TTL` directive, a record's TTL becomes the default for later records.
@@ -91,8 +91,12 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
   return { records }
 }
 
-function includedRecords({ words }: ZoneLine, start: Start, read: ReadZoneFile): ZoneRecords | { failure: string } {
-  const [, target, origin] = words.map((word) => word.text)
+function includedRecords(
+  { words: tokens }: ZoneLine,
+  start: Start,
+  read: ReadZoneFile,
+): ZoneRecords | { failure: string } {
+  const [, target, origin] = tokens.map((token) => token.text)
   if (target === undefined) return { failure: 'expecting $INCLUDE value, not this...' }
   const name = origin === undefined ? start.origin : absolute(origin, start.origin)
   if (name === undefined) return { failure: 'bad origin name' }
@@ -105,9 +109,13 @@ function includedRecords({ words }: ZoneLine, start: Start, read: ReadZoneFile):
   return readText(text, { ...start, fileName: path, origin: foldName(name), depth: start.depth + 1 }, read)
 }
 
-function generatedRecords({ words }: ZoneLine, start: Start, read: ReadZoneFile): ZoneRecords | { failure: string } {
-  const template = words.slice(2).map(({ text, isQuoted }) => (isQuoted ? `"${text}"` : text))
-  const generated = generateLines(words[1]?.text ?? '', template.join(' '))
+function generatedRecords(
+  { words: tokens }: ZoneLine,
+  start: Start,
+  read: ReadZoneFile,
+): ZoneRecords | { failure: string } {
+  const template = tokens.slice(2).map(({ text, isQuoted }) => (isQuoted ? `"${text}"` : text))
+  const generated = generateLines(tokens[1]?.text ?? '', template.join(' '))
   if ('error' in generated) return { failure: generated.error }
   return readText(generated.lines.join('\n'), { ...start, ttlSeconds: generatedTtl }, read)
 }

@@ -73,8 +73,8 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   // client-node.
   const modelName = [...exported].find(([, value]) => value === model)?.[0] ?? model.name
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
-  const words = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
-  const api = exported.get(words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join(''))
+  const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
+  const api = exported.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
   const has = (method: string): boolean => typeof api === 'function' && method in api.prototype
   const isGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
   const isNamespaced = has(`listNamespaced${kind}`)

@@ -101,7 +101,7 @@ function readSection(
       const parsed = value === null ? undefined : readValue(field, value)
       if (parsed !== undefined) values.set(path, parsed)
       else if (value !== null)
-        add('IPT_CONFIG_TYPE', 'error', path, `expected ${kindWords[field.kind]}, found ${quoteFound(value)}`)
+        add('IPT_CONFIG_TYPE', 'error', path, `expected ${kindDescriptions[field.kind]}, found ${quoteFound(value)}`)
     } else if (isSection(path) && typeof value === 'object' && value !== null && !Array.isArray(value)) {
       readSection(value as Readonly<Record<string, unknown>>, path, values, add)
     } else if (isSection(path) && value !== null) {
@@ -112,7 +112,7 @@ function readSection(
   }
 }
 
-const kindWords: { readonly [kind in Field['kind']]: string } = {
+const kindDescriptions: { readonly [kind in Field['kind']]: string } = {
   string: 'a string',
   bool: 'true or false',
   int: 'a 32-bit integer',

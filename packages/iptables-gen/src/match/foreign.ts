@@ -9,7 +9,7 @@ import { hasAddressType } from './addr-type.ts'
 import type { MatchResult } from './define.ts'
 
 /** Evaluates match arguments against a packet. Returns `undefined` if the result cannot be determined. */
-type Test = (words: readonly string[], packet: PacketState) => boolean | undefined
+type Test = (args: readonly string[], packet: PacketState) => boolean | undefined
 
 /**
  * Tests for options that are independent conditions, by `module option`. Each test receives the arguments after its
@@ -44,18 +44,16 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 /** Tests for modules whose options together form one condition. Each test receives all arguments. */
 const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['limit', (_, packet) => presuming(packet, 'new-client', true)],
-  ['hashlimit', (words, packet) => isUnderLimit(words, packet, '--hashlimit-above')],
+  ['hashlimit', (args, packet) => isUnderLimit(args, packet, '--hashlimit-above')],
   [
     'connlimit',
-    (words, packet) =>
-      /--connlimit-(above|upto) 0\b/.test(words.join(' '))
-        ? undefined
-        : isUnderLimit(words, packet, '--connlimit-above'),
+    (args, packet) =>
+      /--connlimit-(above|upto) 0\b/.test(args.join(' ')) ? undefined : isUnderLimit(args, packet, '--connlimit-above'),
   ],
   ['recent', recentHolds],
-  ['rpfilter', (words, packet) => presuming(packet, 'reverse-path', !words.includes('--invert'))],
-  ['socket', (words, packet) => (words.includes('--transparent') ? presuming(packet, 'no-socket', false) : undefined)],
-  ['policy', (words, packet) => presuming(packet, 'no-ipsec', valueAfter(words, '--pol') === 'none')],
+  ['rpfilter', (args, packet) => presuming(packet, 'reverse-path', !args.includes('--invert'))],
+  ['socket', (args, packet) => (args.includes('--transparent') ? presuming(packet, 'no-socket', false) : undefined)],
+  ['policy', (args, packet) => presuming(packet, 'no-ipsec', valueAfter(args, '--pol') === 'none')],
   ['addrtype', isLocalToInterface],
   // These match IPv6 extension headers, which an ordinary packet does not have.
   ['rt', () => false],
@@ -63,40 +61,40 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 ])
 
 /** Evaluates all options of a match against the packet. Returns `unknown` if they are not modelled. */
-export function foreignMatchHolds(module: string, words: readonly string[], packet: PacketState): MatchResult {
+export function foreignMatchHolds(module: string, args: readonly string[], packet: PacketState): MatchResult {
   if (packet.connection !== 'NEW') return 'unknown'
   const whole = moduleTests.get(module)
-  if (whole !== undefined) return whole(words, packet) ?? 'unknown'
+  if (whole !== undefined) return whole(args, packet) ?? 'unknown'
 
   // Without a conntrack entry, these modules test only `--ctstate`, and never match if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
-  if (lacksEntry && !words.includes('--ctstate')) return false
-  const results = words.flatMap((word, i) => {
-    if (!word.startsWith('-') || (lacksEntry && word !== '--ctstate')) return []
-    const holds = optionTests.get(`${module} ${word}`)?.(words.slice(i + 1), packet)
-    return [holds === undefined ? undefined : holds !== (words[i - 1] === '!')]
+  if (lacksEntry && !args.includes('--ctstate')) return false
+  const results = args.flatMap((arg, i) => {
+    if (!arg.startsWith('-') || (lacksEntry && arg !== '--ctstate')) return []
+    const holds = optionTests.get(`${module} ${arg}`)?.(args.slice(i + 1), packet)
+    return [holds === undefined ? undefined : holds !== (args[i - 1] === '!')]
   })
   if (results.includes(false)) return false
   return results.length === 0 || results.includes(undefined) ? 'unknown' : true
 }
 
-function isUnderLimit(words: readonly string[], packet: PacketState, above: string): boolean | undefined {
-  return presuming(packet, 'new-client', words.includes(above) === words.includes('!'))
+function isUnderLimit(args: readonly string[], packet: PacketState, above: string): boolean | undefined {
+  return presuming(packet, 'new-client', args.includes(above) === args.includes('!'))
 }
 
-function recentHolds(words: readonly string[], packet: PacketState): boolean | undefined {
-  const isNegated = words.includes('!')
-  if (words.includes('--set')) return !isNegated
-  const isListed = packet.machine.recentLists?.has(valueAfter(words, '--name') ?? 'DEFAULT') === true
-  return presuming(packet, 'new-client', (isListed && Number(valueAfter(words, '--hitcount') ?? 1) <= 1) !== isNegated)
+function recentHolds(args: readonly string[], packet: PacketState): boolean | undefined {
+  const isNegated = args.includes('!')
+  if (args.includes('--set')) return !isNegated
+  const isListed = packet.machine.recentLists?.has(valueAfter(args, '--name') ?? 'DEFAULT') === true
+  return presuming(packet, 'new-client', (isListed && Number(valueAfter(args, '--hitcount') ?? 1) <= 1) !== isNegated)
 }
 
 /**
  * Evaluates `--src-type LOCAL --limit-iface-out` and similar, which Calico writes. An address that is not local to the
  * node is not local to any interface either.
  */
-function isLocalToInterface(words: readonly string[], packet: PacketState): boolean | undefined {
-  const [, not, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(words.join(' ')) ?? []
+function isLocalToInterface(args: readonly string[], packet: PacketState): boolean | undefined {
+  const [, not, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(args.join(' ')) ?? []
   if (side === undefined || hasAddressType(packet, side === 'src' ? 'source' : 'destination', 'LOCAL')) return undefined
   return not !== undefined
 }

@@ -38,6 +38,6 @@ const aliases: ReadonlyMap<string, string> = new Map(
   }),
 )
 
-function nameOf(word: string): string {
-  return aliases.get(word) ?? word
+function nameOf(text: string): string {
+  return aliases.get(text) ?? text
 }

@@ -5,7 +5,7 @@ import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { enterPacket, type PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
-import { parseRuleWords } from '../text/parse-rule.ts'
+import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import type { MatchResult } from './define.ts'
@@ -90,7 +90,7 @@ const rows: readonly (readonly [string, string, string, MatchResult])[] = [
   ['opaque', '-m u32 --u32 6&0xFF=1', '-m u32 --u32 "6&0xFF=1"', 'unknown'],
 ]
 
-const read = (text: string): Rule => parseRuleWords(splitWords(text), () => false)
+const read = (text: string): Rule => parseRuleArguments(splitWords(text), () => false)
 
 describe('every match', () => {
   it.each(rows)('%s: parses, prints and evaluates `%s`', (_file, restore, save, holds) => {

@@ -12,12 +12,12 @@ export type NftForm = 'list' | 'load'
 
 /** Prints a rule as one line. */
 export function printNftRule(rule: NftRule, family: NftTable['family'], form: NftForm): string {
-  const words = [
+  const tokens = [
     ...rule.when.map((condition) => printCondition(condition, family, form)),
     printStatement(rule.action, family, form),
   ]
-  if (rule.comment !== undefined) words.push(`comment ${quoted(rule.comment)}`)
-  return words.join(' ')
+  if (rule.comment !== undefined) tokens.push(`comment ${quoted(rule.comment)}`)
+  return tokens.join(' ')
 }
 
 /**

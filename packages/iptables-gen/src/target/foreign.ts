@@ -8,7 +8,7 @@ import { valueAfter } from '../words.ts'
 import type { Effect } from './define.ts'
 import { markTarget } from './mark.ts'
 
-type Act = (words: readonly string[], packet: PacketState) => Effect
+type Act = (args: readonly string[], packet: PacketState) => Effect
 
 /** Targets that change nothing that the simulator tracks. */
 const passive = [
@@ -21,7 +21,7 @@ const pass: Act = (_, packet) => ({ kind: 'continue', packet })
 export const foreignTargets: ReadonlyMap<string, Act> = new Map<string, Act>([
   ...passive.map((name) => [name, pass] as const),
   ['NOTRACK', (_, packet) => decideTracking(packet, false)],
-  ['CT', (words, packet) => decideTracking(packet, !words.includes('--notrack'))],
+  ['CT', (args, packet) => decideTracking(packet, !args.includes('--notrack'))],
   ['MASQUERADE', (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } })],
   ['SNAT', snat],
   ['REDIRECT', redirect],
@@ -39,9 +39,9 @@ function decideTracking(packet: PacketState, tracks: boolean): Effect {
 }
 
 /** Simulates SET by treating the modified ipset's contents as unknown from then on. */
-function forgetSet(words: readonly string[], packet: PacketState): Effect {
+function forgetSet(args: readonly string[], packet: PacketState): Effect {
   const ipSets = new Map(packet.machine.ipSets)
-  const wasKnown = ipSets.delete(valueAfter(words, '--add-set') ?? valueAfter(words, '--del-set') ?? '')
+  const wasKnown = ipSets.delete(valueAfter(args, '--add-set') ?? valueAfter(args, '--del-set') ?? '')
   return { kind: 'continue', packet: wasKnown ? { ...packet, machine: { ...packet.machine, ipSets } } : packet }
 }
 
@@ -49,19 +49,19 @@ function forgetSet(words: readonly string[], packet: PacketState): Effect {
  * Simulates DNAT with `--persistent`, `--random`, only a port, or a port range. A range is supported only if it
  * contains the packet's port, which is then kept.
  */
-function dnatWithOptions(words: readonly string[], packet: PacketState): Effect {
-  const to = valueAfter(words, '--to-destination') ?? valueAfter(words, '--to') ?? ''
+function dnatWithOptions(args: readonly string[], packet: PacketState): Effect {
+  const to = valueAfter(args, '--to-destination') ?? valueAfter(args, '--to') ?? ''
   const [, v6, v4, first, last = first] = /^(?:\[(.+)\]|([\d.]*))(?::(\d+)(?:-(\d+))?)?$/.exec(to) ?? []
   const destination = v4 === '' ? packet.destination : parseIp(v6 ?? v4 ?? to)
   const destinationPort = first !== undefined && first === last ? Number(first) : packet.destinationPort
   const keepsPort =
-    !words.includes('--random') && Number(first) <= Number(destinationPort) && Number(destinationPort) <= Number(last)
+    !args.includes('--random') && Number(first) <= Number(destinationPort) && Number(destinationPort) <= Number(last)
   if (destination === undefined || (first !== last && !keepsPort)) return { kind: 'unknown' }
   return { kind: 'accept', packet: { ...packet, destination, destinationPort, isDnat: true } }
 }
 
-function netmap(words: readonly string[], packet: PacketState): Effect {
-  const network = parseCidr(valueAfter(words, '--to') ?? '')
+function netmap(args: readonly string[], packet: PacketState): Effect {
+  const network = parseCidr(valueAfter(args, '--to') ?? '')
   if (network === undefined) return { kind: 'unknown' }
   const mapped = (ip: Ip): Ip => ipOf(ip.family, network.first | (ip.value & (network.last - network.first)))
   return packet.hook === 'PREROUTING' || packet.hook === 'OUTPUT'
@@ -69,9 +69,9 @@ function netmap(words: readonly string[], packet: PacketState): Effect {
     : { kind: 'accept', packet: { ...packet, snatSource: mapped(packet.source).text, isSnat: true } }
 }
 
-function tproxy(words: readonly string[], packet: PacketState): Effect {
-  const proxyPort = Number(valueAfter(words, '--on-port')) || packet.destinationPort
-  const bits = parseMark(valueAfter(words, '--tproxy-mark') ?? '0/0')
+function tproxy(args: readonly string[], packet: PacketState): Effect {
+  const proxyPort = Number(valueAfter(args, '--on-port')) || packet.destinationPort
+  const bits = parseMark(valueAfter(args, '--tproxy-mark') ?? '0/0')
   if (proxyPort === undefined || bits === undefined) return { kind: 'unknown' }
   return {
     kind: 'accept',
@@ -80,8 +80,8 @@ function tproxy(words: readonly string[], packet: PacketState): Effect {
   }
 }
 
-function snat(words: readonly string[], packet: PacketState): Effect {
-  const snatSource = valueAfter(words, '--to-source') ?? valueAfter(words, '--to')
+function snat(args: readonly string[], packet: PacketState): Effect {
+  const snatSource = valueAfter(args, '--to-source') ?? valueAfter(args, '--to')
   return snatSource === undefined
     ? { kind: 'unknown' }
     : { kind: 'accept', packet: { ...packet, isSnat: true, snatSource } }
@@ -89,8 +89,8 @@ function snat(words: readonly string[], packet: PacketState): Effect {
 
 // An incoming packet is redirected to the address of its interface, which is known only if the host has exactly one
 // non-loopback address.
-function redirect(words: readonly string[], packet: PacketState): Effect {
-  const ports = valueAfter(words, '--to-ports') ?? valueAfter(words, '--to-port') ?? valueAfter(words, '--to')
+function redirect(args: readonly string[], packet: PacketState): Effect {
+  const ports = valueAfter(args, '--to-ports') ?? valueAfter(args, '--to-port') ?? valueAfter(args, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)
   if (Number.isNaN(destinationPort)) return { kind: 'unknown' }
   const loopback = ipOf(packet.family, packet.family === 4 ? 0x7f000001n : 1n)
@@ -100,17 +100,17 @@ function redirect(words: readonly string[], packet: PacketState): Effect {
   return { kind: 'accept', packet: { ...packet, ...address, destinationPort, isDnat: true, isRedirected: true } }
 }
 
-function connmark(words: readonly string[], packet: PacketState): Effect {
+function connmark(args: readonly string[], packet: PacketState): Effect {
   if (packet.isUntracked || packet.isBeforeTracking) return { kind: 'continue', packet }
   const { mark, connectionMark = 0 } = packet
-  const maskOf = (option: string): number => Number(valueAfter(words, option) ?? valueAfter(words, '--mask') ?? -1)
+  const maskOf = (option: string): number => Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? -1)
   const set = (field: 'mark' | 'connectionMark', cleared: number, bits: number): Effect => {
     const old = packet[field] ?? 0
     const value = ((old & ~cleared) ^ bits) >>> 0
     return { kind: 'continue', packet: value === old ? packet : { ...packet, [field]: value } }
   }
-  if (words.includes('--save-mark')) return set('connectionMark', maskOf('--ctmask'), mark & maskOf('--nfmask'))
-  if (words.includes('--restore-mark')) return set('mark', maskOf('--nfmask'), connectionMark & maskOf('--ctmask'))
-  const bits = markTarget.parse([{ name: words[0] ?? '', negated: false, values: words.slice(1) }], 'MARK')
-  return bits === undefined || words.length > 2 ? { kind: 'unknown' } : set('connectionMark', bits.mask, bits.value)
+  if (args.includes('--save-mark')) return set('connectionMark', maskOf('--ctmask'), mark & maskOf('--nfmask'))
+  if (args.includes('--restore-mark')) return set('mark', maskOf('--nfmask'), connectionMark & maskOf('--ctmask'))
+  const bits = markTarget.parse([{ name: args[0] ?? '', negated: false, values: args.slice(1) }], 'MARK')
+  return bits === undefined || args.length > 2 ? { kind: 'unknown' } : set('connectionMark', bits.mask, bits.value)
 }

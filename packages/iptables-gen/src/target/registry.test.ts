@@ -5,7 +5,7 @@ import { type Ip, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { enterPacket } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
-import { parseRuleWords } from '../text/parse-rule.ts'
+import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import { type Target, targetDefinition, targets } from './registry.ts'
@@ -76,7 +76,7 @@ const rows: readonly (readonly [string, string, string, object])[] = [
   ['opaque', '-j NFQUEUE --queue-num 1', '-j NFQUEUE --queue-num 1', { kind: 'unknown' }],
 ]
 
-const read = (text: string): Rule => parseRuleWords(splitWords(text), (name) => name.startsWith('KUBE-'))
+const read = (text: string): Rule => parseRuleArguments(splitWords(text), (name) => name.startsWith('KUBE-'))
 
 describe('every target', () => {
   it.each(rows)('%s: parses, prints and simulates `%s`', (_file, restore, save, effect) => {

@@ -110,7 +110,7 @@ function matchFrom(
   const wanted = landsOn
     .trim()
     .split(/\s+/)
-    .map((word) => landingOf(word, input))
+    .map((token) => landingOf(token, input))
   // A client that is known to be a Pod is treated as inside the Pod network, whatever its address.
   const isPodElsewhere =
     isPod && setup.podCidr !== '' && !podNetworks(setup).some((network) => contains(network, source))
@@ -176,13 +176,13 @@ function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): Pack
  * Parses one item of `landsOn` into a predicate on a path's result, which is `ip:port`, `untouched`, `rejected` or
  * `dropped`.
  */
-function landingOf(word: string, input: Objects): (end: string) => boolean {
-  if (['untouched', 'rejected', 'dropped'].includes(word)) return (end) => end === word
-  const resolved = resolvePlace(word, input)
-  const isAddress = /^[^/]+:\d+$/.test(word)
+function landingOf(token: string, input: Objects): (end: string) => boolean {
+  if (['untouched', 'rejected', 'dropped'].includes(token)) return (end) => end === token
+  const resolved = resolvePlace(token, input)
+  const isAddress = /^[^/]+:\d+$/.test(token)
   if (resolved.pods === undefined && !isAddress)
     throw new Error(
-      `expected untouched, rejected, dropped, ADDRESS:PORT or a workload such as deploy/shop/api:8080, found ${quoteFound(word)}`,
+      `expected untouched, rejected, dropped, ADDRESS:PORT or a workload such as deploy/shop/api:8080, found ${quoteFound(token)}`,
     )
   const { ip, port } = parsePlace(resolved.text, resolved.snapshot)
   const addresses = [ip.text, ...(resolved.pods ?? []).flatMap(({ status }) => status?.podIPs?.map((one) => one.ip))]

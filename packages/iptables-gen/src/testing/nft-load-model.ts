@@ -35,17 +35,17 @@ export function printNftLoadModel({ chains, containers }: NftLoadModel): string 
 function applyLine(model: NftLoadModel, line: string): void {
   const [, verb = '', kind = '', rest = ''] = /^(add|delete|flush) (\w+) ip6? kube-proxy ?(.*)$/.exec(line) ?? []
   const [, name = '', body = ''] = /^(\S+) ?(.*)$/.exec(rest) ?? []
-  const words = `${verb} ${kind}`
-  if (words === 'add chain') addChain(model, name, body)
-  else if (words === 'add rule') addRules(model, name, [body])
-  else if (words === 'add set' || words === 'add map') addContainer(model, name, body)
-  else if (words === 'add element') addElements(model, name, body.slice(2, -2))
-  else if (words === 'delete element') deleteElement(model, name, body.slice(2, -2))
-  else if (words === 'flush chain') setRules(model, name, [])
-  else if (words === 'delete chain') requireEmpty(model, name)
-  else if (words === 'delete set' || words === 'delete map') model.containers.delete(name)
-  else if (words === 'delete table') for (const map of Object.values(model)) map.clear()
-  else if (words !== 'add table') throw new Error(`not known: ${line}`)
+  const command = `${verb} ${kind}`
+  if (command === 'add chain') addChain(model, name, body)
+  else if (command === 'add rule') addRules(model, name, [body])
+  else if (command === 'add set' || command === 'add map') addContainer(model, name, body)
+  else if (command === 'add element') addElements(model, name, body.slice(2, -2))
+  else if (command === 'delete element') deleteElement(model, name, body.slice(2, -2))
+  else if (command === 'flush chain') setRules(model, name, [])
+  else if (command === 'delete chain') requireEmpty(model, name)
+  else if (command === 'delete set' || command === 'delete map') model.containers.delete(name)
+  else if (command === 'delete table') for (const map of Object.values(model)) map.clear()
+  else if (command !== 'add table') throw new Error(`not known: ${line}`)
 }
 
 function addChain(model: NftLoadModel, name: string, body: string): void {

@@ -8,7 +8,7 @@ import { type Rule, rule } from '../ruleset/rule.ts'
 import { type Target, targetOfName } from '../target/registry.ts'
 
 /** Parses the arguments after `-A CHAIN`. `isChain` distinguishes a jump to a chain from an unsupported target. */
-export function parseRuleWords(given: readonly string[], isChain: (name: string) => boolean): Rule {
+export function parseRuleArguments(given: readonly string[], isChain: (name: string) => boolean): Rule {
   const words = given.includes('!') ? withNegationsFirst(given) : given
   const reading: Reading = { header: [], modules: [], target: undefined }
   let i = 0
@@ -20,8 +20,8 @@ export function parseRuleWords(given: readonly string[], isChain: (name: string)
 /** Moves each `!` before its option. Before version 1.4.3, iptables wrote `-s ! ADDRESS` for `! -s ADDRESS`. */
 function withNegationsFirst(given: readonly string[]): readonly string[] {
   const words = [...given]
-  for (const [i, word] of given.entries())
-    if (word.startsWith('-') && given[i + 1] === '!' && /^\w/.test(given[i + 2] ?? '')) words.splice(i, 2, '!', word)
+  for (const [i, arg] of given.entries())
+    if (arg.startsWith('-') && given[i + 1] === '!' && /^\w/.test(given[i + 2] ?? '')) words.splice(i, 2, '!', arg)
   return words
 }
 
@@ -68,8 +68,8 @@ function readOption(
 ): number {
   const negated = words[at] === '!'
   const start = negated ? at + 1 : at
-  const word = words[start] ?? ''
-  const name = longNames[word] ?? word
+  const arg = words[start] ?? ''
+  const name = longNames[arg] ?? arg
   if (name === '-m') {
     const module = words[start + 1] ?? ''
     reading.modules.push({ name: module, definition: matchOfModule(module), options: [] })
@@ -150,7 +150,7 @@ function takeOption(
 function finishModule({ name, definition, options }: Module): Match {
   const isKnown = options.every((option) => definition?.options[option.name] !== undefined)
   const match = isKnown ? definition?.parse(options, name) : undefined
-  return match ?? { kind: 'opaque', module: name, words: wordsOf(options) }
+  return match ?? { kind: 'opaque', module: name, words: argumentsOf(options) }
 }
 
 function finishTarget({ name, isGoto, options }: TargetReading, isChain: (name: string) => boolean): Target {
@@ -160,9 +160,9 @@ function finishTarget({ name, isGoto, options }: TargetReading, isChain: (name: 
   if (target !== undefined) return target
   if (isGoto) return { kind: 'jump', chain: name, isGoto: true }
   if (options.length === 0 && definition === undefined && isChain(name)) return { kind: 'jump', chain: name }
-  return { kind: 'opaque', name, words: wordsOf(options) }
+  return { kind: 'opaque', name, words: argumentsOf(options) }
 }
 
-function wordsOf(options: readonly RuleOption[]): string[] {
+function argumentsOf(options: readonly RuleOption[]): string[] {
   return options.flatMap(({ name, negated, values }) => [...(negated ? ['!'] : []), name, ...values])
 }

@@ -6,7 +6,7 @@ import type { Policy } from '../ruleset/chain.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
 import { splitWords } from '../words.ts'
-import { parseRuleWords } from './parse-rule.ts'
+import { parseRuleArguments } from './parse-rule.ts'
 
 /** Options of `parseSave`. */
 export interface ParseSaveOptions {
@@ -76,26 +76,26 @@ function readLine(line: string, chains: Map<string, OpenChain>, declared: Readon
     chains.set(name, { policy: policy === 'ACCEPT' || policy === 'DROP' ? policy : undefined, rules: [] })
     return true
   }
-  const words = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
-  const [command, name = ''] = words
+  const args = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
+  const [command, name = ''] = args
   if (command === '-X' || command === '-F' || command === '-N') return name !== ''
-  if ((command !== '-A' && command !== '-I') || !isName(name) || !hasOnlyNames(words)) return false
+  if ((command !== '-A' && command !== '-I') || !isName(name) || !hasOnlyNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }
   if (!chains.has(name)) chains.set(name, chain)
-  const hasPosition = command === '-I' && /^[1-9]\d*$/.test(words[2] ?? '')
-  const rule = parseRuleWords(words.slice(hasPosition ? 3 : 2), (target) => declared.has(target))
+  const hasPosition = command === '-I' && /^[1-9]\d*$/.test(args[2] ?? '')
+  const rule = parseRuleArguments(args.slice(hasPosition ? 3 : 2), (target) => declared.has(target))
   if (command === '-A') chain.rules.push(rule)
-  else chain.rules.splice(hasPosition ? Number(words[2]) - 1 : 0, 0, rule)
+  else chain.rules.splice(hasPosition ? Number(args[2]) - 1 : 0, 0, rule)
   return true
 }
 
 // iptables never quotes the name of a chain, module or target, so a valid name needs no quoting.
-function isName(word: string): boolean {
-  return /^[^\s"'\\\p{Cc}]+$/u.test(word)
+function isName(arg: string): boolean {
+  return /^[^\s"'\\\p{Cc}]+$/u.test(arg)
 }
 
-function hasOnlyNames(words: readonly string[]): boolean {
-  return words.every((word, i) => !['-m', '-j', '-g'].includes(word) || isName(words[i + 1] ?? ''))
+function hasOnlyNames(args: readonly string[]): boolean {
+  return args.every((arg, i) => !['-m', '-j', '-g'].includes(arg) || isName(args[i + 1] ?? ''))
 }
 
 function closeTables(tables: { readonly [name in TableName]?: Map<string, OpenChain> }): Ruleset['tables'] {

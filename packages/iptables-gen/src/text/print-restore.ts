@@ -4,7 +4,7 @@
 import { compareText, type IpFamily } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
 import { type Ruleset, tableNames } from '../ruleset/ruleset.ts'
-import { printSaveRule, restoreWords } from './print-rule.ts'
+import { printRestoreArguments, printSaveRule } from './print-rule.ts'
 
 const hookOrder = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
 
@@ -12,7 +12,7 @@ const hookOrder = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
 export function printRestoreChain(chain: Chain, family: IpFamily): string {
   const start = `-A ${chain.name}`
   let text = ''
-  for (const rule of chain.rules) text += `${start}${restoreWords(rule, family)}\n`
+  for (const rule of chain.rules) text += `${start}${printRestoreArguments(rule, family)}\n`
   return text
 }
 

@@ -15,7 +15,7 @@ const saveStyles = { 4: { form: 'save', family: 4 }, 6: { form: 'save', family: 
  * iptables-restore.
  */
 export function printRestoreRule(rule: Rule, family: IpFamily): string {
-  return restoreWords(rule, family).slice(1)
+  return printRestoreArguments(rule, family).slice(1)
 }
 
 /**
@@ -24,7 +24,7 @@ export function printRestoreRule(rule: Rule, family: IpFamily): string {
  * kube-proxy writes the protocol and addresses after the comment and addrtype modules, but before all others. In a rule
  * with a port match, the order is `-m PROTOCOL`, protocol, destination, ports, source.
  */
-export function restoreWords({ matches, target }: Rule, family: IpFamily): string {
+export function printRestoreArguments({ matches, target }: Rule, family: IpFamily): string {
   const style = restoreStyles[family]
   let [protocol, destination, others] = ['', '', '']
   let header = 0
@@ -32,10 +32,10 @@ export function restoreWords({ matches, target }: Rule, family: IpFamily): strin
     const match = matches[header] as Match
     const definition = matchDefinition(match)
     if (definition.place !== 'header') break
-    const words = ` ${definition.print(match, style)}`
-    if (match.kind === 'protocol') protocol += words
-    else if (match.kind === 'destination') destination += words
-    else others += words
+    const args = ` ${definition.print(match, style)}`
+    if (match.kind === 'protocol') protocol += args
+    else if (match.kind === 'destination') destination += args
+    else others += args
   }
   const place = header === 0 ? -1 : placeOfHeader(matches, header)
   let text = place < header ? protocol + destination + others : ''
@@ -43,14 +43,14 @@ export function restoreWords({ matches, target }: Rule, family: IpFamily): strin
     const match = matches[i] as Match
     const definition = matchDefinition(match)
     const module = moduleName(match, definition)
-    const words = definition.print(match, style)
-    const options = words === '' ? '' : ` ${words}`
+    const args = definition.print(match, style)
+    const options = args === '' ? '' : ` ${args}`
     if (module !== '') text += ` -m ${module}`
     if (i !== place) text += options
     else if (match.kind === 'ports') text += protocol + destination + options + others
     else text += options + protocol + destination + others
   }
-  return target === undefined ? text : text + targetWords(target, style)
+  return target === undefined ? text : text + printTarget(target, style)
 }
 
 /** Prints a rule without `-A CHAIN`, as iptables-save 1.8.9 does. */
@@ -61,14 +61,14 @@ export function printSaveRule(rule: Rule, family: IpFamily): string {
   let text = ''
   for (const kind of headerOrder) text = addWhere(text, matches, header, style, (match) => match.kind === kind)
   for (let i = header; i < matches.length; i++) text = add(text, printMatch(matches[i] as Match, style))
-  return rule.target === undefined ? text : add(text, targetWords(rule.target, style).slice(1))
+  return rule.target === undefined ? text : add(text, printTarget(rule.target, style).slice(1))
 }
 
 const headerOrder = ['source', 'destination', 'in-interface', 'out-interface', 'protocol']
 
-function add(text: string, words: string): string {
-  if (words === '') return text
-  return text === '' ? words : `${text} ${words}`
+function add(text: string, args: string): string {
+  if (args === '') return text
+  return text === '' ? args : `${text} ${args}`
 }
 
 /** Counts the header matches at the start of a rule. */
@@ -120,6 +120,6 @@ function moduleName(match: Match, { modules }: MatchDefinition<Match>): string {
   return modules[0] ?? ''
 }
 
-function targetWords(target: Target, style: PrintStyle): string {
+function printTarget(target: Target, style: PrintStyle): string {
   return ` ${target.kind === 'jump' && target.isGoto ? '-g' : '-j'} ${targetDefinition(target).print(target, style)}`
 }

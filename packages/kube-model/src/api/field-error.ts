@@ -25,8 +25,8 @@ export function invalidValue(field: string, value: Json | undefined, detail: str
  * server.
  */
 export function notSupported(field: string, value: Json | undefined, allowed: readonly string[]): Cause {
-  const words = [...allowed].sort().map((word) => JSON.stringify(word))
-  const list = words.length === 0 ? '' : `: supported values: ${words.join(', ')}`
+  const quoted = [...allowed].sort().map((name) => JSON.stringify(name))
+  const list = quoted.length === 0 ? '' : `: supported values: ${quoted.join(', ')}`
   return { reason: 'FieldValueNotSupported', message: `Unsupported value: ${quoteValue(value)}${list}`, field }
 }
 

@@ -252,7 +252,7 @@ function policyCauses(spec: JsonObject, type: string): Cause[] {
   }
   const distribution = spec['trafficDistribution']
   if (typeof distribution === 'string' && !distributions.includes(distribution)) {
-    const list = distributions.map((word) => JSON.stringify(word)).join(', ')
+    const list = distributions.map((choice) => JSON.stringify(choice)).join(', ')
     const message = `Unsupported value: ${JSON.stringify(distribution)}: supported values: ${list}`
     causes.push({ reason: 'FieldValueNotSupported', message, field: 'spec.trafficDistribution' })
   }
@@ -305,18 +305,18 @@ function ingressCauses(entry: JsonObject, path: string): Cause[] {
 export function serviceWarnings(service: ApiObject): string[] {
   const spec = objectAt(service, 'spec')
   const isHeadless = spec['clusterIP'] === 'None'
-  const words: string[] = []
+  const warnings: string[] = []
   if (isHeadless && textAt(spec, 'loadBalancerIP') !== '')
-    words.push('spec.loadBalancerIP is ignored for headless services')
+    warnings.push('spec.loadBalancerIP is ignored for headless services')
   if (isHeadless && textsAt(spec, 'externalIPs').length > 0)
-    words.push('spec.externalIPs is ignored for headless services')
+    warnings.push('spec.externalIPs is ignored for headless services')
   if (isHeadless && spec['sessionAffinity'] !== 'None')
-    words.push('spec.SessionAffinity is ignored for headless services')
+    warnings.push('spec.SessionAffinity is ignored for headless services')
   if (textsAt(spec, 'externalIPs').length > 0) {
-    words.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters')
+    warnings.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters')
   }
   if (spec['trafficDistribution'] === 'PreferClose') {
-    words.push('spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"')
+    warnings.push('spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"')
   }
-  return words
+  return warnings
 }

@@ -29,11 +29,11 @@ export function lostProtections(decoded: Decoded, home: readonly string[], keys:
   for (const { steps, value } of open) {
     // A YAML mistake can turn a mapping into a multi-line string or a list of names and values, so search string values
     // too.
-    const words = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
+    const names = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
     // `helm --set` splits a key at each unescaped dot, so also try the joined path.
-    if (steps.length > home.length + 1) words.push(steps.slice(home.length).join('.'))
-    const key = words
-      .map((word) => nearestWord(word.trim(), keys, word.length > 12 ? 2 : 0))
+    if (steps.length > home.length + 1) names.push(steps.slice(home.length).join('.'))
+    const key = names
+      .map((candidate) => nearestWord(candidate.trim(), keys, candidate.length > 12 ? 2 : 0))
       .find((one) => one !== undefined && !inPlace[one])
     const isAtHome = steps.slice(0, -1).join() === home.join()
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)

@@ -45,7 +45,7 @@ function isEssential({ steps, type, value }: WrongValue): boolean {
   return steps.every((step) => typeof step === 'number' || essentialFields.has(step))
 }
 
-const typeWords: { readonly [kind: string]: string } = {
+const typeNames: { readonly [kind: string]: string } = {
   list: 'array',
   map: 'object',
   message: 'object',
@@ -56,14 +56,14 @@ const typeWords: { readonly [kind: string]: string } = {
 
 /** Describes a type error. The message omits the value, which may be part of a Secret. */
 export function typeFault({ steps, key, type, value }: WrongValue): Fault {
-  const message = `expected ${typeWords[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
+  const message = `expected ${typeNames[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
   return { steps: key === undefined ? steps : [...steps, key], message }
 }
 
 /** Returns an error unless the value is empty or one of the allowed values. */
-export function noneOf(steps: FieldPath, value: string | undefined, ...words: string[]): Fault | undefined {
-  if (!value || words.includes(value)) return undefined
-  return { steps, message: `expected one of ${words.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
+export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: string[]): Fault | undefined {
+  if (!value || allowed.includes(value)) return undefined
+  return { steps, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
 function serviceFault({ spec }: Service): Fault | undefined {

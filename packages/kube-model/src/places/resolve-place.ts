@@ -51,8 +51,8 @@ export function resolvePlace(
   preferred?: string,
 ): ResolvedPlace {
   const { snapshot } = input
-  const [, word = '', written, name = '', port = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
-  const kind = kinds.get(word.toLowerCase())
+  const [, kindName = '', written, name = '', port = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
+  const kind = kinds.get(kindName.toLowerCase())
   if (kind === undefined) return { text, snapshot, notes: [] }
   const choose = <T extends KubeObject>(all: readonly T[]): T | undefined => {
     const found = all.find(({ metadata }) => metadata?.namespace === (written ?? (preferred || 'default')))
@@ -60,7 +60,7 @@ export function resolvePlace(
     const namespaces = new Set(all.map(({ metadata }) => metadata?.namespace))
     if (namespaces.size > 1)
       throw new PlaceError(
-        `${text} is in the namespaces ${[...namespaces].join(', ')}; write ${word}/NAMESPACE/${name}`,
+        `${text} is in the namespaces ${[...namespaces].join(', ')}; write ${kindName}/NAMESPACE/${name}`,
       )
     return all[0]
   }

@@ -55,8 +55,8 @@ export const faultKinds = {
 /** The name of a fault. */
 export type FaultKind = keyof typeof faultKinds
 
-export function isFaultKind(word: string): word is FaultKind {
-  return Object.hasOwn(faultKinds, word)
+export function isFaultKind(name: string): name is FaultKind {
+  return Object.hasOwn(faultKinds, name)
 }
 
 /** Returns whether a fault affects a request, a watch stream or the server. */

@@ -140,8 +140,8 @@ async function create(state: ServerState, request: ApiRequest, route: ResourceRo
     return { kind: 'object', status: 201, of: kind, object: answered, headers: warningHeaders(warnings) }
   }
   const created = createObject(state, kind, object, writeRequest(request, route, options, ''))
-  const words = [...warnings, ...(kind.rules.warn?.(created) ?? [])]
-  return { kind: 'object', status: 201, of: kind, object: created, headers: warningHeaders(words) }
+  const allWarnings = [...warnings, ...(kind.rules.warn?.(created) ?? [])]
+  return { kind: 'object', status: 201, of: kind, object: created, headers: warningHeaders(allWarnings) }
 }
 
 /** Handles a PUT of an object, or of a subresource that is part of it, such as `status`. */
@@ -163,8 +163,8 @@ async function update(
   }
   if (!stored) throw notFound(kind, route.name)
   const updated = updateObject(state, kind, kind.fromStorage(stored), object, write, { subresource, isPatch: false })
-  const words = [...warnings, ...(kind.rules.warn?.(updated) ?? [])]
-  return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(words) }
+  const allWarnings = [...warnings, ...(kind.rules.warn?.(updated) ?? [])]
+  return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(allWarnings) }
 }
 
 async function patch(
@@ -192,8 +192,8 @@ async function patch(
   const { object, warnings } = patchObject(current, body, type, kind, options)
   requireName(object, route.name)
   const updated = updateObject(state, kind, current, object, write, { subresource, isPatch: true })
-  const words = [...warnings, ...(kind.rules.warn?.(updated) ?? [])]
-  return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(words) }
+  const allWarnings = [...warnings, ...(kind.rules.warn?.(updated) ?? [])]
+  return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(allWarnings) }
 }
 
 async function remove(state: ServerState, request: ApiRequest, route: ResourceRoute, kind: ApiKind): Promise<Answer> {

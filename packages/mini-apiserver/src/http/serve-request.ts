@@ -176,8 +176,8 @@ function writeSlowly(
 }
 
 function includeOf(query: URLSearchParams): IncludeObject {
-  const word = query.get('includeObject')
-  return word === 'Object' || word === 'None' ? word : 'Metadata'
+  const value = query.get('includeObject')
+  return value === 'Object' || value === 'None' ? value : 'Metadata'
 }
 
 function parseUrl(text: string): URL | undefined {

@@ -28,8 +28,8 @@ function printEndpoints(slice: ApiObject): string {
   return addresses.length === 0 ? '<unset>' : printSome(addresses)
 }
 
-function printSome(words: readonly string[]): string {
-  return words.length > 3 ? `${words.slice(0, 3).join(',')} + ${words.length - 3} more...` : words.join(',')
+function printSome(items: readonly string[]): string {
+  return items.length > 3 ? `${items.slice(0, 3).join(',')} + ${items.length - 3} more...` : items.join(',')
 }
 
 /** EndpointSlice (discovery.k8s.io/v1). */

@@ -23,8 +23,8 @@ function setNodeDefaults(node: ApiObject): void {
 
 function statusCell(node: ApiObject): string {
   const ready = objectsAt(objectAt(node, 'status'), 'conditions').find((each) => each['type'] === 'Ready')
-  const word = ready === undefined ? 'Unknown' : ready['status'] === 'True' ? 'Ready' : 'NotReady'
-  return objectAt(node, 'spec')['unschedulable'] === true ? `${word},SchedulingDisabled` : word
+  const status = ready === undefined ? 'Unknown' : ready['status'] === 'True' ? 'Ready' : 'NotReady'
+  return objectAt(node, 'spec')['unschedulable'] === true ? `${status},SchedulingDisabled` : status
 }
 
 function rolesCell({ metadata }: ApiObject): string {

@@ -154,14 +154,14 @@ const restartPolicies = ['Always', 'OnFailure', 'Never']
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
 
 function policyCauses(spec: JsonObject): Cause[] {
-  return [...wordCauses(spec, 'restartPolicy', restartPolicies), ...wordCauses(spec, 'dnsPolicy', dnsPolicies)]
+  return [...enumCauses(spec, 'restartPolicy', restartPolicies), ...enumCauses(spec, 'dnsPolicy', dnsPolicies)]
 }
 
 // Checks that a field has one of the allowed values. COMPAT: the message lists them unsorted.
-function wordCauses(spec: JsonObject, key: string, words: readonly string[]): Cause[] {
+function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): Cause[] {
   const found = textAt(spec, key)
-  if (words.includes(found)) return []
-  const list = words.map((word) => JSON.stringify(word)).join(', ')
+  if (allowed.includes(found)) return []
+  const list = allowed.map((allowedValue) => JSON.stringify(allowedValue)).join(', ')
   const message = `Unsupported value: ${JSON.stringify(found)}: supported values: ${list}`
   return [{ reason: 'FieldValueNotSupported', message, field: `spec.${key}` }]
 }

@@ -65,12 +65,12 @@ export function decodeRaw(
     if (!(error instanceof DecodeError)) throw error
     throw cannotHandle(kind, kind.kind, kind.version, error.message)
   }
-  const words = [
+  const messages = [
     ...decoded.unknownFields.map((path) => `unknown field "${path}"`),
     ...duplicates.map((path) => `duplicate field "${path}"`),
   ]
-  if (validation === 'Strict' && words.length > 0) {
-    const message = `strict decoding error: ${words.join(', ')}`
+  if (validation === 'Strict' && messages.length > 0) {
+    const message = `strict decoding error: ${messages.join(', ')}`
     throw kind.isCustom ? badRequest(message) : cannotHandle(kind, kind.kind, kind.version, message)
   }
   const { group, version } = kind
@@ -78,7 +78,7 @@ export function decodeRaw(
   // COMPAT: custom objects are printed with sorted keys, built-in ones with the kind first.
   const identity = kind.isCustom ? { apiVersion, kind: kind.kind } : { kind: kind.kind, apiVersion }
   const object = { ...identity, ...decoded.object }
-  return { object, warnings: validation === 'Warn' ? words : [] }
+  return { object, warnings: validation === 'Warn' ? messages : [] }
 }
 
 /** Returns the media type of a Content-Type header, in lower case and without parameters. */

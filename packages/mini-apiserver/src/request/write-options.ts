@@ -32,9 +32,9 @@ export function parseWriteOptions(
     causes.push(forbiddenField('force', 'may not be specified for non-apply patch'))
   }
   const validation = query.get('fieldValidation') ?? ''
-  const words = ['', 'Ignore', 'Strict', 'Warn']
-  if (kind !== 'DeleteOptions' && !words.includes(validation)) {
-    causes.push(notSupported('fieldValidation', validation, words))
+  const allowed = ['', 'Ignore', 'Strict', 'Warn']
+  if (kind !== 'DeleteOptions' && !allowed.includes(validation)) {
+    causes.push(notSupported('fieldValidation', validation, allowed))
   }
   if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind }, '', causes)
   return {

@@ -14,26 +14,26 @@ export function duplicateFields(text: string): string[] {
   const found: string[] = []
   const levels: Level[] = []
   let expectsKey = false
-  for (const [word] of text.matchAll(token)) {
+  for (const [lexeme] of text.matchAll(token)) {
     const level = levels.at(-1)
-    if (word === '{' || word === '[') {
+    if (lexeme === '{' || lexeme === '[') {
       levels.push({
         path: level ? childPath(level) : '',
-        keys: word === '{' ? new Set() : undefined,
+        keys: lexeme === '{' ? new Set() : undefined,
         index: 0,
         key: '',
       })
-      expectsKey = word === '{'
-    } else if (word === '}' || word === ']') {
+      expectsKey = lexeme === '{'
+    } else if (lexeme === '}' || lexeme === ']') {
       levels.pop()
       expectsKey = false
-    } else if (word === ',') {
+    } else if (lexeme === ',') {
       if (level) level.index++
       expectsKey = level?.keys !== undefined
-    } else if (word === ':') {
+    } else if (lexeme === ':') {
       expectsKey = false
     } else if (expectsKey && level?.keys) {
-      level.key = JSON.parse(word) as string
+      level.key = JSON.parse(lexeme) as string
       if (level.keys.has(level.key)) found.push(childPath(level))
       level.keys.add(level.key)
     }

@@ -190,7 +190,7 @@ function readPrimary(reader: TokenReader): Expression {
     case 'number':
       return { kind: 'value', value: Number(token.text.replaceAll('_', '')) }
     case 'word':
-      return readWord(reader, token)
+      return readIdentifier(reader, token)
     case 'end':
       throw unexpected(token)
     case 'sign':
@@ -222,7 +222,7 @@ function readPrimary(reader: TokenReader): Expression {
 
 const constants: { readonly [word: string]: boolean | null } = { true: true, false: false, nil: null }
 
-function readWord(reader: TokenReader, { text }: Token): Expression {
+function readIdentifier(reader: TokenReader, { text }: Token): Expression {
   if (Object.hasOwn(constants, text)) return { kind: 'value', value: constants[text] ?? null }
   if (reader.takeIf('(') === undefined) return { kind: 'name', name: text }
   return { kind: 'call', name: text, args: readList(reader, ')') }

@@ -180,21 +180,21 @@ function entriesOf(value: TemplateValue): [TemplateValue, TemplateValue][] {
   throw new Error(`range can't iterate over ${printValue(value)}`)
 }
 
-interface WordReader {
+interface TokenReader {
   readonly words: readonly string[]
   readonly variables: ReadonlySet<string>
   at: number
 }
 
 function compilePipeline(text: string, { variables }: Reader): Expression {
-  const words = text.match(/"(?:[^"\\]|\\.)*"|`[^`]*`|'(?:[^'\\]|\\.)*'|[()|]|[^\s()|]+/g) ?? []
-  const reader: WordReader = { words, variables, at: 0 }
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"|`[^`]*`|'(?:[^'\\]|\\.)*'|[()|]|[^\s()|]+/g) ?? []
+  const reader: TokenReader = { words: tokens, variables, at: 0 }
   const expression = readPipeline(reader)
-  if (reader.at < words.length) throw new Error(`unexpected ${JSON.stringify(words[reader.at])} in action`)
+  if (reader.at < tokens.length) throw new Error(`unexpected ${JSON.stringify(tokens[reader.at])} in action`)
   return expression
 }
 
-function readPipeline(reader: WordReader): Expression {
+function readPipeline(reader: TokenReader): Expression {
   let expression = readCall(reader)
   while (reader.words[reader.at] === '|') {
     reader.at++
@@ -205,7 +205,7 @@ function readPipeline(reader: WordReader): Expression {
   return expression
 }
 
-function readCall(reader: WordReader): Expression {
+function readCall(reader: TokenReader): Expression {
   const head = reader.words[reader.at]
   if (head === undefined) throw new Error('missing value for command')
   const known: TemplateFunction | undefined = Object.hasOwn(templateFunctions, head)
@@ -213,9 +213,9 @@ function readCall(reader: WordReader): Expression {
     : undefined
   if (known !== undefined) reader.at++
   const operands: Expression[] = []
-  for (let word = reader.words[reader.at]; word !== undefined && word !== '|' && word !== ')'; ) {
+  for (let token = reader.words[reader.at]; token !== undefined && token !== '|' && token !== ')'; ) {
     operands.push(readOperand(reader))
-    word = reader.words[reader.at]
+    token = reader.words[reader.at]
   }
   if (known !== undefined) {
     return (frame, piped) => known(operands.map((o) => o(frame)).concat(piped === undefined ? [] : [piped]))
@@ -229,9 +229,9 @@ function readCall(reader: WordReader): Expression {
   }
 }
 
-function readOperand(reader: WordReader): Expression {
-  const word = reader.words[reader.at++] ?? ''
-  if (word === '(') {
+function readOperand(reader: TokenReader): Expression {
+  const token = reader.words[reader.at++] ?? ''
+  if (token === '(') {
     const inner = readPipeline(reader)
     if (reader.words[reader.at++] !== ')') throw new Error('unclosed left paren')
     const next = reader.words[reader.at] ?? ''
@@ -240,17 +240,17 @@ function readOperand(reader: WordReader): Expression {
     reader.at++
     return (frame) => pathOf(next).reduce<TemplateValue>(fieldOf, inner(frame))
   }
-  if (word.startsWith('"')) {
-    const value = JSON.parse(word) as string
+  if (token.startsWith('"')) {
+    const value = JSON.parse(token) as string
     return () => value
   }
-  if (word.startsWith('`')) return () => word.slice(1, -1)
-  if (/^'(?:[^\\]|\\.)'$/s.test(word)) return () => word.replace(/^'\\?|'$/g, '').codePointAt(0) ?? 0
-  if (/^[+-]?(?:[0-9]+(?:\.[0-9]+)?|0x[0-9a-fA-F]+)$/.test(word)) return () => Number(word)
-  if (word === 'true' || word === 'false') return () => word === 'true'
-  if (word === 'nil') return () => undefined
-  const named = /^(\$\w*)?(\.[\w.]*)?$/.exec(word)
-  if (word !== '' && named !== null) {
+  if (token.startsWith('`')) return () => token.slice(1, -1)
+  if (/^'(?:[^\\]|\\.)'$/s.test(token)) return () => token.replace(/^'\\?|'$/g, '').codePointAt(0) ?? 0
+  if (/^[+-]?(?:[0-9]+(?:\.[0-9]+)?|0x[0-9a-fA-F]+)$/.test(token)) return () => Number(token)
+  if (token === 'true' || token === 'false') return () => token === 'true'
+  if (token === 'nil') return () => undefined
+  const named = /^(\$\w*)?(\.[\w.]*)?$/.exec(token)
+  if (token !== '' && named !== null) {
     const variable = named[1]
     if (variable !== undefined && !reader.variables.has(variable)) {
       throw new Error(`undefined variable ${JSON.stringify(variable)}`)
@@ -259,7 +259,7 @@ function readOperand(reader: WordReader): Expression {
     return (frame) =>
       path.reduce<TemplateValue>(fieldOf, variable === undefined ? frame.dot : frame.variables.get(variable))
   }
-  throw new Error(`function ${JSON.stringify(word)} not defined`)
+  throw new Error(`function ${JSON.stringify(token)} not defined`)
 }
 
 function pathOf(text: string): string[] {

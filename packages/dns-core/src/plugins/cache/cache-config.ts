@@ -193,11 +193,11 @@ function staleOf(input: ConfigureInput, line: Directive): ServeStale {
   const [duration, mode, ...rest] = line.args
   const upToMs = durationArgument(input, duration) ?? 3_600_000
   if (upToMs < 0) input.fail('invalid negative duration for serve_stale', line.end)
-  const word = mode?.text.toLowerCase() ?? 'immediate'
-  if (mode !== undefined && word !== 'immediate' && word !== 'verify') {
+  const modeName = mode?.text.toLowerCase() ?? 'immediate'
+  if (mode !== undefined && modeName !== 'immediate' && modeName !== 'verify') {
     input.fail(`invalid value for serve_stale refresh mode: ${mode.text}`, mode)
   }
-  const isVerify = word === 'verify'
+  const isVerify = modeName === 'verify'
   const extra = rest[isVerify ? 3 : 2]
   if (extra !== undefined) input.fail(`Wrong argument count or unexpected line ending after '${extra.text}'`, extra)
   const [timeout, ttl, recheck] = isVerify ? rest : [undefined, ...rest]

@@ -7,7 +7,7 @@ import { parseZones } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
-import { rcodeWord } from '../shared/known-words.ts'
+import { parseRcodeMnemonic } from '../shared/known-words.ts'
 import { durationArgument, integerArgument, integerProblem, pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** How the next upstream is chosen. */
@@ -228,13 +228,13 @@ export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; 
 
 /** Returns the addresses in the `nameserver` lines of a resolv.conf. */
 export function nameserversOf(resolvConf: string): string[] {
-  const words = resolvConf.split('\n').map((line) =>
+  const fields = resolvConf.split('\n').map((line) =>
     line
       .replace(/[#;].*$/, '')
       .trim()
       .split(/\s+/),
   )
-  return words.flatMap(([word, address]) => (word === 'nameserver' && address !== undefined ? [address] : []))
+  return fields.flatMap(([keyword, address]) => (keyword === 'nameserver' && address !== undefined ? [address] : []))
 }
 
 function tlsFiles(
@@ -287,10 +287,10 @@ function healthCheckOf(
   let recursionDesired = true
   let domain: Name = '.'
   for (let at = 0; at < options.length; at++) {
-    const word = options[at]?.text
-    if (word === 'no_rec') recursionDesired = false
-    else if (word === 'domain') domain = domainOf(placed, input, options[++at], options[at - 1])
-    else if (line !== undefined) input.fail(`health_check: unknown option ${word}`, line.end)
+    const keyword = options[at]?.text
+    if (keyword === 'no_rec') recursionDesired = false
+    else if (keyword === 'domain') domain = domainOf(placed, input, options[++at], options[at - 1])
+    else if (line !== undefined) input.fail(`health_check: unknown option ${keyword}`, line.end)
   }
   return { intervalMs: positiveDuration(input, interval, 'health_check') ?? 500, recursionDesired, domain }
 }
@@ -318,7 +318,7 @@ function readTimeoutOf(input: ConfigureInput, token: DirectiveToken | undefined)
 }
 
 function rcodeOf(input: ConfigureInput, token: DirectiveToken): number[] {
-  const code = rcodeWord(token.text.toUpperCase())
+  const code = parseRcodeMnemonic(token.text.toUpperCase())
   if (code === undefined) input.fail(`${token.text} is not a valid rcode`, token)
   return code === undefined ? [] : [code]
 }

@@ -75,7 +75,7 @@ export function configureGateway(input: ConfigureInput): GatewayBlock {
 function configureDirective(input: ConfigureInput): GatewayConfig {
   const all = input.directives.flatMap(({ block = [] }) => block)
   const lines = (name: string): readonly Directive[] => all.filter((line) => line.name.text === name)
-  const words = (name: string): readonly string[] =>
+  const argumentsOf = (name: string): readonly string[] =>
     lines(name)
       .at(-1)
       ?.args.map(({ text }) => text) ?? []
@@ -85,29 +85,29 @@ function configureDirective(input: ConfigureInput): GatewayConfig {
   }
   const ttlSeconds = integerArgument(input, lines('ttl').at(-1)?.args[0]) ?? 60
   check(ttlSeconds >= 0 && ttlSeconds <= 3600, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)
-  const [nodeAddressType = 'InternalIP'] = words('nodeAddressType')
+  const [nodeAddressType = 'InternalIP'] = argumentsOf('nodeAddressType')
   const expectedType = `nodeAddressType must be 'InternalIP' or 'ExternalIP', got: ${nodeAddressType}`
   check(/^(?:In|Ex)ternalIP$/.test(nodeAddressType), 'nodeAddressType', expectedType)
-  const [preference = 'hostname'] = words('loadBalancerAddressPreference')
+  const [preference = 'hostname'] = argumentsOf('loadBalancerAddressPreference')
   const expectedPreference = `loadBalancerAddressPreference must be 'hostname' or 'ip', got: ${preference}`
   check(preference === 'hostname' || preference === 'ip', 'loadBalancerAddressPreference', expectedPreference)
   const nameOf = (property: string): readonly string[] => {
-    const names = words(property).slice(0, 1)
+    const names = argumentsOf(property).slice(0, 1)
     check(names.every(isValidName), property, `expected NAME.NAMESPACE, got '${names}'`)
     return names.map((name) => name.toLowerCase().replace(/\.$/, ''))
   }
   const [apex = 'dns1.kube-system'] = nameOf('apex')
-  const [key, ...kinds] = words('controllerService')
+  const [key, ...kinds] = argumentsOf('controllerService')
   check(/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''), 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
   const unknown = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
   check(unknown === undefined, 'controllerService', `expected Ingress or a kind of route, got '${unknown}'`)
-  const [file, context] = words('kubeconfig')
+  const [file, context] = argumentsOf('kubeconfig')
   const fallthrough = lines('fallthrough').at(-1)
   return {
     zones: zonesOrBlock(input, input.directives.at(-1)?.args ?? []),
-    resources: lines('resources').length === 0 ? ['Ingress', 'Service'] : [...new Set(words('resources'))],
-    ingressClasses: words('ingressClasses'),
-    gatewayClasses: words('gatewayClasses'),
+    resources: lines('resources').length === 0 ? ['Ingress', 'Service'] : [...new Set(argumentsOf('resources'))],
+    ingressClasses: argumentsOf('ingressClasses'),
+    gatewayClasses: argumentsOf('gatewayClasses'),
     serviceSelectors: lines('serviceLabelSelectors').flatMap((line) => selectorsOf(input, line)),
     nodeAddressType,
     prefersIp: preference === 'ip',

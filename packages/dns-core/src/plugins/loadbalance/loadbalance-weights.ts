@@ -81,8 +81,8 @@ function parseWeights(text: string): { readonly table: WeightTable } | { readonl
   const table = new Map<Name, Map<string, number>>()
   let current: Map<string, number> | undefined
   for (const line of text.split('\n')) {
-    const words = line.replace(/#.*$/, '').trim().split(/\s+/)
-    const [first = '', second] = words
+    const fields = line.replace(/#.*$/, '').trim().split(/\s+/)
+    const [first = '', second] = fields
     if (first === '') continue
     if (second === undefined) {
       current = new Map()
@@ -91,7 +91,7 @@ function parseWeights(text: string): { readonly table: WeightTable } | { readonl
     }
     const address = parseGoIp(first)
     const weight = /^[0-9]{1,3}$/.test(second) ? Number(second) : 0
-    if (words.length > 2) return { error: `could not parse weight line:"${line.trim()}"` }
+    if (fields.length > 2) return { error: `could not parse weight line:"${line.trim()}"` }
     if (current === undefined) return { error: 'missing domain name' }
     if (address === undefined) return { error: `wrong IP address:"${first}"` }
     if (weight < 1 || weight > 255) return { error: `wrong weight value:"${second}"` }

@@ -73,10 +73,10 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
  * brace.
  */
 function ruleOf(input: ConfigureInput, directive: ConfigureInput['directives'][number]): LogRule {
-  const words = directive.args.map(({ text }) => text)
-  const last = words[words.length - 1] ?? ''
-  const hasFormat = words.length > 1 && last.includes('{')
-  const names = hasFormat ? words.slice(0, -1) : words
+  const texts = directive.args.map(({ text }) => text)
+  const last = texts[texts.length - 1] ?? ''
+  const hasFormat = texts.length > 1 && last.includes('{')
+  const names = hasFormat ? texts.slice(0, -1) : texts
   const classes = (directive.block ?? [])
     .flatMap(({ args }) => args)
     .flatMap(({ text }): LogClass[] => {

@@ -4,7 +4,7 @@ import type { ConfigureInput } from '../../chain/plugin.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { compileGoRegexp, fillGroups, type GoRegexp } from '../../go/regexp/go-regexp.ts'
 import { foldName, type Name } from '../../message/name.ts'
-import { classWord, rcodeWord, typeWord } from '../shared/known-words.ts'
+import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/known-words.ts'
 import { ednsRule, isLabel } from './rewrite-edns.ts'
 import type { ReplyRule, RewriteRule } from './rewrite-rules.ts'
 
@@ -14,11 +14,11 @@ class RuleError extends Error {}
 /** Parses one directive. The rule may be written on the directive's line, or spread over the lines of its block. */
 export function rewriteRule(input: ConfigureInput, directive: Directive): RewriteRule {
   const { args, block = [] } = directive
-  const words = [args, ...block.map((line) => [line.name, ...line.args])].flat().map((token) => token.text)
+  const tokens = [args, ...block.map((line) => [line.name, ...line.args])].flat().map((token) => token.text)
   try {
     // COMPAT: a block after a complete rule is parsed as a second, empty rule, which is an error.
     if (args.length >= 2 && directive.block !== undefined) throw new RuleError('no rule type specified for rewrite')
-    return readRule(words)
+    return readRule(tokens)
   } catch (cause) {
     if (!(cause instanceof RuleError)) throw cause
     input.failPlain(cause.message)
@@ -26,20 +26,20 @@ export function rewriteRule(input: ConfigureInput, directive: Directive): Rewrit
   }
 }
 
-function readRule(words: readonly string[]): RewriteRule {
-  const [first = ''] = words
+function readRule(tokens: readonly string[]): RewriteRule {
+  const [first = ''] = tokens
   const mode = first.toLowerCase() === 'continue' ? 'continue' : 'stop'
   const hasMode = ['continue', 'stop'].includes(first.toLowerCase())
-  const [type = '', ...args] = hasMode ? words.slice(1) : words
+  const [type = '', ...args] = hasMode ? tokens.slice(1) : tokens
   if (type === '')
     throw new RuleError(hasMode ? `${mode} rule must begin with a rule type` : 'no rule type specified for rewrite')
   switch (type.toLowerCase()) {
     case 'name':
       return nameRule(mode, args)
     case 'type':
-      return numberRule(mode, args, 'type', typeWord)
+      return numberRule(mode, args, 'type', parseTypeMnemonic)
     case 'class':
-      return numberRule(mode, args, 'class', classWord)
+      return numberRule(mode, args, 'class', parseClassMnemonic)
     case 'ttl':
       return ttlRule(mode, args)
     case 'rcode':
@@ -154,17 +154,17 @@ function metadataRenamer(from: string, to: string): (name: Name, meta: (label: s
 }
 
 /** Parses the `answer auto` and `answer name|value FROM TO` options of a name rule. */
-function answerRules(kind: string, words: readonly string[]): { isAuto: boolean; rules: readonly ReplyRule[] } {
-  if (words.length === 0) return { isAuto: false, rules: [] }
-  if (words.length < 2) throw new RuleError(`invalid arguments for ${kind} rule`)
+function answerRules(kind: string, tokens: readonly string[]): { isAuto: boolean; rules: readonly ReplyRule[] } {
+  if (tokens.length === 0) return { isAuto: false, rules: [] }
+  if (tokens.length < 2) throw new RuleError(`invalid arguments for ${kind} rule`)
   const rules: ReplyRule[] = []
   let isAuto = false
-  for (let at = 0; at < words.length; ) {
-    if (words[at] === 'answer') at++
+  for (let at = 0; at < tokens.length; ) {
+    if (tokens[at] === 'answer') at++
     else if (at === 0) {
       throw new RuleError(`exceeded the number of arguments for a non-answer rule argument for ${kind} rule`)
     }
-    const type = words[at++]
+    const type = tokens[at++]
     if (type === undefined) throw new RuleError(`type missing for answer rule for ${kind} rule`)
     if (type === 'auto') {
       isAuto = true
@@ -173,7 +173,7 @@ function answerRules(kind: string, words: readonly string[]): { isAuto: boolean;
     if (type !== 'name' && type !== 'value') {
       throw new RuleError(`invalid type ${JSON.stringify(type)} for answer rule for ${kind} rule`)
     }
-    const [from, to] = words.slice(at, at + 2)
+    const [from, to] = tokens.slice(at, at + 2)
     if (from === undefined || to === undefined) {
       throw new RuleError(`${type} answer rule for ${kind} rule: 2 arguments required`)
     }
@@ -256,7 +256,7 @@ function rcodeRule(mode: Mode, args: readonly string[]): RewriteRule {
 
 /** Parses a response code from its name or from a number up to 23. */
 function rcodeOf(text: string): number | undefined {
-  return /^[0-9]+$/.test(text) && Number(text) <= 23 ? Number(text) : rcodeWord(text.toUpperCase())
+  return /^[0-9]+$/.test(text) && Number(text) <= 23 ? Number(text) : parseRcodeMnemonic(text.toUpperCase())
 }
 
 /** Returns a rule that leaves the query unchanged, and applies `rule` to the reply if the query name matches. */

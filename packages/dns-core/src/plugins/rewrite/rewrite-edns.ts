@@ -35,9 +35,9 @@ export function ednsRule(
   const [type = '', action = ''] = args.map((text) => text.toLowerCase())
   if (!['set', 'append', 'replace', 'unset'].includes(action)) throw fail(`invalid action: ${JSON.stringify(action)}`)
   const reverts = args[args.length - 1] === 'revert'
-  const words = reverts && action !== 'unset' ? args.slice(2, -1) : args.slice(2)
+  const optionArgs = reverts && action !== 'unset' ? args.slice(2, -1) : args.slice(2)
   const { code, data, mayRepeat, isLocal } =
-    action === 'unset' ? unsetRule(type, words, fail) : readOption(type, words, fail)
+    action === 'unset' ? unsetRule(type, optionArgs, fail) : readOption(type, optionArgs, fail)
   return {
     mode,
     ...(isLocal ? { repeats: code } : {}),
@@ -68,34 +68,34 @@ export function isLabel(text: string): boolean {
   return slash > 0 && slash < text.length - 1
 }
 
-function unsetRule(type: string, words: readonly string[], fail: (text: string) => Error): EdnsRule {
+function unsetRule(type: string, optionArgs: readonly string[], fail: (text: string) => Error): EdnsRule {
   const nothing = { data: () => undefined, mayRepeat: false }
   switch (type) {
     case 'local':
-      if (words.length !== 1) throw fail('local unset action requires exactly two arguments')
-      return { ...nothing, code: codeOf(words[0] ?? '', fail), isLocal: true }
+      if (optionArgs.length !== 1) throw fail('local unset action requires exactly two arguments')
+      return { ...nothing, code: codeOf(optionArgs[0] ?? '', fail), isLocal: true }
     case 'nsid':
     case 'subnet':
-      if (words.length !== 0) throw fail(`${type} unset action requires exactly one argument`)
+      if (optionArgs.length !== 0) throw fail(`${type} unset action requires exactly one argument`)
       return { ...nothing, code: type === 'nsid' ? nsidCode : subnetCode, isLocal: false }
     default:
       throw fail(`invalid rule type ${JSON.stringify(type)}`)
   }
 }
 
-function readOption(type: string, words: readonly string[], fail: (text: string) => Error): EdnsRule {
-  const [first = '', second = ''] = words
+function readOption(type: string, optionArgs: readonly string[], fail: (text: string) => Error): EdnsRule {
+  const [first = '', second = ''] = optionArgs
   switch (type) {
     case 'nsid':
-      if (words.length !== 0) throw fail('EDNS0 NSID rules can accept no more than one arg')
+      if (optionArgs.length !== 0) throw fail('EDNS0 NSID rules can accept no more than one arg')
       return { code: nsidCode, data: () => new Uint8Array(), mayRepeat: true, isLocal: false }
     case 'local': {
-      if (words.length !== 2) throw fail('EDNS0 local rules require three or four args')
+      if (optionArgs.length !== 2) throw fail('EDNS0 local rules require three or four args')
       const code = codeOf(first, fail)
       return { code, data: localData(second, fail), mayRepeat: !/^\{.*\}$/.test(second), isLocal: true }
     }
     case 'subnet': {
-      if (words.length !== 2) throw fail('EDNS0 subnet rules require three or four args')
+      if (optionArgs.length !== 2) throw fail('EDNS0 subnet rules require three or four args')
       const [bits4, bits6] = [bitsOf(first, 32, fail), bitsOf(second, 128, fail)]
       const data: OptionData = (query) => subnetData(query.client.address, bits4, bits6)
       return { code: subnetCode, data, mayRepeat: false, isLocal: false }

@@ -1,28 +1,28 @@
 // Tests names that only CoreDNS's tables contain, and similar strings that must be rejected.
 
 import { expect, it } from 'vitest'
-import { classWord, rcodeWord, typeWord } from './known-words.ts'
+import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from './known-words.ts'
 
 it.each([
-  [typeWord, 'AAAA', 28],
-  [typeWord, 'aaaa', undefined],
-  [typeWord, 'None', 0],
-  [typeWord, 'NONE', undefined],
-  [typeWord, 'Reserved', 65535],
-  [typeWord, 'RESINFO', 261],
-  [typeWord, 'TYPE28', undefined],
-  [typeWord, 'TYPE65280', undefined],
-  [classWord, 'CH', 3],
-  [classWord, 'CS', 2],
-  [classWord, 'NONE', 254],
-  [classWord, 'CLASS1', undefined],
-  [classWord, 'CLASS9', undefined],
-  [rcodeWord, 'NXDOMAIN', 3],
-  [rcodeWord, 'nxdomain', undefined],
-  [rcodeWord, 'NOTIMPL', 4],
-  [rcodeWord, 'BADSIG', 16],
-  [rcodeWord, 'BADVERS', undefined],
-  [rcodeWord, 'toString', undefined],
+  [parseTypeMnemonic, 'AAAA', 28],
+  [parseTypeMnemonic, 'aaaa', undefined],
+  [parseTypeMnemonic, 'None', 0],
+  [parseTypeMnemonic, 'NONE', undefined],
+  [parseTypeMnemonic, 'Reserved', 65535],
+  [parseTypeMnemonic, 'RESINFO', 261],
+  [parseTypeMnemonic, 'TYPE28', undefined],
+  [parseTypeMnemonic, 'TYPE65280', undefined],
+  [parseClassMnemonic, 'CH', 3],
+  [parseClassMnemonic, 'CS', 2],
+  [parseClassMnemonic, 'NONE', 254],
+  [parseClassMnemonic, 'CLASS1', undefined],
+  [parseClassMnemonic, 'CLASS9', undefined],
+  [parseRcodeMnemonic, 'NXDOMAIN', 3],
+  [parseRcodeMnemonic, 'nxdomain', undefined],
+  [parseRcodeMnemonic, 'NOTIMPL', 4],
+  [parseRcodeMnemonic, 'BADSIG', 16],
+  [parseRcodeMnemonic, 'BADVERS', undefined],
+  [parseRcodeMnemonic, 'toString', undefined],
 ] as const)('%o parses %s as %s', (read, word, number) => {
   expect(read(word)).toBe(number)
 })

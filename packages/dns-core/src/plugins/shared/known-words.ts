@@ -5,22 +5,22 @@
 import { className, classNumber, rcodeNumber, typeName, typeNumber } from '../../message/record-types.ts'
 
 /** Parses a record type: `AAAA` gives 28. COMPAT: `None` and `Reserved` are valid types. */
-export function typeWord(word: string): number | undefined {
-  const number = word === 'None' ? 0 : word === 'Reserved' ? 65535 : typeNumber(word)
-  return number !== undefined && typeName(number) === word && !/^TYPE[0-9]/.test(word) ? number : undefined
+export function parseTypeMnemonic(mnemonic: string): number | undefined {
+  const number = mnemonic === 'None' ? 0 : mnemonic === 'Reserved' ? 65535 : typeNumber(mnemonic)
+  return number !== undefined && typeName(number) === mnemonic && !/^TYPE[0-9]/.test(mnemonic) ? number : undefined
 }
 
 /** Parses a class: `IN` gives 1. */
-export function classWord(word: string): number | undefined {
-  if (word === 'CS') return 2
-  const number = classNumber(word)
-  return number !== undefined && className(number) === word && !/^CLASS[0-9]/.test(word) ? number : undefined
+export function parseClassMnemonic(mnemonic: string): number | undefined {
+  if (mnemonic === 'CS') return 2
+  const number = classNumber(mnemonic)
+  return number !== undefined && className(number) === mnemonic && !/^CLASS[0-9]/.test(mnemonic) ? number : undefined
 }
 
 /** Parses a response code: `NXDOMAIN` gives 3. */
-export function rcodeWord(word: string): number | undefined {
-  if (Object.hasOwn(otherCodes, word)) return otherCodes[word]
-  return word === word.toUpperCase() && word !== 'BADVERS' ? rcodeNumber(word) : undefined
+export function parseRcodeMnemonic(mnemonic: string): number | undefined {
+  if (Object.hasOwn(otherCodes, mnemonic)) return otherCodes[mnemonic]
+  return mnemonic === mnemonic.toUpperCase() && mnemonic !== 'BADVERS' ? rcodeNumber(mnemonic) : undefined
 }
 
-const otherCodes: { readonly [word: string]: number } = { DSOTYPENI: 11, BADSIG: 16, NOTIMPL: 4 }
+const otherCodes: { readonly [mnemonic: string]: number } = { DSOTYPENI: 11, BADSIG: 16, NOTIMPL: 4 }

@@ -18,7 +18,7 @@ export interface TemplateConditions {
 }
 
 /** The keywords of the expression language, which cannot be variable names. */
-const reservedWords: readonly string[] = [
+const keywords: readonly string[] = [
   'true',
   'false',
   'nil',
@@ -60,7 +60,7 @@ export function conditionsOf(input: ConfigureInput, lines: readonly Directive[])
 function nameProblem(name: string): string | undefined {
   if (!/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(name)) return `invalid variable name ${JSON.stringify(name)}`
   const isReserved =
-    name === 'group' || queryFunctionNames.has(name) || Object.hasOwn(builtins, name) || reservedWords.includes(name)
+    name === 'group' || queryFunctionNames.has(name) || Object.hasOwn(builtins, name) || keywords.includes(name)
   return isReserved ? `variable name ${JSON.stringify(name)} is reserved` : undefined
 }
 

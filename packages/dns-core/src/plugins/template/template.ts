@@ -19,7 +19,7 @@ import { type DnsRecord, targetOf } from '../../message/record.ts'
 import { className, rcode, rrClass, rrType, typeName } from '../../message/record-types.ts'
 import { emptyReply, extendedError, type Reply } from '../../message/reply.ts'
 import { parseRecord } from '../../zone/parse-record.ts'
-import { classWord, rcodeWord, typeWord } from '../shared/known-words.ts'
+import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/known-words.ts'
 import { fallsThrough, fallthroughZones, integerProblem, zonesOrBlock } from '../shared/zone-arguments.ts'
 import { conditionsOf, type TemplateConditions, variablesOf } from './template-expressions.ts'
 
@@ -98,16 +98,16 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
   for (const line of directive.block ?? []) checkLine(input, line)
   const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   const texts = (name: string): DirectiveToken[] => lines(name).flatMap((line) => line.args)
-  const classValue = classWord(classText?.text ?? '')
+  const classValue = parseClassMnemonic(classText?.text ?? '')
   if (classValue === undefined) input.fail(`invalid query class ${classText?.text}`, classText ?? directive.end)
   else if (classText !== undefined && typeText === undefined) {
     input.fail(`Wrong argument count or unexpected line ending after '${classText.text}'`, classText)
   }
-  const typeValue = typeWord(typeText?.text ?? '')
+  const typeValue = parseTypeMnemonic(typeText?.text ?? '')
   if (typeValue === undefined && typeText !== undefined) input.fail(`invalid RR class ${typeText.text}`, typeText)
   const patterns = texts('match').map((token) => patternOf(input, token))
   const code = texts('rcode').pop()
-  const rcodeValue = code === undefined ? rcode.NOERROR : rcodeWord(code.text)
+  const rcodeValue = code === undefined ? rcode.NOERROR : parseRcodeMnemonic(code.text)
   if (rcodeValue === undefined && code !== undefined) input.fail(`unknown rcode ${code.text}`, code)
   const edns = lines('ederror').pop()
   return {
@@ -231,8 +231,8 @@ function templateData(rule: TemplateRule, query: Query, zone: Name, match: Match
     isStructure: true,
     Name: foldName(query.name),
     Zone: zone,
-    Type: wordOf(typeName(query.type === rrType.ANY ? rule.type : query.type)),
-    Class: wordOf(className(query.class === rrClass.ANY ? rule.class : query.class)),
+    Type: mnemonicOrEmpty(typeName(query.type === rrType.ANY ? rule.type : query.type)),
+    Class: mnemonicOrEmpty(className(query.class === rrClass.ANY ? rule.class : query.class)),
     Match: groups,
     Group: { ...numbered, ...named },
     Remote: query.client.address,
@@ -244,7 +244,7 @@ function templateData(rule: TemplateRule, query: Query, zone: Name, match: Match
 }
 
 /** COMPAT: a type or class without a name is rendered as an empty string. */
-function wordOf(name: string): string {
+function mnemonicOrEmpty(name: string): string {
   return /^(?:TYPE|CLASS)[0-9]/.test(name) ? '' : name
 }
 

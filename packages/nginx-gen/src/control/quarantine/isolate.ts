@@ -120,11 +120,11 @@ export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
   const variable = unknownVariableOf(rejection)
   if (variable !== undefined)
     return snippetsOf(ingress).some((text) => new RegExp(`\\$\\{?${variable}\\b`, 'i').test(text))
-  const word = [...rejection.message.matchAll(/"([^"]+)"/g)].at(-1)?.[1]
+  const quoted = [...rejection.message.matchAll(/"([^"]+)"/g)].at(-1)?.[1]
   return (
     !rejection.statement?.includes(';') &&
-    word !== undefined &&
-    Object.values(ingress.metadata?.annotations ?? {}).some((text) => text.includes(word))
+    quoted !== undefined &&
+    Object.values(ingress.metadata?.annotations ?? {}).some((text) => text.includes(quoted))
   )
 }
 

@@ -29,12 +29,12 @@ function decodeStream([socket = '', protocol, client = '', name = '', origin]: r
 }
 
 function decodeRequest(fields: readonly string[], { client, login, backend, headers }: Fields): Session | undefined {
-  const [words = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...more] = fields
+  const [appliedField = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...more] = fields
   const [verified, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] = more
   const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(paths.join('\t')) ?? []
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
-  const applied = words.slice(1).split(' ')
-  const required = [...applied, filterAuthMethod].filter((word) => word === 'basic' || word === 'external')
+  const applied = appliedField.slice(1).split(' ')
+  const required = [...applied, filterAuthMethod].filter((token) => token === 'basic' || token === 'external')
   const logins =
     applied.includes('any') && typeof login === 'string' ? required.filter((one) => one === login) : required
   return {

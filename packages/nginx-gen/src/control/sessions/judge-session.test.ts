@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { rangesWord, subjectWord } from '../../read/annotations/admission.ts'
+import { rangesToken, subjectWord } from '../../read/annotations/admission.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
@@ -54,7 +54,7 @@ const others = { 'allowlist-source-range': '10.0.0.0/8' }
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const sso = { 'auth-url': 'http://sso.example/check' }
 const mutual = { 'auth-tls-secret': 'shop/pair' }
-const withOthers = { applied: [rangesWord('allowed', ['10.0.0.0/8'])] }
+const withOthers = { applied: [rangesToken('allowed', ['10.0.0.0/8'])] }
 const byPassword = { applied: [...withOthers.applied, 'any'], logins: ['basic'] }
 const asAnn = { ...overTls, hasVerifiedCertificate: true, subject: 'CN=ann' }
 const onCanary = { backend: 'shop-next-80' }

@@ -2,7 +2,7 @@
 // that Ingress rules and route rules share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { type Admission, checkAddress, type RangeList, rangesWord } from '../../read/annotations/admission.ts'
+import { type Admission, checkAddress, type RangeList, rangesToken } from '../../read/annotations/admission.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
 /** The reasons for ending a session, which `describeCause` spells out. They are also the values of a metric label. */
@@ -42,7 +42,7 @@ function checkChangedRanges(
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
   const hasPassed = !applied.includes('any') || (admission.satisfiesAny && !hasAuthenticated)
   const changed = (list: RangeList): readonly string[] =>
-    client === '' || (hasPassed && applied.includes(rangesWord(list, admission[list]))) ? [] : admission[list]
+    client === '' || (hasPassed && applied.includes(rangesToken(list, admission[list]))) ? [] : admission[list]
   const address = checkAddress(
     { allowed: changed('allowed'), denied: changed('denied'), blocked: changed('blocked') },
     client,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { rangesWord } from '../../read/annotations/admission.ts'
+import { rangesToken } from '../../read/annotations/admission.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
@@ -24,7 +24,7 @@ describe('the access rules in a session record', () => {
     [basic, 'basic'],
     [{ ...basic, 'auth-url': 'http://sso.example/' }, 'basic external'],
     [{ ...basic, 'configuration-snippet': 'satisfy any;' }, 'basic any'],
-    [{ 'allowlist-source-range': '10.0.0.0/8' }, rangesWord('allowed', ['10.0.0.0/8'])],
+    [{ 'allowlist-source-range': '10.0.0.0/8' }, rangesToken('allowed', ['10.0.0.0/8'])],
     [{ 'auth-tls-secret': 'shop/ca' }, 'certificate'],
   ])('are, for the annotations %j, "%s"', (annotations, words) => {
     expect(recordIn(textOf(annotations))).toBe(words)

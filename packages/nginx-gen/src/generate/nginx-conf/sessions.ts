@@ -10,7 +10,7 @@ import {
   type Admission,
   parseRanges,
   type RangeList,
-  rangesWord,
+  rangesToken,
   readAdmission,
   subjectWord,
 } from '../../read/annotations/admission.ts'
@@ -94,13 +94,13 @@ function listApplied(admission: Admission, context: RenderContext): readonly str
   const { clientAuth } = context.server
   const areData = sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
   const lists: readonly RangeList[] = areData ? ['blocked'] : ['allowed', 'denied', 'blocked']
-  const words = lists.filter((list) => admission[list].length > 0).map((list) => rangesWord(list, admission[list]))
-  words.push(...admission.logins)
-  if (admission.satisfiesAny) words.push('any')
-  if (clientAuth?.kind !== 'verify') return words
-  if (clientAuth.verifyClient === 'on') words.push('certificate')
-  if (clientAuth.matchCn !== undefined) words.push(subjectWord(clientAuth.matchCn))
-  return words
+  const tokens = lists.filter((list) => admission[list].length > 0).map((list) => rangesToken(list, admission[list]))
+  tokens.push(...admission.logins)
+  if (admission.satisfiesAny) tokens.push('any')
+  if (clientAuth?.kind !== 'verify') return tokens
+  if (clientAuth.verifyClient === 'on') tokens.push('certificate')
+  if (clientAuth.matchCn !== undefined) tokens.push(subjectWord(clientAuth.matchCn))
+  return tokens
 }
 
 /**

@@ -47,9 +47,9 @@ export function lexStatement(text: string, offset: number): Statement {
   }
 }
 
-type Word = { readonly word: string; readonly next: number } | { readonly error: string; readonly next: number }
+type LexedToken = { readonly word: string; readonly next: number } | { readonly error: string; readonly next: number }
 
-function lexQuoted(text: string, from: number): Word {
+function lexQuoted(text: string, from: number): LexedToken {
   const quote = text[from]
   for (let at = from + 1; at < text.length; at++) {
     if (text[at] === '\\') at++
@@ -59,13 +59,13 @@ function lexQuoted(text: string, from: number): Word {
       if (after !== undefined && !/[ \t\r\n;{)]/.test(after)) {
         return { error: `unexpected ${JSON.stringify(after)} after a quoted word`, next: at + 1 }
       }
-      return { word: unescapeWord(text.slice(from + 1, at)), next: at + 1 }
+      return { word: unescapeToken(text.slice(from + 1, at)), next: at + 1 }
     }
   }
   return { error: 'expected the closing quote, found the end of the file', next: text.length }
 }
 
-function lexBare(text: string, from: number): Word {
+function lexBare(text: string, from: number): LexedToken {
   let at = from
   for (; at < text.length; at++) {
     const c = text[at] as string
@@ -73,10 +73,10 @@ function lexBare(text: string, from: number): Word {
     else if (c === '$' && text[at + 1] === '{') at++
     else if (/[ \t\r\n;{]/.test(c)) break
   }
-  return { word: unescapeWord(text.slice(from, Math.min(at, text.length))), next: Math.min(at, text.length) }
+  return { word: unescapeToken(text.slice(from, Math.min(at, text.length))), next: Math.min(at, text.length) }
 }
 
-function unescapeWord(text: string): string {
+function unescapeToken(text: string): string {
   if (!text.includes('\\')) return text
   return text.replaceAll(/\\(["'\\trn])/g, (_, c: string) => escaped[c] ?? c)
 }

@@ -58,7 +58,7 @@ function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {
 export type RangeList = 'allowed' | 'denied' | 'blocked'
 
 /** Returns the token with which an nginx worker reports that it applied an address list: the list's name and a hash. */
-export function rangesWord(list: RangeList, ranges: readonly string[]): string {
+export function rangesToken(list: RangeList, ranges: readonly string[]): string {
   return `${list}:${hashRanges(ranges)}`
 }
 

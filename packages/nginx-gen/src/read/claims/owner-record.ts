@@ -77,11 +77,11 @@ function recordOf(
 
 /** Prints the record. If it is too large, the namespaces that use the most space lose their last lines. */
 function printOwners(owners: readonly RecordedOwner[]): string {
-  const isWord = (text: string): boolean => !/\s/.test(text)
+  const hasNoWhitespace = (text: string): boolean => !/\s/.test(text)
   const lines = owners
-    .filter(({ name }) => isWord(name))
+    .filter(({ name }) => hasNoWhitespace(name))
     .map(({ name, kind, namespace, guests }) => {
-      const text = `${[name, kind, namespace, guests.filter(isWord).join()].join(' ').trim()}\n`
+      const text = `${[name, kind, namespace, guests.filter(hasNoWhitespace).join()].join(' ').trim()}\n`
       return { namespace, text, bytes: byteLength(text), bytesOfNamespace: 0 }
     })
   for (const own of groupBy(lines, ({ namespace }) => namespace).values())

@@ -5,7 +5,7 @@ import { directive, literal } from '../../language/syntax/node.ts'
 import { flag, integerFrom } from '../../language/values/values.ts'
 import type { InstalledModules } from '../flags/optional-modules.ts'
 import { harmless, type SettingTable } from './define.ts'
-import { expression, needs, plain, words } from './values.ts'
+import { expression, needs, plain, spaceSeparated } from './values.ts'
 
 export interface CompressionSettings {
   readonly 'use-gzip': boolean
@@ -44,7 +44,7 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
   },
   'gzip-level': harmless(plain(integerFrom(1, 9), 1, 'gzip compression level, 1 to 9')),
   'gzip-min-length': harmless(plain(integerFrom(0), 256, 'shortest response that is compressed, bytes')),
-  'gzip-types': harmless(plain(words, textTypes, 'content types that are compressed')),
+  'gzip-types': harmless(plain(spaceSeparated, textTypes, 'content types that are compressed')),
   'gzip-disable': harmless(plain(expression, '', 'regex of user agents that get no gzip')),
   'enable-brotli': harmless(
     needs('brotli', flag, false, 'compresses responses with Brotli; needs libnginx-mod-http-brotli-filter'),
@@ -52,7 +52,7 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
   'brotli-level': harmless(needs('brotli', integerFrom(0, 11), 4, 'Brotli compression level, 0 to 11')),
   'brotli-min-length': harmless(needs('brotli', integerFrom(0), 20, 'shortest response that is compressed, bytes')),
   'brotli-types': harmless(
-    needs('brotli', words, `application/xml+rss ${textTypes}`, 'content types that are compressed'),
+    needs('brotli', spaceSeparated, `application/xml+rss ${textTypes}`, 'content types that are compressed'),
   ),
 }
 

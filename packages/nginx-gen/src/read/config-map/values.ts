@@ -72,7 +72,7 @@ export const anyText: ValueParser<string> = textOf(/^.*$/s, 'text on one line')
 export const anyLines: ValueParser<string> = { expected: 'nginx configuration', multiline: true, parse: (text) => text }
 
 /** Accepts a space-separated list, such as MIME types, for directives with several arguments. */
-export const words: ValueParser<string> = textOf(
+export const spaceSeparated: ValueParser<string> = textOf(
   /^[A-Za-z0-9_./+*-]+(?: +[A-Za-z0-9_./+*-]+)*$/,
   'a space-separated list',
 )

@@ -90,9 +90,9 @@ export function printOrigin(owner: ObjectRef, services: readonly ObjectRef[] = [
 
 /** Parses the output of `printOrigin`. */
 export function parseOrigin(text: string): Pick<Session, 'owner' | 'services'> {
-  const [kind = '', ...words] = text.split(' ')
+  const [kind = '', ...tokens] = text.split(' ')
   const refs: ObjectRef[] = []
-  for (let at = 0; at + 1 < words.length; at += 2)
-    refs.push({ kind: at === 0 ? kind : 'Service', namespace: words[at] ?? '', name: words[at + 1] ?? '' })
+  for (let at = 0; at + 1 < tokens.length; at += 2)
+    refs.push({ kind: at === 0 ? kind : 'Service', namespace: tokens[at] ?? '', name: tokens[at + 1] ?? '' })
   return { owner: refs[0], services: refs.slice(1) }
 }

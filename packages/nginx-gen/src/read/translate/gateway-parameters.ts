@@ -17,10 +17,10 @@ import type { GatewayParameters } from '../model/gateway.ts'
 import { isPolicyKey } from './gateway-policy.ts'
 
 const areCidrs = (items: readonly string[]): boolean => items.every((item) => parseCidr(item) !== undefined)
-const oneOf = (...words: readonly string[]) =>
+const oneOf = (...choices: readonly string[]) =>
   [
-    words.join(' or '),
-    ([item = '', ...rest]: readonly string[]): boolean => words.includes(item) && rest.length === 0,
+    choices.join(' or '),
+    ([item = '', ...rest]: readonly string[]): boolean => choices.includes(item) && rest.length === 0,
   ] as const
 
 /** The known keys, each with a description of its valid values and a function that validates them. */

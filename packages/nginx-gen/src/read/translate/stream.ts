@@ -54,7 +54,7 @@ function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context:
     return `expected namespace/service:port, got ${quoteFound(value)}`
   }
   const [, namespace = '', name = ''] = match
-  const isProxy = (word: string | undefined): boolean => protocol === 'TCP' && word?.toUpperCase() === 'PROXY'
+  const isProxy = (field: string | undefined): boolean => protocol === 'TCP' && field?.toUpperCase() === 'PROXY'
   return {
     protocol,
     port,
