@@ -33,7 +33,7 @@ const nothing = Buffer.alloc(0)
 
 // Scratch buffers for a query and its pre-encoded response. Copying is cheaper than creating a view of the chunk for
 // each query.
-const question = Buffer.alloc(512)
+const queryBuffer = Buffer.alloc(512)
 const reply = Buffer.alloc(65_535)
 
 /** The settings of a TCP, TLS or HTTPS listener. */
@@ -216,13 +216,13 @@ class ClientConnection implements ReplyTarget {
   /** Answers the message at offset `at` of the input. Returns whether a pre-encoded response was used. */
   private answerMessage(answering: Answering, at: number, length: number, isFollowing: boolean): boolean {
     let written = 0
-    if (length <= question.length) {
-      copyBytes(this.input, at, length, question, 0)
-      written = answerHot(answering, question, length, this.way, reply, isFollowing, this)
+    if (length <= queryBuffer.length) {
+      copyBytes(this.input, at, length, queryBuffer, 0)
+      written = answerHot(answering, queryBuffer, length, this.way, reply, isFollowing, this)
     }
     if (written > 0) {
       this.gather(reply, written)
-      if (answering.hot.logger !== undefined) logHot(answering, question.subarray(0, length), this.arrival)
+      if (answering.hot.logger !== undefined) logHot(answering, queryBuffer.subarray(0, length), this.arrival)
       return true
     }
     this.pending++

@@ -132,7 +132,7 @@ class WorkerGroup implements Workers {
     return (await Promise.all(parts)).filter((value) => value !== undefined)
   }
 
-  private ask(worker: Worker, question: (id: number) => ToWorker, limitMs: number): Promise<unknown> {
+  private ask(worker: Worker, buildMessage: (id: number) => ToWorker, limitMs: number): Promise<unknown> {
     const id = this.nextId++
     return new Promise((resolve) => {
       const end = (value: unknown): void => {
@@ -145,7 +145,7 @@ class WorkerGroup implements Workers {
       const timer = setTimeout(lost, limitMs)
       worker.once('exit', lost)
       this.waiting.set(id, end)
-      send(worker, question(id))
+      send(worker, buildMessage(id))
     })
   }
 }

@@ -5,7 +5,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
-import { decodeQuestion, type SessionRules, WorkerAnswers, type WorkerOrders } from '@kubewire/nginx-gen/internal'
+import { decodeWorkerQuery, type SessionRules, WorkerAnswers, type WorkerOrders } from '@kubewire/nginx-gen/internal'
 import { listenForWorkers } from '../nginx/listen-for-workers.ts'
 import type { SessionReport } from './session-report.ts'
 import { isRunning } from './worker-files.ts'
@@ -23,8 +23,8 @@ export interface SessionParts {
 }
 
 /** The size limit of a request, which contains at most 1,000 sessions. */
-const mostQuestionBytes = 64 * 2 ** 20
-const questionLimitMs = 5000
+const maxRequestBytes = 64 * 2 ** 20
+const requestTimeoutMs = 5000
 /** How long one request may block the event loop. The worker resubmits the sessions that were not checked in time. */
 const turnMs = 25
 const sweepIntervalMs = 2000
@@ -34,15 +34,15 @@ export async function serveSessions(path: string, { rules, ordersFor, report, lo
   const answers = new WorkerAnswers()
   const pids = new Set<number>()
   const answerLine = (line: string): string => {
-    const question = decodeQuestion(JSON.parse(line))
-    if (question === undefined) throw new Error('expected the process ID of a worker')
-    pids.add(question.pid)
-    report.noteQuestion(question)
+    const request = decodeWorkerQuery(JSON.parse(line))
+    if (request === undefined) throw new Error('expected the process ID of a worker')
+    pids.add(request.pid)
+    report.noteRequest(request)
     const current = rules()
     if (current === undefined) return ''
     const endMs = performance.now() + turnMs
-    const answered = answers.answer(question, ordersFor(question.pid), current, () => performance.now() < endMs)
-    report.noteAnswer(answered)
+    const answered = answers.answer(request, ordersFor(request.pid), current, () => performance.now() < endMs)
+    report.noteResponse(answered)
     return `${JSON.stringify(answered.answer)}\n`
   }
   const forgetEnded = (): void => {
@@ -72,11 +72,11 @@ export async function serveSessions(path: string, { rules, ordersFor, report, lo
 
 function readLine(socket: Socket, onLine: (line: string) => void): void {
   let text = ''
-  socket.setEncoding('utf8').setTimeout(questionLimitMs, () => socket.destroy())
+  socket.setEncoding('utf8').setTimeout(requestTimeoutMs, () => socket.destroy())
   socket.on('error', () => socket.destroy())
   socket.on('data', (chunk: string) => {
     text += chunk
-    if (text.length > mostQuestionBytes) socket.destroy()
+    if (text.length > maxRequestBytes) socket.destroy()
     else if (chunk.endsWith('\n')) onLine(text)
   })
 }

@@ -1,13 +1,13 @@
 // Reports open sessions whose access was revoked by a configuration change, in two metrics and in Events on the
 // controller's Pod. Such a session ends after a grace period, unless the change is undone.
 
-import { type AnsweredQuestion, describeCause, refusalCauses, type WorkerQuestion } from '@kubewire/nginx-gen/internal'
+import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } from '@kubewire/nginx-gen/internal'
 import type { Base } from '../base.ts'
 
 /** Observes the requests and responses of serve-sessions.ts. */
 export interface SessionReport {
-  noteQuestion(question: WorkerQuestion): void
-  noteAnswer(answered: AnsweredQuestion): void
+  noteRequest(request: WorkerQuery): void
+  noteResponse(answered: AnsweredQuery): void
   /** Removes an exited worker's sessions from the gauge. */
   forget(pid: number): void
   /** Writes an Event about sessions that cannot be ended automatically, with the `command` that ends them. */
@@ -54,11 +54,11 @@ export function createSessionReport({
   return {
     warnNotEnded,
     forget: (pid) => refusedByWorker.delete(pid),
-    noteQuestion: (question) => {
-      refusedByWorker.set(question.pid, question.refusedCount)
-      for (const [reason, count] of question.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
+    noteRequest: (request) => {
+      refusedByWorker.set(request.pid, request.refusedCount)
+      for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
     },
-    noteAnswer: ({ answer, begun, stuck }) => {
+    noteResponse: ({ answer, begun, stuck }) => {
       if (begun.length > 0 && byCause.size === 0)
         setTimeout(warnOfGrace, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
       for (const cause of begun.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)

@@ -231,10 +231,10 @@ function lookUpAll(
   query: Query,
   context: Context,
 ): Eventually<readonly (Reply | undefined)[]> {
-  const questions = names.flatMap((name) => types.map((type) => withQuestion(query, name, type)))
-  return questions.reduce<Eventually<readonly (Reply | undefined)[]>>(
-    (before, question) =>
-      whenReady(before, (replies) => whenReady(context.lookup(question), (reply) => replies.concat([reply]))),
+  const queries = names.flatMap((name) => types.map((type) => withQuestion(query, name, type)))
+  return queries.reduce<Eventually<readonly (Reply | undefined)[]>>(
+    (before, nextQuery) =>
+      whenReady(before, (replies) => whenReady(context.lookup(nextQuery), (reply) => replies.concat([reply]))),
     [],
   )
 }

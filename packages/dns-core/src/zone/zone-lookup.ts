@@ -22,7 +22,7 @@ export interface ZoneResult {
 }
 
 /** The zone, query type and DO bit of a lookup. `external` resolves a CNAME target through the whole server. */
-export interface ZoneQuestion {
+export interface ZoneQuery {
   readonly zone: ZoneData
   readonly type: number
   readonly dnssecOk: boolean
@@ -32,7 +32,7 @@ export interface ZoneQuestion {
 const failure: ZoneResult = { kind: 'servfail', answer: [], authority: [], additional: [] }
 
 /** Looks up a name, which must be in lower case and inside the zone. */
-export function lookupZoneData(at: ZoneQuestion, name: Name): Eventually<ZoneResult> {
+export function lookupZoneData(at: ZoneQuery, name: Name): Eventually<ZoneResult> {
   const { zone, type } = at
   if (name === zone.origin) {
     if (type === rrType.SOA) return result('success', soaOf(at), nsOf(at))
@@ -56,7 +56,7 @@ export function lookupZoneData(at: ZoneQuestion, name: Name): Eventually<ZoneRes
 }
 
 /** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
-function answerOwner(at: ZoneQuestion, name: Name, owner: Name): Eventually<ZoneResult> {
+function answerOwner(at: ZoneQuery, name: Name, owner: Name): Eventually<ZoneResult> {
   const { zone, type } = at
   const synthesize = (records: readonly DnsRecord[]): readonly DnsRecord[] =>
     owner === name ? records : records.map((record) => ({ ...record, name }))
@@ -76,7 +76,7 @@ function answerOwner(at: ZoneQuestion, name: Name, owner: Name): Eventually<Zone
  * Follows a CNAME chain inside the zone for at most nine steps. A target without records here is resolved through
  * `external`.
  */
-function followAlias(at: ZoneQuestion, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
+function followAlias(at: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
   const { zone, type } = at
   const answer = [alias, ...(at.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
   let target = targetOf(alias) ?? '.'
@@ -88,8 +88,8 @@ function followAlias(at: ZoneQuestion, owner: Name, alias: DnsRecord): Eventuall
         if (cut !== undefined) return { ...cut, answer }
       }
     }
-    const isApexQuestion = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
-    if (!zone.records.has(folded) || isApexQuestion) return finishOutside(at, answer, target)
+    const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
+    if (!zone.records.has(folded) || isApexQuery) return finishOutside(at, answer, target)
     const next = recordsOf(zone, folded, rrType.CNAME)
     if (next.length === 0) {
       answer.push(...signed(at, folded, type))
@@ -103,7 +103,7 @@ function followAlias(at: ZoneQuestion, owner: Name, alias: DnsRecord): Eventuall
   }
 }
 
-function finishOutside(at: ZoneQuestion, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
+function finishOutside(at: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
   return whenReady(at.external(target), (reply): ZoneResult => {
     const all = [...answer, ...(reply?.answer ?? [])]
     const kind = externalKind(reply)
@@ -119,7 +119,7 @@ function externalKind(reply: Reply | undefined): ZoneResultKind {
   return reply.rcode === rcode.NOERROR && reply.answer.length === 0 ? 'nodata' : 'success'
 }
 
-function followDname(at: ZoneQuestion, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
+function followDname(at: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
   const target = targetOf(dname) ?? '.'
   const cnameTarget = `${name.slice(0, name.length - owner.length)}${target === '.' ? '' : target}`
   if (foldName(cnameTarget) === name) return failure
@@ -130,7 +130,7 @@ function followDname(at: ZoneQuestion, name: Name, owner: Name, dname: DnsRecord
 }
 
 /** Returns a referral if `ancestor` is a zone cut at or above `name`. */
-function delegationAt(at: ZoneQuestion, ancestor: Name, name: Name): ZoneResult | undefined {
+function delegationAt(at: ZoneQuery, ancestor: Name, name: Name): ZoneResult | undefined {
   if (ancestor === at.zone.origin) return undefined
   const servers = recordsOf(at.zone, ancestor, rrType.NS)
   if (servers.length === 0 || (at.type === rrType.DS && ancestor === name)) return undefined
@@ -158,19 +158,19 @@ function closestEncloser(zone: ZoneData, name: Name): Name {
  * Returns the records with this owner and type, plus their signatures if DO is set. With `only signed`, it returns
  * nothing unless DO is set.
  */
-function signed(at: ZoneQuestion, owner: Name, type: number, when?: 'only signed'): readonly DnsRecord[] {
+function signed(at: ZoneQuery, owner: Name, type: number, when?: 'only signed'): readonly DnsRecord[] {
   if (!at.dnssecOk) return when === undefined ? recordsOf(at.zone, owner, type) : []
   return [...recordsOf(at.zone, owner, type), ...signaturesOf(at.zone, owner, type)]
 }
 
 /** Returns the NSEC record that proves that a name does not exist, if DO is set. */
-function denialOf(at: ZoneQuestion, name: Name): readonly DnsRecord[] {
+function denialOf(at: ZoneQuery, name: Name): readonly DnsRecord[] {
   const before = at.dnssecOk ? ownerBefore(at.zone, name) : undefined
   return before === undefined ? [] : signed(at, before, rrType.NSEC)
 }
 
 /** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
-function denialOfName(at: ZoneQuestion, name: Name): readonly DnsRecord[] {
+function denialOfName(at: ZoneQuery, name: Name): readonly DnsRecord[] {
   const before = ownerBefore(at.zone, name)
   if (!at.dnssecOk || before === undefined) return []
   const above = ownerAbove(at.zone, name)
@@ -186,11 +186,11 @@ function ownerAbove(zone: ZoneData, name: Name): Name | undefined {
   return zone.records.has(at) ? at : undefined
 }
 
-function soaOf({ zone, dnssecOk }: ZoneQuestion): readonly DnsRecord[] {
+function soaOf({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
   return dnssecOk ? [zone.soa, ...zone.soaSignatures] : [zone.soa]
 }
 
-function nsOf({ zone, dnssecOk }: ZoneQuestion): readonly DnsRecord[] {
+function nsOf({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
   return dnssecOk ? [...zone.apexNs, ...zone.apexNsSignatures] : zone.apexNs
 }
 
@@ -198,14 +198,14 @@ function nsOf({ zone, dnssecOk }: ZoneQuestion): readonly DnsRecord[] {
  * Returns the glue for NS records. COMPAT: only name servers below the zone cut get glue (CoreDNS
  * plugin/file/tree/glue.go).
  */
-function glueOf(at: ZoneQuestion, servers: readonly DnsRecord[]): DnsRecord[] {
+function glueOf(at: ZoneQuery, servers: readonly DnsRecord[]): DnsRecord[] {
   return servers.flatMap((server) => {
     const target = foldName(targetOf(server) ?? '')
     return isUnder(foldName(server.name), target) ? addressesAt(at, target) : []
   })
 }
 
-function additionalOf(at: ZoneQuestion, answer: readonly DnsRecord[]): DnsRecord[] {
+function additionalOf(at: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
   const targets = answer.flatMap((record) => {
     const target = foldName(additionalTarget(record) ?? '')
     return target !== '' && isUnder(at.zone.origin, target) ? [target] : []
@@ -221,7 +221,7 @@ function additionalTarget(record: DnsRecord): Name | undefined {
   return isBinding && data.kind === 'opaque' ? readName(data.bytes, 2)?.name : undefined
 }
 
-function addressesAt(at: ZoneQuestion, name: Name): DnsRecord[] {
+function addressesAt(at: ZoneQuery, name: Name): DnsRecord[] {
   return [...signed(at, name, rrType.A), ...signed(at, name, rrType.AAAA)]
 }
 

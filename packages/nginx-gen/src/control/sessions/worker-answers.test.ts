@@ -4,7 +4,7 @@ import { configMap } from '../../testing/objects.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
 import { around, backend, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
 import { WorkerAnswers } from './worker-answers.ts'
-import { decodeQuestion } from './worker-question.ts'
+import { decodeWorkerQuery } from './worker-question.ts'
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const others = { 'allowlist-source-range': '10.0.0.0/8' }
@@ -19,7 +19,7 @@ function start(...objects) {
   const [cluster, answers] = [new Cluster([...around, ...objects], { host }), new WorkerAnswers()]
   let sequence = 0
   const ask = (sessions = [], more = {}, hasTime = true) => {
-    const question = decodeQuestion({ pid: 7, sequence: ++sequence, sessions, ...more })
+    const question = decodeWorkerQuery({ pid: 7, sequence: ++sequence, sessions, ...more })
     const orders = { stop: false, endsShared: false }
     const { answer, begun } = answers.answer(question, orders, cluster.updated().sessionRules(), () => hasTime)
     return { ...answer, begun }
@@ -34,7 +34,7 @@ it('omits the query string from the reasons, and does not deny sessions that it 
     graceSeconds: 240,
     endsShared: false,
   })
-  expect(decodeQuestion({ sessions: [] })).toBeUndefined()
+  expect(decodeWorkerQuery({ sessions: [] })).toBeUndefined()
 })
 
 it('uses worker-shutdown-timeout as the grace period, and denies nothing if end-refused-sessions is false', () => {

@@ -11,7 +11,7 @@ import { judgeSession } from './judge-session.ts'
 import { describeRefusal, type Refusal } from './refusal.ts'
 import { RuleReads } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
-import type { SubmittedSession, WorkerQuestion } from './worker-question.ts'
+import type { SubmittedSession, WorkerQuery } from './worker-question.ts'
 
 /** The controller's instructions to a worker, apart from the decisions on its sessions. */
 export interface WorkerOrders {
@@ -42,7 +42,7 @@ export interface WorkerAnswer extends WorkerOrders {
 }
 
 /** The response for a worker, and what the daemon should log about it. */
-export interface AnsweredQuestion {
+export interface AnsweredQuery {
   readonly answer: WorkerAnswer
   /** The denial of each session whose grace period begins now. */
   readonly begun: readonly Refusal[]
@@ -76,19 +76,14 @@ export class WorkerAnswers {
   }
 
   /** Answers one query. It decides on at least one session, and continues while `hasTime` returns true. */
-  answer(
-    question: WorkerQuestion,
-    orders: WorkerOrders,
-    rules: SessionRules,
-    hasTime: () => boolean,
-  ): AnsweredQuestion {
-    const worker = this.#catchUp(question, rules)
+  answer(query: WorkerQuery, orders: WorkerOrders, rules: SessionRules, hasTime: () => boolean): AnsweredQuery {
+    const worker = this.#catchUp(query, rules)
     // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
-    const isReleased = question.sequence === undefined
+    const isReleased = query.sequence === undefined
     const refusals: (string | false)[] = []
     const notes: WorkerAnswer['notes'][number][] = []
     const begun: Refusal[] = []
-    for (const submitted of question.sessions) {
+    for (const submitted of query.sessions) {
       const { site, refusal, reason, heir } = this.#judge(submitted, worker)
       refusals.push(reason ?? false)
       notes.push({ site, cause: refusal?.cause, heir })
@@ -107,7 +102,7 @@ export class WorkerAnswers {
       endsShared: orders.endsShared || timeoutMs > 0,
       ...(timeoutMs > 0 && { timeoutSeconds: timeoutMs / 1000 }),
     }
-    return { answer, begun, stuck: question.stuck.flatMap((one) => whyStuck(one, rules) ?? []) }
+    return { answer, begun, stuck: query.stuck.flatMap((one) => whyStuck(one, rules) ?? []) }
   }
 
   /** Drops the state that is kept for a worker. */
@@ -117,7 +112,7 @@ export class WorkerAnswers {
   }
 
   // Updates a worker's state for a new query, and works out which changed sites the response must list.
-  #catchUp({ pid, sequence, left }: WorkerQuestion, rules: SessionRules): Worker {
+  #catchUp({ pid, sequence, left }: WorkerQuery, rules: SessionRules): Worker {
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
       worker.changed.push(name)

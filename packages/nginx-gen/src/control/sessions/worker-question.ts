@@ -14,7 +14,7 @@ export interface SubmittedSession {
 }
 
 /** One query of a worker: the sessions to check, and its statistics. */
-export interface WorkerQuestion {
+export interface WorkerQuery {
   readonly pid: number
   /** One more than in the worker's last query. A larger step means that the worker missed a response. */
   readonly sequence: number | undefined
@@ -33,7 +33,7 @@ export interface WorkerQuestion {
 }
 
 /** Decodes a parsed line of JSON. Returns `undefined` if it has no numeric `pid`. */
-export function decodeQuestion(value: unknown): WorkerQuestion | undefined {
+export function decodeWorkerQuery(value: unknown): WorkerQuery | undefined {
   const { pid, sequence, sessions, left, stuck, refusedCount, ended } = fieldsOf(value)
   if (typeof pid !== 'number') return undefined
   return {

@@ -17,7 +17,7 @@ import { flag, integer } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
 import { type Annotation, type AnnotationReader, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
-import { luaAuthRequest, luaQuestionUpstream } from './lua-directives.ts'
+import { luaAuthRequest, luaAuthUpstream } from './lua-directives.ts'
 
 /** The pool of keepalive connections to one auth service. */
 export interface AuthKeepalive {
@@ -139,7 +139,7 @@ export function renderAuthUpstream(value: AuthKeepalive): ConfigNode {
     'upstream',
     [value.upstream],
     [
-      ...luaQuestionUpstream(),
+      ...luaAuthUpstream(),
       directive('keepalive', value.connections),
       directive('keepalive_requests', value.requests),
       directive('keepalive_timeout', `${value.timeoutSeconds}s`),
@@ -151,7 +151,7 @@ export function renderAuthUpstream(value: AuthKeepalive): ConfigNode {
  * Renders the directives with which a location has Lua send the auth subrequest. Lua reads its parameters from these
  * variables, and stores the response's cookie and headers in `$auth_cookie` and `$authHeaderN`.
  */
-export function renderLuaQuestion(
+export function renderLuaAuthRequest(
   value: AuthKeepalive,
   path: TextArgument,
   responseHeaders: readonly string[],

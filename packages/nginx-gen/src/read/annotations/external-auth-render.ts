@@ -19,7 +19,7 @@ import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinatio
 import { hasLua } from '../flags/form.ts'
 import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
 import { carriedStart, hashOfClassPart } from './as-data.ts'
-import { type AuthKeepalive, renderAuthUpstream, renderKeptTarget, renderLuaQuestion } from './auth-keepalive.ts'
+import { type AuthKeepalive, renderAuthUpstream, renderKeptTarget, renderLuaAuthRequest } from './auth-keepalive.ts'
 import { cors, renderCors } from './cors.ts'
 import { errorHandling } from './default-backend.ts'
 import { globalErrorDirectives } from './error-pages.ts'
@@ -54,7 +54,7 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || (isExempt && !value.isMandatory)) return []
   const pass = renderSubrequest(subrequestOf(value, context), context)
-  const body = [...renderQuestion(value, context, pass.isDirect), ...pass.location]
+  const body = [...renderAuthLocation(value, context, pass.isDirect), ...pass.location]
   const path = `/_external-auth-${hashOfClassPart(body)}`
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
@@ -105,7 +105,7 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
  */
 function renderAuthRequest(value: ExternalAuth, path: TextArgument): readonly ConfigNode[] {
   const { keepalive, responseHeaders } = value
-  if (keepalive !== undefined) return renderLuaQuestion(keepalive, path, responseHeaders)
+  if (keepalive !== undefined) return renderLuaAuthRequest(keepalive, path, responseHeaders)
   return [
     directive('auth_request', path),
     directive('auth_request_set', '$auth_cookie', '$upstream_http_set_cookie'),
@@ -129,7 +129,7 @@ function cachePath(tempDir: string): ConfigNode {
 }
 
 /** Renders the body of the internal auth location, except for the `proxy_pass`. */
-function renderQuestion(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
+function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
   const transport = featureOf(location.features, proxy)
   const buffers = { ...transport, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }

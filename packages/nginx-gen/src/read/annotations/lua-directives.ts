@@ -93,7 +93,7 @@ export function luaUpstream(): readonly ConfigNode[] {
 }
 
 /** Renders the Lua balancer of an auth service's keepalive upstream. It must precede the keepalive directives. */
-export function luaQuestionUpstream(): readonly ConfigNode[] {
+export function luaAuthUpstream(): readonly ConfigNode[] {
   return [directive('server', '0.0.0.1'), lua('balancer_by_lua_block', 'kubewire.balance_question()')]
 }
 
