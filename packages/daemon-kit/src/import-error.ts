@@ -10,8 +10,8 @@ export async function describeImportError(file: string, cause: unknown): Promise
   // the file.
   const isSyntax = cause instanceof SyntaxError
   const checked = isSyntax ? await checkSyntax(file) : ''
-  const place = `${checked}\n${cause.stack}`.split('\n').find((line) => line.includes(`/${basename(file)}`)) ?? ''
-  const [, line] = /:(\d+)(?::\d+)?\)?$/.exec(place) ?? []
+  const stackLine = `${checked}\n${cause.stack}`.split('\n').find((line) => line.includes(`/${basename(file)}`)) ?? ''
+  const [, line] = /:(\d+)(?::\d+)?\)?$/.exec(stackLine) ?? []
   return `${line === undefined ? '' : `line ${line}: `}${isSyntax ? 'syntax error: ' : ''}${cause.message}`
 }
 

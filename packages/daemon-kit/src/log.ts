@@ -125,9 +125,9 @@ const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string 
     const letter = { debug: 'I', info: 'I', warn: 'W', error: 'E' }[level]
     const at = new Date(nowMs).toISOString()
     const stamp = `${at.slice(5, 7)}${at.slice(8, 10)} ${at.slice(11, 23)}000`
-    const place = name === '' ? 'main' : name
+    const source = name === '' ? 'main' : name
     const text = fields === undefined ? oneLine(message) : JSON.stringify(message)
-    return `${letter}${stamp} ${String(processId).padStart(7)} ${place}] ${text}${printFields(fields)}\n`
+    return `${letter}${stamp} ${String(processId).padStart(7)} ${source}] ${text}${printFields(fields)}\n`
   },
   json: ({ level, message, fields, name, nowMs }) =>
     `${JSON.stringify({ ts: new Date(nowMs).toISOString(), level, ...(name === '' ? {} : { logger: name }), msg: message, ...fields })}\n`,

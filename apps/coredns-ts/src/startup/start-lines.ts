@@ -14,8 +14,10 @@ export function startLines({ listeners }: Pick<DnsServer, 'listeners'>): string 
 
 function linesOf({ scheme, port, zones }: Listener, address: string): string[] {
   const protocol = scheme === 'dns' ? '' : `${scheme}://`
-  const place = address === '' ? '' : ` on ${address}`
-  return [...zones].sort().map((zone) => `${isUsual(zone) ? '' : warningOf(zone)}${protocol}${zone}:${port}${place}\n`)
+  const addressSuffix = address === '' ? '' : ` on ${address}`
+  return [...zones]
+    .sort()
+    .map((zone) => `${isUsual(zone) ? '' : warningOf(zone)}${protocol}${zone}:${port}${addressSuffix}\n`)
 }
 
 function warningOf(zone: string): string {

@@ -35,13 +35,13 @@ export function createSeriesTable(
    */
   const series = new Map<string, { readonly labels: SeriesLabels; readonly cells: Float64Array }>()
   let size = 0
-  const placed = columns.map(({ histogram, ...column }) => {
+  const layout = columns.map(({ histogram, ...column }) => {
     const buckets = histogram?.buckets.toSorted((a, b) => a - b) ?? []
     const start = size
     size += buckets.length + 2
     return { ...column, at: histogram?.at, buckets, start }
   })
-  for (const { name, help, at, buckets, start } of placed) {
+  for (const { name, help, at, buckets, start } of layout) {
     const type = at === undefined ? 'counter' : 'histogram'
     const valuesOf = (labels: SeriesLabels, cells: Float64Array): readonly object[] => {
       if (at === undefined) return [{ labels, value: cells[start] }]
@@ -67,7 +67,7 @@ export function createSeriesTable(
     registry.registerMetric({ name, help, type, labelNames, get } as never)
   }
   const observe = (cells: Float64Array, row: Float64Array): void => {
-    for (const { at, buckets, start } of placed) {
+    for (const { at, buckets, start } of layout) {
       const value = at === undefined ? 0 : (row[at] ?? -1)
       if (!(value >= 0)) continue
       let index = 0

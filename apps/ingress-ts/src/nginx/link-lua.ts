@@ -31,8 +31,8 @@ export function linkLua(runDir: string, folder: string, keepsOthers = false): st
 /** Returns the directory of the Lua files: next to the bundle, or in the source tree. */
 export function luaFolder(): string {
   const here = dirname(fileURLToPath(import.meta.url))
-  const places = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]
-  const found = places.find((place) => existsSync(join(place, luaFiles[0] ?? '')))
-  if (found === undefined) throw new Error(`expected the Lua files in one of ${places.join(', ')}`)
+  const candidates = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]
+  const found = candidates.find((candidate) => existsSync(join(candidate, luaFiles[0] ?? '')))
+  if (found === undefined) throw new Error(`expected the Lua files in one of ${candidates.join(', ')}`)
   return found
 }

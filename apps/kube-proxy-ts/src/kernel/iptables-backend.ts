@@ -46,7 +46,7 @@ const auditedChains = { nft: 32, legacy: 4 } as const
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   let installed: Ruleset | undefined
   let reading: Promise<Ruleset> | undefined
-  let auditPlace = 0
+  let auditPosition = 0
   const reader = createInstalledReader(options)
   let onListed = options.onFirstListing
   const read = (isFull: boolean): Promise<Ruleset> => {
@@ -71,8 +71,8 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       const audited = installed
       if (audited === undefined) return undefined
       if (await reader.hasNatBecomeReadable()) options.onNatReadable()
-      const { due, next } = auditTurn(audited, auditPlace, auditedChains[options.variant])
-      auditPlace = next
+      const { due, next } = auditTurn(audited, auditPosition, auditedChains[options.variant])
+      auditPosition = next
       for (const one of due) {
         const listing = await options.iptables.listChain(one.table, one.chain.name)
         // A sync ran in the meantime, so the listing may be from before or after it.

@@ -2,7 +2,7 @@
 // or an address.
 
 import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
-import { closestNamed, printPlace } from '@kubewire/kube-model/internal'
+import { closestNamed, printObjectName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { requestOf } from '../layers/ask-request.ts'
@@ -176,9 +176,9 @@ export function readClients(
   const all = [...new Set(scene.pods.all.map(({ object }) => object))]
   const ofKind = all.filter((object) => object.kind === kind)
   const close = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
-  const hint = close && `; did you mean ${printPlace(close)}?`
+  const hint = close && `; did you mean ${printObjectName(close)}?`
   if (isHidden) return missing({ ...scene, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
-  const there = ofKind.slice(0, 5).map(printPlace).join(', ') || `no ${kind}`
+  const there = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(
     `${kind} ${written === undefined ? name : `${written}/${name}`} is not in the input${hint ?? `; there is ${there}`}`,
   )

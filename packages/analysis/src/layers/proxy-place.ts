@@ -2,7 +2,7 @@
 // such as `service/shop/tea`.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { type Place, PlaceError, parsePlace as parse } from '@kubewire/kube-model/internal'
+import { type ConnectionEnd, PlaceError, parsePlace as parse } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 
 /** Calls `read`, and rethrows a `PlaceError` as an `ArgumentError`. */
@@ -19,7 +19,7 @@ export function asArgument<T>(read: () => T): T {
  *
  * @throws ArgumentError when the text is malformed, or names an object that is not in the snapshot
  */
-export function parsePlace(text: string, snapshot: ClusterSnapshot): Place {
+export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   return asArgument(() => parse(text, snapshot))
 }
 

@@ -11,7 +11,7 @@ export function corefileProblem(text: string, at: DirectiveToken, code = 'DNS_CO
     severity: 'error',
     object: { kind: 'Corefile', name: at.file },
     path: '',
-    message: placedMessage(text),
+    message: parseErrorMessage(text),
     fallback: 'the configuration is not used',
     position: { file: at.file, line: at.line },
   }
@@ -24,13 +24,13 @@ export function pluginProblem(plugin: string, text: string, at?: DirectiveToken)
     severity: 'error',
     object: { kind: 'plugin', name: plugin },
     path: '',
-    message: at === undefined ? shown(text) : placedMessage(text),
+    message: at === undefined ? shown(text) : parseErrorMessage(text),
     fallback: 'the configuration is not used',
     ...(at === undefined ? {} : { position: { file: at.file, line: at.line } }),
   }
 }
 
-function placedMessage(text: string): string {
+function parseErrorMessage(text: string): string {
   return text.startsWith('Syntax error') ? shown(text) : `Error during parsing: ${shown(text)}`
 }
 

@@ -2,7 +2,7 @@
 // may use the whole budget. When it is full, a new reservation evicts the oldest one of a failing holder, or else of
 // the holder that uses the most. `ByteBudget.holder` creates the holders.
 
-import { type Place, WaitingList } from './waiting-list.ts'
+import { WaitingList, type WaitingListNode } from './waiting-list.ts'
 
 /** A reservation of bytes in a `ByteBudget`, which lasts until it is released or evicted. @beta */
 export interface Claim {
@@ -43,7 +43,7 @@ interface Bytes {
  * @param busy - the budget's holders that currently have a reservation
  */
 export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): FairHolder {
-  let amongBusy: Place<Holding> | undefined
+  let amongBusy: WaitingListNode<Holding> | undefined
   const own: Holding = {
     isFailing: false,
     used: 0,
@@ -58,7 +58,7 @@ export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): Fai
       const claim: Claim = {
         onEvicted: ignore,
         release() {
-          if (!own.claims.remove(place)) return
+          if (!own.claims.remove(node)) return
           own.used -= bytes
           budget.release(bytes)
           if (own.claims.oldest === undefined && amongBusy !== undefined) busy.remove(amongBusy)
@@ -66,7 +66,7 @@ export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): Fai
       }
       own.used += bytes
       if (own.claims.oldest === undefined) amongBusy = busy.add(own)
-      const place = own.claims.add(claim)
+      const node = own.claims.add(claim)
       return claim
     },
   }

@@ -3,44 +3,44 @@
 // table keeps its successors alive until the next full garbage collection.
 
 /** A node of a `WaitingList`. `add` returns it as the handle for `remove`. */
-export interface Place<T> {
+export interface WaitingListNode<T> {
   readonly item: T
-  older: Place<T> | undefined
-  newer: Place<T> | undefined
+  older: WaitingListNode<T> | undefined
+  newer: WaitingListNode<T> | undefined
 }
 
 /** A doubly linked list, ordered from oldest to newest. */
 export class WaitingList<T> {
-  private first: Place<T> | undefined
-  private last: Place<T> | undefined
+  private first: WaitingListNode<T> | undefined
+  private last: WaitingListNode<T> | undefined
 
   get oldest(): T | undefined {
     return this.first?.item
   }
 
-  add(item: T): Place<T> {
-    const place: Place<T> = { item, older: this.last, newer: undefined }
-    if (this.last === undefined) this.first = place
-    else this.last.newer = place
-    this.last = place
-    return place
+  add(item: T): WaitingListNode<T> {
+    const node: WaitingListNode<T> = { item, older: this.last, newer: undefined }
+    if (this.last === undefined) this.first = node
+    else this.last.newer = node
+    this.last = node
+    return node
   }
 
   /** Removes a node. Returns false if it was already removed. */
-  remove(place: Place<T>): boolean {
-    const { older, newer } = place
-    if (older === undefined && place !== this.first) return false
+  remove(node: WaitingListNode<T>): boolean {
+    const { older, newer } = node
+    if (older === undefined && node !== this.first) return false
     if (older === undefined) this.first = newer
     else older.newer = newer
     if (newer === undefined) this.last = older
     else newer.older = older
-    place.older = undefined
-    place.newer = undefined
+    node.older = undefined
+    node.newer = undefined
     return true
   }
 
   /** Yields the items from oldest to newest. The caller must stop iterating after a removal. */
   *[Symbol.iterator](): Iterator<T> {
-    for (let place = this.first; place !== undefined; place = place.newer) yield place.item
+    for (let node = this.first; node !== undefined; node = node.newer) yield node.item
   }
 }

@@ -81,11 +81,11 @@ export class KeptIndexes {
   #inOrder<T extends ReturnType<typeof nameOf>>(collection: keyof ClusterSnapshot, values: Iterable<T>): readonly T[] {
     const list = [...values]
     if (list.length < 2) return list
-    const places =
+    const positions =
       this.#places.get(collection) ?? new Map([...this.#snapshot[collection]].map((one, at) => [keyOf(one), at]))
-    this.#places.set(collection, places)
-    const placeOf = ({ namespace, name }: T): number => places.get(objectKey(namespace, name)) ?? 0
-    return list.sort((a, b) => placeOf(a) - placeOf(b))
+    this.#places.set(collection, positions)
+    const positionOf = ({ namespace, name }: T): number => positions.get(objectKey(namespace, name)) ?? 0
+    return list.sort((a, b) => positionOf(a) - positionOf(b))
   }
 }
 

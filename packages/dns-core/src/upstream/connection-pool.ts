@@ -5,7 +5,7 @@
 // IDs (RFC 5452 §9.2). A connection is closed at its first timeout or error.
 
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/plugin.ts'
-import { type Place, WaitingList } from '../limits/waiting-list.ts'
+import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
 import { writeQuery } from '../wire/encode-query.ts'
 import { readUint16 } from '../wire/reader.ts'
@@ -63,7 +63,7 @@ interface Exchange {
   readonly timeoutMs: number
   stopTimer: () => void
   connection: Connection | undefined
-  place: Place<Exchange> | undefined
+  place: WaitingListNode<Exchange> | undefined
 }
 
 /** A UDP socket is closed after this many queries, so that learning its source port is of little use to a spoofer. */
@@ -229,8 +229,8 @@ export class ConnectionPool {
   }
 
   private finish(exchange: Exchange, result: ExchangeResult): void {
-    const { connection, place, stopTimer, resolve } = exchange
-    if (place !== undefined) this.pending.remove(place)
+    const { connection, place: pendingNode, stopTimer, resolve } = exchange
+    if (pendingNode !== undefined) this.pending.remove(pendingNode)
     stopTimer()
     // An error can occur without any I/O. Report it on the next turn of the event loop, so that unlimited retries
     // cannot starve other queries.

@@ -13,7 +13,7 @@ export interface FailedExchange {
 
 /** Formats a timeout, such as `read udp 192.0.2.1:40000->192.0.2.53:53: i/o timeout`. */
 export function timeoutText(failed: FailedExchange): string {
-  return `${placeOf(failed)}: i/o timeout`
+  return `${operationText(failed)}: i/o timeout`
 }
 
 /** Formats a socket error, such as `dial tcp 192.0.2.53:53: connect: connection refused`. */
@@ -21,7 +21,7 @@ export function exchangeErrorText(cause: unknown, failed: FailedExchange): strin
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const description = systemErrorTexts[code]
   if (description === undefined) return cause instanceof Error ? cause.message : String(cause)
-  return `${placeOf(failed)}: ${failed.local === undefined ? 'connect' : 'read'}: ${description}`
+  return `${operationText(failed)}: ${failed.local === undefined ? 'connect' : 'read'}: ${description}`
 }
 
 /** Formats `ADDRESS:PORT`, with an IPv6 address in brackets. */
@@ -29,7 +29,7 @@ function hostPort({ address, port }: PeerAddress): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
 }
 
-function placeOf({ network, local, remote }: FailedExchange): string {
+function operationText({ network, local, remote }: FailedExchange): string {
   return local === undefined ? `dial ${network} ${remote}` : `read ${network} ${hostPort(local)}->${remote}`
 }
 

@@ -53,8 +53,8 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
     const { words: tokens, isIndented } = line
     const second = tokens[1]
     const fail = (what: string, token = second): ZoneRecords => {
-      const place = token?.place ?? tokens[tokens.length - 1]?.place ?? `${line.line}:0`
-      return { error: `${fileName}: dns: ${what}: ${JSON.stringify(token?.text ?? '')} at line: ${place}` }
+      const position = token?.place ?? tokens[tokens.length - 1]?.place ?? `${line.line}:0`
+      return { error: `${fileName}: dns: ${what}: ${JSON.stringify(token?.text ?? '')} at line: ${position}` }
     }
     switch (tokens[0]?.text) {
       case '$ORIGIN': {

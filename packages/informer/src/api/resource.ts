@@ -108,7 +108,7 @@ export function resourcePath(
 ): string {
   const { group, version, plural, isNamespaced } = resource
   const root = group === '' ? ['api', version] : ['apis', group, version]
-  const place = isNamespaced && address.namespace ? ['namespaces', address.namespace] : []
+  const namespacePath = isNamespaced && address.namespace ? ['namespaces', address.namespace] : []
   const rest = [plural, address.name, address.subresource].filter((part) => part !== undefined)
-  return `/${[...root, ...place, ...rest].map(encodeURIComponent).join('/')}`
+  return `/${[...root, ...namespacePath, ...rest].map(encodeURIComponent).join('/')}`
 }

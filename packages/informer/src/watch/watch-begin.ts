@@ -84,10 +84,10 @@ export function beginProbe<T>(state: WatchState, context: WatchContext): WatchTr
   const deadlineMs = context.nowMs + context.settings.connectTimeoutMs
   const next: WatchState = { ...state, phase: 'probing', connection: undefined, listing: undefined, deadlineMs }
   const { landmark } = state
-  const place = landmark?.namespace === undefined ? '' : `,metadata.namespace=${landmark.namespace}`
+  const namespaceSelector = landmark?.namespace === undefined ? '' : `,metadata.namespace=${landmark.namespace}`
   const options: ListOptions = {
     limit: 1,
-    ...(landmark === undefined ? {} : { fieldSelector: `metadata.name=${landmark.name}${place}` }),
+    ...(landmark === undefined ? {} : { fieldSelector: `metadata.name=${landmark.name}${namespaceSelector}` }),
   }
   return { state: next, commands: [{ kind: 'list', options, isProbe: true }] }
 }

@@ -117,10 +117,10 @@ function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[
 }
 
 function noEndpointClaims(port: PortView): readonly Claim[] {
-  return unserved(port).map((placed) => {
-    const { key, verdict } = placed.element
-    const set = traitSet('rejected', placed.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
-    return verdict.kind === 'drop' ? claimOf(placed) : { ...claimOf(placed), entries: () => [[set, key]] }
+  return unserved(port).map((mapEntry) => {
+    const { key, verdict } = mapEntry.element
+    const set = traitSet('rejected', mapEntry.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
+    return verdict.kind === 'drop' ? claimOf(mapEntry) : { ...claimOf(mapEntry), entries: () => [[set, key]] }
   })
 }
 

@@ -4,7 +4,7 @@
 import { isLoopback } from '../proxy/node-addresses.ts'
 import type { Claim, Layout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
-import { firewallChain, natParts, type PlacedElement, sharedElements } from './service-chains.ts'
+import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from './service-chains.ts'
 import { frontEnd, nodePort, staticChains } from './static-chains.ts'
 import type { NftMap, NftSet } from './table.ts'
 
@@ -20,7 +20,7 @@ export const kubeProxyLayout: Layout = {
 }
 
 /** Wraps a verdict map element in a `Claim`. Its ID is the map and key, so only one Service port can own that key. */
-export function claimOf({ map, element }: PlacedElement): Claim {
+export function claimOf({ map, element }: VerdictMapEntry): Claim {
   return { id: `${map} ${element.key}`, entries: () => [[map, element]] }
 }
 

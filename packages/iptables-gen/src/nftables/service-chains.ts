@@ -12,7 +12,7 @@ import { localTraffic } from './static-chains.ts'
 import type { Condition, NftChain, NftElement, NftRule, NftSet, Verdict } from './table.ts'
 
 /** An element, with the name of the verdict map that it goes into. */
-export interface PlacedElement {
+export interface VerdictMapEntry {
   readonly map: string
   readonly element: NftElement
 }
@@ -26,7 +26,7 @@ export function natParts(port: PortView, options: NftOptions): NewParts {
 }
 
 /** Returns the port's elements in the shared verdict maps. Another port may need the same key. */
-export function sharedElements(port: PortView): readonly PlacedElement[] {
+export function sharedElements(port: PortView): readonly VerdictMapEntry[] {
   return [...served(port), ...unserved(port)]
 }
 
@@ -184,17 +184,17 @@ function affinitySets({ facts, endpoints }: PortView): readonly NftSet[] {
 }
 
 /** Returns the verdict map elements that dispatch to the chains of a Service port. */
-export function served(port: PortView): readonly PlacedElement[] {
+export function served(port: PortView): readonly VerdictMapEntry[] {
   const { facts, endpoints } = port
   const name = nftServiceName(facts)
   const protocol = protocolOf(port)
-  const place = (map: string, key: string, chain: string): PlacedElement => ({
+  const entry = (map: string, key: string, chain: string): VerdictMapEntry => ({
     map,
     element: { key, verdict: goto(chain) },
   })
   const internal = endpoints.hasInternal
     ? [
-        place(
+        entry(
           'service-ips',
           `${facts.clusterIp.text} . ${protocol} . ${facts.port}`,
           `${facts.isInternalLocal ? 'local' : 'service'}-${name}`,
@@ -203,17 +203,17 @@ export function served(port: PortView): readonly PlacedElement[] {
     : []
   const external = endpoints.hasEndpoints
     ? [...facts.externalIps, ...facts.vips].map((ip) =>
-        place('service-ips', `${ip.text} . ${protocol} . ${facts.port}`, `external-${name}`),
+        entry('service-ips', `${ip.text} . ${protocol} . ${facts.port}`, `external-${name}`),
       )
     : []
   const nodePorts =
     endpoints.hasEndpoints && facts.nodePort !== undefined
-      ? [place('service-nodeports', `${protocol} . ${facts.nodePort}`, `external-${name}`)]
+      ? [entry('service-nodeports', `${protocol} . ${facts.nodePort}`, `external-${name}`)]
       : []
   const firewalls =
     facts.sourceRanges.length === 0
       ? []
-      : facts.vips.map((ip) => place('firewall-ips', `${ip.text} . ${protocol} . ${facts.port}`, `firewall-${name}`))
+      : facts.vips.map((ip) => entry('firewall-ips', `${ip.text} . ${protocol} . ${facts.port}`, `firewall-${name}`))
   return [...internal, ...external, ...nodePorts, ...firewalls]
 }
 
@@ -221,19 +221,19 @@ export function served(port: PortView): readonly PlacedElement[] {
  * Returns the verdict map elements for traffic without a usable endpoint. It is rejected if the Service has no
  * endpoints at all, and dropped if it only lacks local ones.
  */
-export function unserved(port: PortView): readonly PlacedElement[] {
+export function unserved(port: PortView): readonly VerdictMapEntry[] {
   const { facts, endpoints } = port
   const protocol = protocolOf(port)
   const verdict: Verdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')
-  const place = (map: string, key: string): PlacedElement => ({ map, element: { key, verdict, comment: facts.id } })
+  const entry = (map: string, key: string): VerdictMapEntry => ({ map, element: { key, verdict, comment: facts.id } })
   const internal = endpoints.hasInternal
     ? []
-    : [place('no-endpoint-services', `${facts.clusterIp.text} . ${protocol} . ${facts.port}`)]
+    : [entry('no-endpoint-services', `${facts.clusterIp.text} . ${protocol} . ${facts.port}`)]
   if (endpoints.hasExternal) return internal
   const external = [...facts.externalIps, ...facts.vips].map((ip) =>
-    place('no-endpoint-services', `${ip.text} . ${protocol} . ${facts.port}`),
+    entry('no-endpoint-services', `${ip.text} . ${protocol} . ${facts.port}`),
   )
   const nodePorts =
-    facts.nodePort === undefined ? [] : [place('no-endpoint-nodeports', `${protocol} . ${facts.nodePort}`)]
+    facts.nodePort === undefined ? [] : [entry('no-endpoint-nodeports', `${protocol} . ${facts.nodePort}`)]
   return [...internal, ...external, ...nodePorts]
 }

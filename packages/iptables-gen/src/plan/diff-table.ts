@@ -79,11 +79,12 @@ interface Context extends DiffOptions {
 // Compares two generated tables. Unchanged Services have identical part objects, so only the others are examined.
 function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>, context: Context): void {
   const { draft } = context
-  const places = new Map<string, RuleLists>()
+  const rulesByChain = new Map<string, RuleLists>()
   for (const { before, after } of wanted.changesSince(installed)) {
     for (const { name, rules } of (before && installed.maker.shared(before)) ?? [])
-      listsOf(places, name).old.push(...rules)
-    for (const { name, rules } of (after && wanted.maker.shared(after)) ?? []) listsOf(places, name).now.push(...rules)
+      listsOf(rulesByChain, name).old.push(...rules)
+    for (const { name, rules } of (after && wanted.maker.shared(after)) ?? [])
+      listsOf(rulesByChain, name).now.push(...rules)
     if (before === undefined && after !== undefined) {
       createLater(after, wanted, draft)
       continue
@@ -100,11 +101,11 @@ function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>
     draft.removes.push(...left.keys())
   }
   for (const [name, frame] of wanted.frame) {
-    const { old, now } = places.get(name) ?? { old: [], now: [] }
+    const { old, now } = rulesByChain.get(name) ?? { old: [], now: [] }
     if (!deepEqual(installed.frame.get(name), frame)) {
       const chain = wanted.frameChain(name)
       if (chain !== undefined) diffChain(installed.frameChain(name), chain, context)
-    } else placeEdits(name, diffRules(old, now, context.family), wanted, context)
+    } else editDispatchChain(name, diffRules(old, now, context.family), wanted, context)
   }
 }
 
@@ -118,9 +119,9 @@ interface RuleLists {
   readonly now: Rule[]
 }
 
-function listsOf(places: Map<string, RuleLists>, name: string): RuleLists {
-  const lists = places.get(name) ?? { old: [], now: [] }
-  places.set(name, lists)
+function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists {
+  const lists = rulesByChain.get(name) ?? { old: [], now: [] }
+  rulesByChain.set(name, lists)
   return lists
 }
 
@@ -242,7 +243,7 @@ function diffChain(before: Chain | undefined, chain: Chain, { draft, table, fami
 }
 
 // Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
-function placeEdits(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
+function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
   if (edits.added.length + edits.removed.length === 0) return
   if (isEditable(wanted.parts.length, edits)) pushEdits(name, edits, draft)
   else draft.rewrites.push({ names: [name], make: () => wanted.framePieces(new Set([name])) })

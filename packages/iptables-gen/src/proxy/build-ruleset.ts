@@ -226,26 +226,26 @@ function mergeServices(before: readonly ServiceRules[], changes: readonly Servic
   const [first] = changes
   // Fast path for one new Service. Inserting into a copy would copy the list a second time.
   if (changes.length === 1 && first?.after !== undefined && first.before === undefined)
-    return before.toSpliced(placeOf(before, first.after.key), 0, first.after)
+    return before.toSpliced(sortedIndexOf(before, first.after.key), 0, first.after)
   const merged = [...before]
   const added: ServiceRules[] = []
   for (const { before: was, after } of changes) {
     if (was === undefined) added.push(...(after === undefined ? [] : [after]))
-    else merged.splice(placeOf(merged, was.key), 1, ...(after === undefined ? [] : [after]))
+    else merged.splice(sortedIndexOf(merged, was.key), 1, ...(after === undefined ? [] : [after]))
   }
   // Insert a few new Services one by one. For many, as at startup, sorting is faster.
   if (added.length > 32) return merged.concat(added).sort((a, b) => compareText(a.key, b.key))
-  for (const service of added) merged.splice(placeOf(merged, service.key), 0, service)
+  for (const service of added) merged.splice(sortedIndexOf(merged, service.key), 0, service)
   return merged
 }
 
 function findService(services: readonly ServiceRules[], key: string): ServiceRules | undefined {
-  const found = services[placeOf(services, key)]
+  const found = services[sortedIndexOf(services, key)]
   return found?.key === key ? found : undefined
 }
 
 /** Returns the index at which a key is, or would be inserted, in the sorted list. */
-function placeOf(services: readonly ServiceRules[], key: string): number {
+function sortedIndexOf(services: readonly ServiceRules[], key: string): number {
   let low = 0
   let high = services.length
   while (low < high) {

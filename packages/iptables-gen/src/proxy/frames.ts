@@ -35,25 +35,25 @@ export function makeFrames(context: SectionContext, before: Frames | undefined):
   return before !== undefined && deepEqual(before, frames) ? before : frames
 }
 
-type RulesByPlace = ReadonlyMap<string, readonly Rule[]>
+type RulesByChain = ReadonlyMap<string, readonly Rule[]>
 
-function makeFrame(table: 'filter' | 'nat', first: RulesByPlace, last: RulesByPlace): Frame {
+function makeFrame(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): Frame {
   const chains = new Map<string, FrameChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)
   for (const name of [...targets, ...declaredChains[table]]) {
-    const place = `${table} ${name}`
-    chains.set(name, { name, first: first.get(place) ?? [], last: last.get(place) ?? [] })
+    const key = `${table} ${name}`
+    chains.set(name, { name, first: first.get(key) ?? [], last: last.get(key) ?? [] })
   }
   return chains
 }
 
 /** Calls the rule generators in order, and groups their rules by `table chain`. */
-function runSections(sections: readonly StaticSection[], context: SectionContext): RulesByPlace {
+function runSections(sections: readonly StaticSection[], context: SectionContext): RulesByChain {
   const lists = new Map<string, Rule[]>()
   for (const section of sections) {
     for (const { table, name, rules } of section(context)) {
-      const place = `${table} ${name}`
-      lists.set(place, [...(lists.get(place) ?? []), ...rules])
+      const key = `${table} ${name}`
+      lists.set(key, [...(lists.get(key) ?? []), ...rules])
     }
   }
   return lists

@@ -11,7 +11,7 @@ import type { EndpointFacts } from './endpoint.ts'
 import { type EndpointsByPort, endpointsKey, mergeSlices } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
 import { endpointSections, ownSections, sharedSections } from './sections/registry.ts'
-import type { NamedPort, Placed, PortView, SectionContext } from './sections/section.ts'
+import type { NamedPort, PortView, SectionContext, SharedChainRules } from './sections/section.ts'
 import { type ServicePortFacts, servicePorts } from './service-port.ts'
 
 /** A resolved Service, from which its rules can be generated. */
@@ -117,8 +117,12 @@ function addChain(chains: Chain[], chain: Chain, first: number): void {
   chains.push(chain)
 }
 
-function sharedRules({ ports }: ServiceRules, table: 'filter' | 'nat', context: SectionContext): readonly Placed[] {
-  let all: readonly Placed[] = nothing
+function sharedRules(
+  { ports }: ServiceRules,
+  table: 'filter' | 'nat',
+  context: SectionContext,
+): readonly SharedChainRules[] {
+  let all: readonly SharedChainRules[] = nothing
   for (const port of ports)
     for (const section of sharedSections[table]) {
       const rules = section(port, context)
@@ -128,7 +132,7 @@ function sharedRules({ ports }: ServiceRules, table: 'filter' | 'nat', context: 
   return all.every((one) => one.table === table) ? all : all.filter((one) => one.table === table)
 }
 
-const nothing: readonly Placed[] = []
+const nothing: readonly SharedChainRules[] = []
 
 function nameChains({ facts, endpoints, all, hash }: PortView, { options }: SectionContext): NamedPort {
   return { facts, endpoints, all, hash, chainsOf: chainsNamer(facts, options) }

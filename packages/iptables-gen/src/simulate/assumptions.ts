@@ -25,15 +25,15 @@ export const nothingAssumed: Assumed = { claims: [], misses: [] }
 
 /**
  * Returns the assumption that a match succeeds. Most unsupported modules keep per-rule state, so assumptions about them
- * apply only to the rule that `place` identifies.
+ * apply only to the rule that `ruleId` identifies.
  */
-export function claimOf(match: Match, packet: PacketState, place: string): Claim {
+export function claimOf(match: Match, packet: PacketState, ruleId: string): Claim {
   const holds = !('negated' in match && match.negated === true)
   if (match.kind === 'in-interface') return { subject: match.kind, name: match.name, holds }
   // DNAT changes the route, and can change the result of a set or address type match.
   const { isDnat } = packet
   if (match.kind === 'out-interface') return { subject: `${match.kind} ${isDnat}`, name: match.name, holds }
-  const at = match.kind === 'physdev' || (match.kind === 'opaque' && match.module !== 'owner') ? place : ''
+  const at = match.kind === 'physdev' || (match.kind === 'opaque' && match.module !== 'owner') ? ruleId : ''
   return { subject: JSON.stringify({ ...match, negated: undefined, isDnat, at }), name: '', holds }
 }
 

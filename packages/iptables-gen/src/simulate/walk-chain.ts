@@ -97,7 +97,7 @@ interface RuleMatch {
   readonly unknown: readonly Match[]
 }
 
-interface RulePlace {
+interface RuleLocation {
   readonly chain: Chain
   readonly position: number
   readonly stage: Stage
@@ -112,7 +112,7 @@ interface Walk {
 }
 
 // Returns the paths through a rule that may match. The path on which it does not match comes first.
-function runRule(rule: Rule, branch: Branch, at: RulePlace, walk: Walk): readonly ChainResult[] {
+function runRule(rule: Rule, branch: Branch, at: RuleLocation, walk: Walk): readonly ChainResult[] {
   const { match, stage } = at
   const skipped = (changes: Partial<Branch>): ChainResult => ({ branch: { ...branch, ...changes }, end: 'through' })
   const enter = (assumed: Assumed): readonly ChainResult[] => [
@@ -120,8 +120,8 @@ function runRule(rule: Rule, branch: Branch, at: RulePlace, walk: Walk): readonl
     ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, at), walk),
   ]
   if (match.unknown.length === 0) return enter(branch.assumed)
-  const place = `${stage.table} ${stage.hook} ${at.chain.name} ${at.position}`
-  const claims = match.unknown.map((one) => claimOf(one, branch.packet, place))
+  const ruleId = `${stage.table} ${stage.hook} ${at.chain.name} ${at.position}`
+  const claims = match.unknown.map((one) => claimOf(one, branch.packet, ruleId))
   const hit = assumeAll(branch.assumed, claims)
   const miss = assumeNotAll(branch.assumed, claims)
   if (hit === undefined) return [skipped({})]
@@ -155,7 +155,7 @@ function mayBranch(limits: WalkLimits): boolean {
   return false
 }
 
-function enterRule(branch: Branch, rule: Rule, at: RulePlace): Branch {
+function enterRule(branch: Branch, rule: Rule, at: RuleLocation): Branch {
   const { chain, position, stage, match } = at
   const step: TraceStep = {
     table: stage.table,

@@ -19,7 +19,13 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { type MatchResult, objectsUnderTest, type Place, parsePlace, resolvePlace } from '@kubewire/kube-model/internal'
+import {
+  type ConnectionEnd,
+  type MatchResult,
+  objectsUnderTest,
+  parsePlace,
+  resolvePlace,
+} from '@kubewire/kube-model/internal'
 import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
@@ -76,7 +82,7 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const objects = withNode(objectsUnderTest(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot }
-  const source = placeOf(from.replace(/^node( +|$)/, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11'), input).ip
+  const source = endpointOf(from.replace(/^node( +|$)/, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11'), input).ip
   if (/^(?:svc|services?)\//i.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchFrom(client, setup, { ...input, problems }, expectation, rules)
   if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesBalancer: false })
@@ -99,10 +105,10 @@ function matchFrom(
 ): MatchResult {
   const { snapshot, problems } = input
   const [, target = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
-  const place = placeOf(target, input)
-  const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(place.ip.text))
+  const endpoint = endpointOf(target, input)
+  const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(endpoint.ip.text))
   const balanced = /^(?:svc|services?)\//i.test(target) && usesBalancer ? throughBalancer(service, source) : undefined
-  const destination = balanced ? { ...place, ip: balanced.ip } : place
+  const destination = balanced ? { ...endpoint, ip: balanced.ip } : endpoint
   const { services } = balanced ? snapshotOf([...snapshot.services, balanced.service]) : snapshot
   if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
   if (destination.ip.family !== source.family)
@@ -162,7 +168,7 @@ function matchFrom(
   return { pass, message }
 }
 
-function placeOf(text: string, input: Objects): Place {
+function endpointOf(text: string, input: Objects): ConnectionEnd {
   const resolved = resolvePlace(text, input)
   return parsePlace(resolved.text, resolved.snapshot)
 }

@@ -37,8 +37,8 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     else if (match.kind === 'destination') destination += args
     else others += args
   }
-  const place = header === 0 ? -1 : placeOfHeader(matches, header)
-  let text = place < header ? protocol + destination + others : ''
+  const headerModule = header === 0 ? -1 : headerModuleIndex(matches, header)
+  let text = headerModule < header ? protocol + destination + others : ''
   for (let i = header; i < matches.length; i++) {
     const match = matches[i] as Match
     const definition = matchDefinition(match)
@@ -46,7 +46,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     const args = definition.print(match, style)
     const options = args === '' ? '' : ` ${args}`
     if (module !== '') text += ` -m ${module}`
-    if (i !== place) text += options
+    if (i !== headerModule) text += options
     else if (match.kind === 'ports') text += protocol + destination + options + others
     else text += options + protocol + destination + others
   }
@@ -81,14 +81,14 @@ function headerLength(matches: readonly Match[]): number {
 /**
  * Returns the index of the module with which the protocol and addresses are printed, or -1 if they precede all modules.
  */
-function placeOfHeader(matches: readonly Match[], header: number): number {
-  let place = -1
+function headerModuleIndex(matches: readonly Match[], header: number): number {
+  let headerModule = -1
   for (let i = header; i < matches.length; i++) {
     const kind = matches[i]?.kind
     if (kind === 'ports') return i
-    if (kind === 'comment' || kind === 'addr-type') place = i
+    if (kind === 'comment' || kind === 'addr-type') headerModule = i
   }
-  return place
+  return headerModule
 }
 
 function addWhere(

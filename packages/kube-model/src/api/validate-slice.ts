@@ -87,7 +87,7 @@ function endpointCauses(endpoint: JsonObject, path: string, type: string): Cause
   return [
     ...addresses.flatMap((address, i) => addressCauses(address, field, `${field}[${i}]`, type)),
     ...hostnameCauses(endpoint, path),
-    ...placeCauses(endpoint, path),
+    ...topologyCauses(endpoint, path),
   ]
 }
 
@@ -129,7 +129,7 @@ function hostnameCauses(endpoint: JsonObject, path: string): Cause[] {
 }
 
 /** Validates an endpoint's `nodeName` and topology hints. */
-function placeCauses(endpoint: JsonObject, path: string): Cause[] {
+function topologyCauses(endpoint: JsonObject, path: string): Cause[] {
   const nodeName = textAt(endpoint, 'nodeName')
   const problem = endpoint['nodeName'] == null ? undefined : subdomainProblem(nodeName)
   const causes = problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]

@@ -42,9 +42,9 @@ export function resolveListeners(
   const resolved = listeners.map((listener, at): ResolvedListener => {
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
     const hostname = listener.hostname ?? anyHostname
-    const placed = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
-    const socket = isFault(placed) ? '' : placed
-    const reached = isFault(placed) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : placed
+    const assigned = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
+    const socket = isFault(assigned) ? '' : assigned
+    const reached = isFault(assigned) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : assigned
     const lostHost = takenHost(scope, owner, listener) ?? heldHost(claims, reached, owner, listener)
     const conflict = here(conflictOf(scope, listener, listeners, claims.sockets.get(socket)) ?? lostHost)
     const kinds = kindsOf(scope, listener)
@@ -56,7 +56,7 @@ export function resolveListeners(
     const rejection = here(
       conflict ??
         protocolFault(scope, listener) ??
-        (isFault(placed) ? placed : undefined) ??
+        (isFault(assigned) ? assigned : undefined) ??
         (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
     )
     const isAnothers = lostHost !== undefined || claims.sockets.get(socket)?.hostnames.has(hostname) === true

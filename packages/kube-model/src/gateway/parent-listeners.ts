@@ -45,7 +45,7 @@ export function withWaitingListeners({
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
-  const placed = gateways.flatMap((gateway, rank) => {
+  const entries = gateways.flatMap((gateway, rank) => {
     const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
     return withWaitingListeners(gateway).map((listener) => {
       const { ref, object, hostname, supportedKinds } = listener
@@ -63,7 +63,7 @@ export function listenersByParent(
       return { rank, listener, parent, createdMs, isWaiting: gateway.waitingListeners?.includes(listener) === true }
     })
   })
-  const holding = placed.filter(({ listener }) => listener.heldSocket !== undefined)
+  const holding = entries.filter(({ listener }) => listener.heldSocket !== undefined)
   // If two listeners have the same socket and hostname, prefer the valid one.
   const servingLast = holding.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
   const byName = new Map(servingLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
@@ -75,7 +75,7 @@ export function listenersByParent(
         broader.parent.rivals.push({ id, gateway, hostname, createdMs, isNewer: rank > broader.rank })
     }
   const byOwner = groupBy(
-    placed.filter(({ isWaiting }) => !isWaiting).map(({ parent }) => parent),
+    entries.filter(({ isWaiting }) => !isWaiting).map(({ parent }) => parent),
     ({ ref }) => ref,
   )
   return new Map(

@@ -95,12 +95,12 @@ const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toStri
 function workloadPods(workload: Workload, surroundings: Surroundings): AssumedPod[] {
   const { replicas = 1, template = {}, serviceName, ordinals } = workload.spec ?? {}
   const { name = '', namespace } = workload.metadata ?? {}
-  const places = workload.kind === 'DaemonSet' ? [...surroundings.nodes.keys()].sort() : []
-  const count = workload.kind === 'DaemonSet' ? Math.max(places.length, 1) : Math.min(replicas, maxReplicas)
+  const nodeNames = workload.kind === 'DaemonSet' ? [...surroundings.nodes.keys()].sort() : []
+  const count = workload.kind === 'DaemonSet' ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
   return Array.from({ length: count }, (_, at) => {
     const index = workload.kind === 'StatefulSet' ? at + (ordinals?.start ?? 0) : at
     const podName = `${name}-${index}`
-    const nodeName = places[at] ?? hostOf(template, surroundings.nodes, at)
+    const nodeName = nodeNames[at] ?? hostOf(template, surroundings.nodes, at)
     const isMember = workload.kind === 'StatefulSet'
     const spec = {
       ...template.spec,

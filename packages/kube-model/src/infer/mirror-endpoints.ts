@@ -53,7 +53,7 @@ function partOf(
   const endpoints = (list: readonly EndpointAddress[], ready: boolean): Endpoint[] =>
     list
       .filter(({ ip = '' }) => ip !== '' && ip.includes(':') === (family === 'IPv6'))
-      .map(({ ip = '', ...place }) => ({ addresses: [ip], conditions: { ready }, ...place }))
+      .map(({ ip = '', ...details }) => ({ addresses: [ip], conditions: { ready }, ...details }))
   return {
     addressType: family,
     ports: ports.map((port) => ({ ...port, name: port.name ?? '', protocol: port.protocol ?? 'TCP' })),

@@ -148,8 +148,8 @@ function withGeneratedName(object: KubeObject): KubeObject {
 }
 
 function errorOf({ positionOf }: Item, object: KubeObject, { steps, message }: Fault, fallback: string): Problem {
-  const place = { object: refOf(object), path: steps.join('.'), ...(positionOf && { position: positionOf(steps) }) }
-  return { code: 'MODEL_FIELD_TYPE', severity: 'error', ...place, message, fallback }
+  const location = { object: refOf(object), path: steps.join('.'), ...(positionOf && { position: positionOf(steps) }) }
+  return { code: 'MODEL_FIELD_TYPE', severity: 'error', ...location, message, fallback }
 }
 
 function strayProblem(item: Item, object: KubeObject, field: StrayField, isSkipped: boolean): Problem | undefined {

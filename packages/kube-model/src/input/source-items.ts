@@ -46,8 +46,8 @@ export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = [
       for (const problem of source.problems) problems.push(problem)
       for (const placed of source.placed ?? [])
         if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
-      const places = new Map(source.placed?.map(({ object, positionOf }) => [object, positionOf]))
-      for (const given of source.objects) items.push({ given: given ?? {}, positionOf: places.get(given) })
+      const positions = new Map(source.placed?.map(({ object, positionOf }) => [object, positionOf]))
+      for (const given of source.objects) items.push({ given: given ?? {}, positionOf: positions.get(given) })
     } else if ('items' in source && Array.isArray(source.items)) {
       for (const given of source.items)
         items.push({ given: given ?? {}, listKind: source.kind, listVersion: source.apiVersion })

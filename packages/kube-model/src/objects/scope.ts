@@ -25,6 +25,6 @@ export const clusterScopedKinds: ReadonlySet<string> = new Set([
  * Otherwise returns the object itself.
  */
 export function withDefaultNamespace<T extends KubeObject>(object: T): T {
-  const isPlaced = Boolean(object.metadata?.namespace) || clusterScopedKinds.has(object.kind ?? '')
-  return isPlaced ? object : { ...object, metadata: { ...object.metadata, namespace: 'default' } }
+  const isComplete = Boolean(object.metadata?.namespace) || clusterScopedKinds.has(object.kind ?? '')
+  return isComplete ? object : { ...object, metadata: { ...object.metadata, namespace: 'default' } }
 }

@@ -19,6 +19,6 @@ export function closestNamed<T extends KubeObject>(
 }
 
 /** Prints an object in the form that `--from` and `--to` accept, such as `deploy/shop/web`. */
-export function printPlace({ kind = '', metadata }: KubeObject): string {
+export function printObjectName({ kind = '', metadata }: KubeObject): string {
   return `${kind === 'Deployment' ? 'deploy' : kind.toLowerCase()}/${metadata?.namespace}/${metadata?.name}`
 }

@@ -10,7 +10,7 @@ import { type ClusterSnapshot, sortedObjects } from '../snapshot.ts'
 import { PlaceError } from './place-error.ts'
 
 /** The source or destination of a connection. */
-export interface Place {
+export interface ConnectionEnd {
   readonly ip: Ip
   readonly port?: number
   /** The protocol of the Service port, if a Service was named. */
@@ -26,18 +26,18 @@ export interface Place {
  *
  * @throws PlaceError if the text has none of these forms, or names an object that is not in the snapshot
  */
-export function parsePlace(text: string, snapshot: ClusterSnapshot): Place {
+export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [, kind = '', rest = ''] = /^(pod|service|node)\/(.+)$/.exec(text) ?? []
-  if (kind === 'service') return servicePlace(rest, snapshot)
+  if (kind === 'service') return serviceEnd(rest, snapshot)
   if (kind === 'pod') {
     const [key = '', port] = rest.split(':')
-    return { ...podPlace(key, snapshot), ...(port === undefined ? {} : { port: portNumber(port) }) }
+    return { ...podEnd(key, snapshot), ...(port === undefined ? {} : { port: portNumber(port) }) }
   }
-  if (kind === 'node') return nodePlace(rest, snapshot)
-  return addressPlace(text)
+  if (kind === 'node') return nodeEnd(rest, snapshot)
+  return addressEnd(text)
 }
 
-function addressPlace(text: string): Place {
+function addressEnd(text: string): ConnectionEnd {
   const [, bracketed, plain, port] =
     /^(?:\[([^\]]+)\]|([^:[\]]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*))(?::([0-9]+))?$/.exec(text) ?? []
   const ip = parseIp(bracketed ?? plain ?? '')
@@ -56,7 +56,7 @@ function portNumber(text: string): number {
   return port
 }
 
-function servicePlace(text: string, snapshot: ClusterSnapshot): Place {
+function serviceEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [key = '', wanted] = text.split(':')
   const [namespace = '', name = ''] = key.split('/')
   const service = snapshot.services.get(name, namespace)
@@ -82,7 +82,7 @@ function findPort(ports: readonly ServicePort[], wanted: string | undefined): Se
   return ports.find((port) => port.name === wanted) ?? ports.find((port) => String(port.port) === wanted)
 }
 
-function podPlace(key: string, snapshot: ClusterSnapshot): Place {
+function podEnd(key: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [namespace = '', name = ''] = key.split('/')
   const pod = snapshot.pods.get(name, namespace)
   const known = parseIp(pod?.status?.podIP ?? '')
@@ -113,7 +113,7 @@ function podEndpoints(snapshot: ClusterSnapshot): ReadonlyMap<string, string> {
   return found
 }
 
-function nodePlace(text: string, snapshot: ClusterSnapshot): Place {
+function nodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [name = '', port] = text.split(':')
   const node = snapshot.nodes.get(name)
   if (node === undefined) {

@@ -7,11 +7,11 @@ import { podTemplateOf, workloadKinds } from '../infer/workloads.ts'
 import { type AnyObject, type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
 import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
-import { closestNamed, printPlace } from './closest-named.ts'
+import { closestNamed, printObjectName } from './closest-named.ts'
 import { PlaceError } from './place-error.ts'
 
 /** A name in its full form, such as `pod/shop/tea-0:80`. */
-export interface ResolvedPlace {
+export interface ResolvedConnectionEnd {
   readonly text: string
   /** The input snapshot, plus the Pod that represents a workload if it was not there. */
   readonly snapshot: ClusterSnapshot
@@ -49,7 +49,7 @@ export function resolvePlace(
   text: string,
   input: { readonly objects: readonly AnyObject[]; readonly snapshot: ClusterSnapshot },
   preferred?: string,
-): ResolvedPlace {
+): ResolvedConnectionEnd {
   const { snapshot } = input
   const [, kindName = '', written, name = '', port = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
   const kind = kinds.get(kindName.toLowerCase())
@@ -76,14 +76,14 @@ export function resolvePlace(
     const workloads = appliedObjects(input.objects).filter((one) => one.kind !== 'Pod' && podTemplateOf(one))
     const close = closestNamed(workloads, name, written ?? preferred ?? '')
     const isItself = close?.kind === kind && keyOf(close) === `${written ?? close.metadata?.namespace}/${name}`
-    const hint = close && !isItself ? `; did you mean ${printPlace(close)}?` : ', or has no Pod'
+    const hint = close && !isItself ? `; did you mean ${printObjectName(close)}?` : ', or has no Pod'
     throw new PlaceError(`${kind} ${written === undefined ? name : asWritten} is not in the input${hint}`)
   }
-  const place = `pod/${pod === undefined ? asWritten : keyOf(pod)}${port}`
+  const fullName = `pod/${pod === undefined ? asWritten : keyOf(pod)}${port}`
   if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)
-    return { text: place, snapshot, notes: [], pods }
+    return { text: fullName, snapshot, notes: [], pods }
   return {
-    text: place,
+    text: fullName,
     snapshot: { ...snapshot, pods: snapshotOf([...snapshot.pods, pod]).pods },
     notes: [`${text} has no address yet; ${pod.status?.podIP} is assumed`],
     pods,

@@ -10,16 +10,16 @@ import type { Change } from '../storage/collection.ts'
 import { deleteObject, foregroundFinalizer, orphanFinalizer, removeObject } from '../verbs/delete.ts'
 
 /** The collection and key of a stored object. */
-interface Place {
+interface StorageRef {
   readonly resource: string
   readonly key: string
 }
 
 /** Starts the garbage collector and returns a function that stops it. */
 export function runGarbageCollector(state: ServerState): () => void {
-  const dependents = new Map<string, Map<string, Place>>()
+  const dependents = new Map<string, Map<string, StorageRef>>()
   // The terminating owners that have an orphan or foreground finalizer, by uid.
-  const waiting = new Map<string, Place>()
+  const waiting = new Map<string, StorageRef>()
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
 
@@ -30,27 +30,27 @@ export function runGarbageCollector(state: ServerState): () => void {
       const uids = [...dirty]
       dirty.clear()
       for (const each of uids) {
-        const places = [...(dependents.get(each)?.values() ?? [])]
+        const refs = [...(dependents.get(each)?.values() ?? [])]
         const owner = waiting.get(each)
-        if (owner) release(state, owner, each, places)
-        else for (const place of places) collect(state, place, each)
+        if (owner) release(state, owner, each, refs)
+        else for (const ref of refs) collect(state, ref, each)
       }
     })
   }
   const follow = (resource: string, { key, before, after }: Omit<Change, 'version'>): void => {
-    const place = { resource, key }
+    const ref = { resource, key }
     for (const uid of ownersOf(before)) {
       dependents.get(uid)?.delete(`${resource} ${key}`)
       if (dependents.get(uid)?.size === 0) dependents.delete(uid)
       if (!after && waiting.has(uid)) mark(uid)
     }
     for (const uid of ownersOf(after)) {
-      dependents.set(uid, (dependents.get(uid) ?? new Map<string, Place>()).set(`${resource} ${key}`, place))
+      dependents.set(uid, (dependents.get(uid) ?? new Map<string, StorageRef>()).set(`${resource} ${key}`, ref))
     }
     const { uid = '', finalizers = [], deletionTimestamp } = (after ?? before)?.metadata ?? {}
     const isWaiting = finalizers.includes(orphanFinalizer) || finalizers.includes(foregroundFinalizer)
     if (after && deletionTimestamp !== undefined && isWaiting) {
-      waiting.set(uid, place)
+      waiting.set(uid, ref)
       mark(uid)
     } else waiting.delete(uid)
     if (!after && dependents.has(uid)) mark(uid)
@@ -77,17 +77,17 @@ function ownersOf(object: ApiObject | undefined): string[] {
 
 // Orphans or deletes the dependents of a terminating owner. Once none remain, it removes the owner's orphan or
 // foreground finalizer.
-function release(state: ServerState, owner: Place, uid: string, places: readonly Place[]): void {
+function release(state: ServerState, owner: StorageRef, uid: string, refs: readonly StorageRef[]): void {
   const found = findObject(state, owner)
   if (!found) return
   const { kind, object } = found
   const finalizers = object.metadata.finalizers ?? []
   const isOrphaning = finalizers.includes(orphanFinalizer)
-  for (const place of places) {
-    if (isOrphaning) letGo(state, place, (reference) => reference['uid'] !== uid)
-    else end(state, place)
+  for (const ref of refs) {
+    if (isOrphaning) letGo(state, ref, (reference) => reference['uid'] !== uid)
+    else end(state, ref)
   }
-  const isHeld = !isOrphaning && places.some((place) => findObject(state, place) !== undefined)
+  const isHeld = !isOrphaning && refs.some((ref) => findObject(state, ref) !== undefined)
   if (isHeld) return
   const { finalizers: _, ...metadata } = object.metadata
   const kept = finalizers.filter((each) => each !== orphanFinalizer && each !== foregroundFinalizer)
@@ -95,22 +95,22 @@ function release(state: ServerState, owner: Place, uid: string, places: readonly
 }
 
 // Deletes a dependent of a deleted owner. If it has another existing owner, only the dangling references are removed.
-function collect(state: ServerState, place: Place, uid: string): void {
-  const references = findObject(state, place)?.object.metadata.ownerReferences ?? []
-  const namespace = place.key.includes('/') ? (place.key.split('/')[0] ?? '') : ''
+function collect(state: ServerState, ref: StorageRef, uid: string): void {
+  const references = findObject(state, ref)?.object.metadata.ownerReferences ?? []
+  const namespace = ref.key.includes('/') ? (ref.key.split('/')[0] ?? '') : ''
   const isAlive = (reference: JsonObject): boolean => {
     const kind = state.kinds.ofObject(textAt(reference, 'apiVersion'), textAt(reference, 'kind'))
     const key = kind && storageKey(kind.isNamespaced ? namespace : '', textAt(reference, 'name'))
     const owner = kind && key !== undefined ? state.storage.collection(kind.storage).get(key) : undefined
     return reference['uid'] !== uid && owner?.metadata.uid === reference['uid']
   }
-  if (references.some(isAlive)) letGo(state, place, isAlive)
-  else end(state, place)
+  if (references.some(isAlive)) letGo(state, ref, isAlive)
+  else end(state, ref)
 }
 
 /** Removes the owner references for which `keeps` returns false. */
-function letGo(state: ServerState, place: Place, keeps: (reference: JsonObject) => boolean): void {
-  const found = findObject(state, place)
+function letGo(state: ServerState, ref: StorageRef, keeps: (reference: JsonObject) => boolean): void {
+  const found = findObject(state, ref)
   if (!found) return
   const { kind, object } = found
   const { ownerReferences = [], ...metadata } = object.metadata
@@ -118,8 +118,8 @@ function letGo(state: ServerState, place: Place, keeps: (reference: JsonObject) 
   write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { ownerReferences: kept } : {}) } })
 }
 
-function end(state: ServerState, place: Place): void {
-  const found = findObject(state, place)
+function end(state: ServerState, ref: StorageRef): void {
+  const found = findObject(state, ref)
   if (found?.object.metadata.deletionTimestamp !== undefined || !found) return
   const none = { gracePeriodSeconds: undefined, uid: undefined, resourceVersion: undefined }
   deleteObject(state, found.kind, found.object, { ...none, isDryRun: false, propagationPolicy: 'Background' })
@@ -127,7 +127,7 @@ function end(state: ServerState, place: Place): void {
 
 function findObject(
   state: ServerState,
-  { resource, key }: Place,
+  { resource, key }: StorageRef,
 ): { readonly kind: ApiKind; readonly object: ApiObject } | undefined {
   const stored = state.storage.collection(resource).get(key)
   const kind = state.kinds.all().find(({ storage }) => storage === resource)

@@ -19,21 +19,21 @@ export function createLabelIndex(): LabelIndex {
   return {
     replace: (before, after) => {
       if (before) {
-        for (const place of placesOf(before)) {
-          const objects = byLabel.get(place)
+        for (const indexKey of indexKeysOf(before)) {
+          const objects = byLabel.get(indexKey)
           objects?.delete(keyOfObject(before))
-          if (objects?.size === 0) byLabel.delete(place)
+          if (objects?.size === 0) byLabel.delete(indexKey)
         }
       }
       if (!after) return
-      for (const place of placesOf(after)) {
-        const objects = byLabel.get(place) ?? new Map<string, ApiObject>()
-        byLabel.set(place, objects.set(keyOfObject(after), after))
+      for (const indexKey of indexKeysOf(after)) {
+        const objects = byLabel.get(indexKey) ?? new Map<string, ApiObject>()
+        byLabel.set(indexKey, objects.set(keyOfObject(after), after))
       }
     },
     matching: (namespace, labels) => {
       const wanted = Object.entries(labels)
-      const sets = wanted.map(([label, value]) => byLabel.get(placeOf(namespace, label, value)))
+      const sets = wanted.map(([label, value]) => byLabel.get(indexKeyOf(namespace, label, value)))
       let smallest = sets[0]
       for (const set of sets) {
         if (!set || !smallest) return []
@@ -48,11 +48,11 @@ export function createLabelIndex(): LabelIndex {
   }
 }
 
-function placesOf({ metadata: { namespace = '', labels = {} } }: ApiObject): string[] {
-  return Object.entries(labels).map(([label, value]) => placeOf(namespace, label, value))
+function indexKeysOf({ metadata: { namespace = '', labels = {} } }: ApiObject): string[] {
+  return Object.entries(labels).map(([label, value]) => indexKeyOf(namespace, label, value))
 }
 
 /** Returns the index key of a label. The separator is safe because none of the parts can contain a newline. */
-function placeOf(namespace: string, label: string, value: string): string {
+function indexKeyOf(namespace: string, label: string, value: string): string {
   return `${namespace}\n${label}\n${value}`
 }

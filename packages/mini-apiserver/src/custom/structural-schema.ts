@@ -26,13 +26,13 @@ export function prune(value: Json, schema: Schema, path: string, unknown: string
   for (const key of Object.keys(value).sort()) {
     const item = value[key]
     if (item === undefined) continue
-    const place = path === '' ? key : `${path}.${key}`
+    const fieldPath = path === '' ? key : `${path}.${key}`
     const known =
       (Object.hasOwn(properties, key) ? properties[key] : undefined) ?? (isObject(additional) ? additional : undefined)
     if (isEmbedded(schema, key)) setKey(result, key, copyJson(item))
-    else if (isObject(known)) setKey(result, key, prune(item, known, place, unknown, keepsHere))
+    else if (isObject(known)) setKey(result, key, prune(item, known, fieldPath, unknown, keepsHere))
     else if (keepsHere || additional === true) setKey(result, key, copyJson(item))
-    else unknown.push(place)
+    else unknown.push(fieldPath)
   }
   return result
 }

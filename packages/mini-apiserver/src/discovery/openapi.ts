@@ -23,16 +23,17 @@ export function openApiAnswer(state: ServerState, request: ApiRequest, path: str
 
 // Caches the hash of each document until the served kinds change, because kubectl requests the index before every
 // write.
-const hashes = new WeakMap<ServerState, { readonly revision: number; readonly byPlace: Map<string, string> }>()
+const hashes = new WeakMap<ServerState, { readonly revision: number; readonly byGroupVersion: Map<string, string> }>()
 
 function hashOfGroup(state: ServerState, group: string, version: string): string {
   const { revision } = state.kinds
   const known = hashes.get(state)
   const cache = known?.revision === revision ? known : { revision, byPlace: new Map<string, string>() }
   hashes.set(state, cache)
-  const place = `${group}/${version}`
-  const hash = cache.byPlace.get(place) ?? hashOf(JSON.stringify(openApiDocument(kindsOf(state, group, version))))
-  cache.byPlace.set(place, hash)
+  const groupVersion = `${group}/${version}`
+  const hash =
+    cache.byGroupVersion.get(groupVersion) ?? hashOf(JSON.stringify(openApiDocument(kindsOf(state, group, version))))
+  cache.byGroupVersion.set(groupVersion, hash)
   return hash
 }
 
@@ -40,8 +41,10 @@ function indexAnswer(state: ServerState, request: ApiRequest): Answer {
   const paths: JsonObject = {}
   for (const group of ['', ...groupNames(state)]) {
     for (const version of versionsOf(state, group)) {
-      const place = group === '' ? `api/${version}` : `apis/${group}/${version}`
-      paths[place] = { serverRelativeURL: `/openapi/v3/${place}?hash=${hashOfGroup(state, group, version)}` }
+      const groupVersion = group === '' ? `api/${version}` : `apis/${group}/${version}`
+      paths[groupVersion] = {
+        serverRelativeURL: `/openapi/v3/${groupVersion}?hash=${hashOfGroup(state, group, version)}`,
+      }
     }
   }
   // COMPAT: the index is JSON sent as text/plain, and is revalidated by date instead of ETag. The date is derived from

@@ -2,7 +2,7 @@
 // watch-faults.ts and mini-apiserver.ts.
 
 /** What a fault affects: one request, one watch stream or the whole server. */
-export type FaultPlace = 'request' | 'watch' | 'server'
+export type FaultScope = 'request' | 'watch' | 'server'
 
 /**
  * Maps each fault to what it affects and a description of what the client sees. `key=value` gives an option and its
@@ -60,6 +60,6 @@ export function isFaultKind(name: string): name is FaultKind {
 }
 
 /** Returns whether a fault affects a request, a watch stream or the server. */
-export function placeOfFault(kind: FaultKind): FaultPlace {
+export function scopeOfFault(kind: FaultKind): FaultScope {
   return faultKinds[kind][0]
 }

@@ -1,7 +1,7 @@
 // The rules for fault injection. `server.faults.inject`, `--fault` and `POST /__faults` add rules, and `serveRequest`
 // applies those that match a request.
 
-import { type FaultKind, placeOfFault } from './fault-kinds.ts'
+import { type FaultKind, scopeOfFault } from './fault-kinds.ts'
 
 /** A fault to inject, and the requests that it applies to. */
 export interface FaultRule {
@@ -68,7 +68,7 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
   let waiting: Waiting[] = []
   return {
     add: (rule) => {
-      if (placeOfFault(rule.kind) === 'server') {
+      if (scopeOfFault(rule.kind) === 'server') {
         runServerFault(rule)
         return
       }
@@ -96,7 +96,7 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
 }
 
 function matches(rule: FaultRule, { verb, resource, name, userAgent }: FaultContext): boolean {
-  const isWatchFault = placeOfFault(rule.kind) === 'watch'
+  const isWatchFault = scopeOfFault(rule.kind) === 'watch'
   if (isWatchFault && verb !== 'watch') return false
   return (
     (rule.verb === undefined || rule.verb === verb) &&

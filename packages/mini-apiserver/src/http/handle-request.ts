@@ -59,8 +59,8 @@ function forbiddenPath({ user, method, path }: ApiRequest): ApiStatusError {
 function forbiddenResource({ user }: ApiRequest, found: ResourceRoute, verb: string): ApiStatusError {
   const { group, plural, name, namespace, subresource } = found
   const resource = subresource === '' ? plural : `${plural}/${subresource}`
-  const place = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`
-  const why = `User "${user.name}" cannot ${verb} resource "${resource}" in API group "${group}" ${place}`
+  const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`
+  const why = `User "${user.name}" cannot ${verb} resource "${resource}" in API group "${group}" ${scope}`
   const names = { group, plural, kind: '' }
   const error = forbidden(names, name, why)
   error.status['details'] = resourceDetails(names, name)

@@ -3,7 +3,7 @@
 
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../clock.ts'
-import { placeOfFault } from '../faults/fault-kinds.ts'
+import { scopeOfFault } from '../faults/fault-kinds.ts'
 import type { FaultRule } from '../faults/faults.ts'
 import { actAtOnce, actsAtOnce, type FaultOutput, watchFault } from '../faults/watch-faults.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
@@ -47,7 +47,7 @@ export function startWatchStream(
 
 function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clock): FaultOutput {
   let front = output
-  for (const rule of rules.filter(({ kind }) => placeOfFault(kind) === 'watch')) {
+  for (const rule of rules.filter(({ kind }) => scopeOfFault(kind) === 'watch')) {
     const next = front
     const filter = watchFault(rule, next)
     const startMs = clock.nowMs() + (rule.afterMs ?? 0)

@@ -54,11 +54,11 @@ function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'
   const about = textAt(objectAt(event, field), 'namespace')
   const own = event.metadata.namespace ?? ''
   const isClusterWide = about === ''
-  const place = 'involvedObject.namespace'
+  const fieldPath = 'involvedObject.namespace'
   if (isClusterWide) {
-    return own === 'default' ? [] : [invalidValue(place, about, 'does not match event.namespace')]
+    return own === 'default' ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
   }
-  return about === own ? [] : [invalidValue(place, about, 'does not match event.namespace')]
+  return about === own ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
 }
 
 function validateOlder(event: ApiObject, _context: unknown, old?: ApiObject): Cause[] {

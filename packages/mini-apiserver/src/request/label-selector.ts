@@ -22,7 +22,7 @@ function explainRefusal(text: string): string {
   const [, key = '', sign = '', value = ''] = compared
   if (!isLabelKey(key))
     return `key: Invalid value: ${JSON.stringify(key)}: name part must consist of alphanumeric characters`
-  const place = `values[0][${key}]: Invalid value: ${JSON.stringify(value)}`
-  if (sign === '>' || sign === '<') return `${place}: for 'Gt', 'Lt' operators, the value must be an integer`
-  return isLabelValue(value) ? `found '${text}', expected: ',' or 'end of string'` : `${place}: ${labelRule}`
+  const prefix = `values[0][${key}]: Invalid value: ${JSON.stringify(value)}`
+  if (sign === '>' || sign === '<') return `${prefix}: for 'Gt', 'Lt' operators, the value must be an integer`
+  return isLabelValue(value) ? `found '${text}', expected: ',' or 'end of string'` : `${prefix}: ${labelRule}`
 }

@@ -42,104 +42,104 @@ export function decodeJson(value: JsonObject, typeName: string): Decoded {
   return { object, unknownFields }
 }
 
-interface Place {
+interface DecodeContext {
   readonly root: string
   readonly path: string
   readonly unknownFields: string[]
 }
 
-function decodeMessage(value: JsonObject, message: Message, place: Place): JsonObject {
-  const isTop = place.path === ''
+function decodeMessage(value: JsonObject, message: Message, context: DecodeContext): JsonObject {
+  const isTop = context.path === ''
   const result: JsonObject = {}
   for (const field of message.fields) {
-    const path = isTop ? field.name : `${place.path}.${field.name}`
-    const decoded = decodeField(value[field.name], field, { ...place, path })
+    const path = isTop ? field.name : `${context.path}.${field.name}`
+    const decoded = decodeField(value[field.name], field, { ...context, path })
     if (decoded !== undefined) result[field.name] = decoded
   }
   for (const key of Object.keys(value)) {
     if (message.byName.has(key) || (isTop && (key === 'kind' || key === 'apiVersion'))) continue
-    place.unknownFields.push(isTop ? key : `${place.path}.${key}`)
+    context.unknownFields.push(isTop ? key : `${context.path}.${key}`)
   }
   return result
 }
 
-function decodeField(value: Json | undefined, field: Field, place: Place): Json | undefined {
+function decodeField(value: Json | undefined, field: Field, context: DecodeContext): Json | undefined {
   if (value === undefined || value === null) {
     if (!field.isAlwaysWritten) return undefined
-    return field.isPointer ? null : zeroOf(field.type, place)
+    return field.isPointer ? null : zeroOf(field.type, context)
   }
-  const decoded = decodeValue(value, field.type, place)
+  const decoded = decodeValue(value, field.type, context)
   if (field.isPointer) return decoded
   if (!isEmpty(decoded, field.type)) return decoded
-  return field.isAlwaysWritten ? zeroOf(field.type, place) : undefined
+  return field.isAlwaysWritten ? zeroOf(field.type, context) : undefined
 }
 
-function decodeValue(value: Json, type: FieldType, place: Place): Json {
+function decodeValue(value: Json, type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'list':
-      if (!Array.isArray(value)) throw wrongType(value, place, type)
-      return value.map((item, i) => decodeItem(item, type.of, { ...place, path: `${place.path}[${i}]` }))
+      if (!Array.isArray(value)) throw wrongType(value, context, type)
+      return value.map((item, i) => decodeItem(item, type.of, { ...context, path: `${context.path}[${i}]` }))
     case 'map': {
-      if (!isObject(value)) throw wrongType(value, place, type)
+      if (!isObject(value)) throw wrongType(value, context, type)
       const result: JsonObject = {}
       for (const [key, item] of Object.entries(value)) {
-        if (item !== undefined) setKey(result, key, decodeItem(item, type.of, place))
+        if (item !== undefined) setKey(result, key, decodeItem(item, type.of, context))
       }
       return result
     }
     case 'message':
-      if (!isObject(value)) throw wrongType(value, place, type)
-      return decodeMessage(value, messageOf(type.name), place)
+      if (!isObject(value)) throw wrongType(value, context, type)
+      return decodeMessage(value, messageOf(type.name), context)
     default:
-      return decodeScalar(value, type, place)
+      return decodeScalar(value, type, context)
   }
 }
 
-function decodeItem(value: Json, type: FieldType, place: Place): Json {
-  return value === null ? zeroOf(type, place) : decodeValue(value, type, place)
+function decodeItem(value: Json, type: FieldType, context: DecodeContext): Json {
+  return value === null ? zeroOf(type, context) : decodeValue(value, type, context)
 }
 
-function decodeScalar(value: Json, type: FieldType, place: Place): Json {
+function decodeScalar(value: Json, type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'string':
-      if (typeof value !== 'string') throw wrongType(value, place, type)
+      if (typeof value !== 'string') throw wrongType(value, context, type)
       return value
     case 'Duration':
-      if (typeof value !== 'string') throw wrongType(value, place, type)
+      if (typeof value !== 'string') throw wrongType(value, context, type)
       return value
     case 'bool':
-      if (typeof value !== 'boolean') throw wrongType(value, place, type)
+      if (typeof value !== 'boolean') throw wrongType(value, context, type)
       return value
     case 'int':
     case 'long':
-      return decodeInteger(value, type, place)
+      return decodeInteger(value, type, context)
     case 'double':
-      if (typeof value !== 'number') throw wrongType(value, place, type)
+      if (typeof value !== 'number') throw wrongType(value, context, type)
       return value
     case 'bytes':
-      if (typeof value !== 'string') throw wrongType(value, place, type)
+      if (typeof value !== 'string') throw wrongType(value, context, type)
       return decodeBase64(value)
     case 'Time':
     case 'MicroTime':
-      if (typeof value !== 'string') throw wrongType(value, place, type)
+      if (typeof value !== 'string') throw wrongType(value, context, type)
       return type.kind === 'Time' ? decodeTime(value) : decodeMicroTime(value)
     case 'Quantity':
-      if (typeof value !== 'string' && typeof value !== 'number') throw wrongType(value, place, type)
+      if (typeof value !== 'string' && typeof value !== 'number') throw wrongType(value, context, type)
       return String(value)
     case 'IntOrString':
-      if (typeof value !== 'string' && !Number.isInteger(value)) throw wrongType(value, place, type)
+      if (typeof value !== 'string' && !Number.isInteger(value)) throw wrongType(value, context, type)
       return value
     default:
       return value
   }
 }
 
-function decodeInteger(value: Json, type: FieldType, place: Place): number {
-  if (typeof value !== 'number') throw wrongType(value, place, type)
+function decodeInteger(value: Json, type: FieldType, context: DecodeContext): number {
+  if (typeof value !== 'number') throw wrongType(value, context, type)
   const limit = type.kind === 'int' ? 2 ** 31 : 2 ** 63
   if (!Number.isInteger(value) || value >= limit || value < -limit) {
     throw new DecodeError(
-      `json: cannot unmarshal number ${value} into Go struct field ${fieldName(place)} of type ${goType(type)}`,
+      `json: cannot unmarshal number ${value} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
     )
   }
   return value
@@ -180,10 +180,10 @@ function decodeMicroTime(text: string): string {
 }
 
 /** Returns the JSON of a type's zero value in Go. */
-function zeroOf(type: FieldType, place: Place): Json {
+function zeroOf(type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'message':
-      return decodeMessage({}, messageOf(type.name), place)
+      return decodeMessage({}, messageOf(type.name), context)
     case 'string':
     case 'Duration':
     case 'bytes':
@@ -208,7 +208,7 @@ function isEmpty(value: Json, type: FieldType): boolean {
   return value === 0 && type.kind !== 'IntOrString'
 }
 
-function wrongType(value: Json, place: Place, type: FieldType): DecodeError {
+function wrongType(value: Json, context: DecodeContext, type: FieldType): DecodeError {
   const found = Array.isArray(value)
     ? 'array'
     : isObject(value)
@@ -217,11 +217,11 @@ function wrongType(value: Json, place: Place, type: FieldType): DecodeError {
         ? 'bool'
         : typeof value
   return new DecodeError(
-    `json: cannot unmarshal ${found} into Go struct field ${fieldName(place)} of type ${goType(type)}`,
+    `json: cannot unmarshal ${found} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
   )
 }
 
-function fieldName({ root, path }: Place): string {
+function fieldName({ root, path }: DecodeContext): string {
   return `${root}.${path.replaceAll(/\[\d+\]/g, '')}`
 }
 

@@ -8,7 +8,7 @@ import { readPodLog } from './log.ts'
 import { scaleWorkload } from './scale.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-const handlers: { readonly [place: string]: SubresourceHandler } = {
+const handlers: { readonly [key: string]: SubresourceHandler } = {
   'namespaces/finalize': finalizeNamespace,
   'pods/binding': bindPod,
   'pods/eviction': evictPod,

@@ -88,7 +88,7 @@ function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteReq
   const metadata = isObject(config['metadata']) ? config['metadata'] : {}
   if (Array.isArray(metadata['managedFields'])) throw badRequest('metadata.managedFields must be nil')
   const [apiVersion, kindName] = [textAt(config, 'apiVersion'), textAt(config, 'kind')]
-  const place = `${textAt(metadata, 'namespace')}/${request.name}`
+  const objectName = `${textAt(metadata, 'namespace')}/${request.name}`
   if (apiVersion !== apiVersionOf(kind) || kindName !== kind.kind) {
     throw badRequest(`invalid object type: ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kindName}`)
   }
@@ -96,7 +96,7 @@ function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteReq
   // COMPAT: an apply that violates the schema gets a 500, regardless of `fieldValidation`.
   const problems = schemaProblems(kind, config)
   if (problems.length === 0) return
-  const of = `${place}; ${kind.group}/${kind.version}, Kind=${kind.kind}`
+  const of = `${objectName}; ${kind.group}/${kind.version}, Kind=${kind.kind}`
   throw internalError(`failed to create typed patch object (${of}): ${problems.join('\n')}`)
 }
 

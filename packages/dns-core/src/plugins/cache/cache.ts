@@ -195,7 +195,7 @@ type RefreshMode = 'pass' | 'first' | 'verify' | 'prefetch' | 'stale'
  * Reports whether a new reply may be stored. A failure never replaces a stale entry, but with `prefer_positive` it is
  * stored alongside it.
  */
-function takesPlace({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
+function shouldStore({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
   if (mode === 'pass') return false
   if (mode === 'first' || mode === 'prefetch' || prefersPositive) return true
   return replacesStale(query, reply, false)
@@ -240,7 +240,7 @@ function refresh(
     }
     if (outcome.kind !== 'reply') return outcome
     const { reply, seconds, sort } = limited(caching, query, outcome.reply)
-    const isTaken = takesPlace(config, mode, query, outcome.reply)
+    const isTaken = shouldStore(config, mode, query, outcome.reply)
     if (seconds > 0 && isTaken && isStorable(query, sort, outcome.reply)) {
       keep(caching, key, query, { reply: outcome.reply, sort, seconds }, mode, context, changeCountAtQuery)
     }

@@ -124,10 +124,10 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
 const maxUpstreams = 15
 
 /** Parses one `forward` directive. */
-export function configureForward(placed: ConfigureInput, directive: Directive): ForwardConfig {
-  // COMPAT: most errors of this plugin have no file position. `placed` reports with a position, and `input` without
+export function configureForward(inputWithPosition: ConfigureInput, directive: Directive): ForwardConfig {
+  // COMPAT: most errors of this plugin have no file position. `inputWithPosition` reports with a position, and `input` without
   // one.
-  const input: ConfigureInput = { ...placed, fail: (text) => placed.failPlain(text) }
+  const input: ConfigureInput = { ...inputWithPosition, fail: (text) => inputWithPosition.failPlain(text) }
   const [from, ...to] = directive.args
   const zones = parseZones(from?.text ?? '')
   if (zones === undefined || zones[0] === undefined) input.fail(`unable to normalize '${from?.text}'`, directive.end)
@@ -142,7 +142,7 @@ export function configureForward(placed: ConfigureInput, directive: Directive): 
   const tlsServerName = arg('tls_servername')?.text
   const sourceAddress = arg('source_address')?.text
   if (sourceAddress !== undefined && parseGoIp(sourceAddress) === undefined) {
-    placed.fail(`invalid IP address: ${sourceAddress}`, arg('source_address') ?? directive.end)
+    inputWithPosition.fail(`invalid IP address: ${sourceAddress}`, arg('source_address') ?? directive.end)
   }
   const expireMs = positiveDuration(input, arg('expire'), 'expire') ?? 10_000
   const maxAgeMs = positiveDuration(input, arg('max_age'), 'max_age') ?? 0
@@ -166,8 +166,8 @@ export function configureForward(placed: ConfigureInput, directive: Directive): 
     readTimeoutMs: readTimeoutOf(input, arg('read_timeout')),
     ...(lines('tls').length === 0 ? {} : { tls: tlsFiles(cert, key, ca) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
-    policy: policyOf(placed, arg('policy')),
-    healthCheck: healthCheckOf(placed, input, lines('health_check').pop()),
+    policy: policyOf(inputWithPosition, arg('policy')),
+    healthCheck: healthCheckOf(inputWithPosition, input, lines('health_check').pop()),
     maxConcurrent: positiveInteger(input, arg('max_concurrent'), 'max_concurrent') ?? 0,
     nextRcodes: rcodes('next'),
     nextOnNodata: lines('next_on_nodata').length > 0,
@@ -279,7 +279,7 @@ function policyOf(input: ConfigureInput, token: DirectiveToken | undefined): For
 }
 
 function healthCheckOf(
-  placed: ConfigureInput,
+  inputWithPosition: ConfigureInput,
   input: ConfigureInput,
   line: Directive | undefined,
 ): ForwardConfig['healthCheck'] {
@@ -289,21 +289,21 @@ function healthCheckOf(
   for (let at = 0; at < options.length; at++) {
     const keyword = options[at]?.text
     if (keyword === 'no_rec') recursionDesired = false
-    else if (keyword === 'domain') domain = domainOf(placed, input, options[++at], options[at - 1])
+    else if (keyword === 'domain') domain = domainOf(inputWithPosition, input, options[++at], options[at - 1])
     else if (line !== undefined) input.fail(`health_check: unknown option ${keyword}`, line.end)
   }
   return { intervalMs: positiveDuration(input, interval, 'health_check') ?? 500, recursionDesired, domain }
 }
 
 function domainOf(
-  placed: ConfigureInput,
+  inputWithPosition: ConfigureInput,
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   before: DirectiveToken | undefined,
 ): Name {
   const zone = token === undefined ? undefined : parseZones(token.text)?.[0]
   if (token === undefined && before !== undefined) {
-    placed.fail("Wrong argument count or unexpected line ending after 'domain'", before)
+    inputWithPosition.fail("Wrong argument count or unexpected line ending after 'domain'", before)
   } else if (zone === undefined && token !== undefined) {
     input.fail(`health_check: invalid domain name ${token.text}`, token)
   }

@@ -3,7 +3,7 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, clusterChain, localChain } from '../chain-names.ts'
-import { commentOf, originOf, type PortSection, placed, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, toAddress, transport } from './section.ts'
 
 /** Sends traffic for the cluster IP to KUBE-SVC, or to KUBE-SVL under `internalTrafficPolicy: Local`. */
 export const clusterIpSection: PortSection = (port) => {
@@ -11,7 +11,7 @@ export const clusterIpSection: PortSection = (port) => {
   if (!endpoints.hasInternal) return []
   const { header, module } = transport(facts.protocol, facts.port)
   const chain = facts.isInternalLocal ? localChain(hash) : clusterChain(hash)
-  return placed(
+  return inChain(
     'nat',
     chainNames.services,
     rule(

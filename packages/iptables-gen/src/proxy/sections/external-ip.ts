@@ -3,7 +3,7 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain } from '../chain-names.ts'
-import { commentOf, originOf, type PortSection, placed, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, toAddress, transport } from './section.ts'
 
 /** Sends traffic for each external IP to the port's KUBE-EXT chain. */
 export const externalIpSection: PortSection = (port) => {
@@ -11,7 +11,7 @@ export const externalIpSection: PortSection = (port) => {
   if (!endpoints.hasEndpoints || facts.externalIps.length === 0) return []
   const { header, module } = transport(facts.protocol, facts.port)
   return facts.externalIps.flatMap((ip) =>
-    placed(
+    inChain(
       'nat',
       chainNames.services,
       rule(

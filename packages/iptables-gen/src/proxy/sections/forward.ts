@@ -3,7 +3,7 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, placed, type StaticSection } from './section.ts'
+import { commentOf, inChain, type StaticSection } from './section.ts'
 
 /** The name of the nfacct counter for packets dropped as INVALID. */
 export const invalidCounter = 'ct_state_invalid_dropped_pkts'
@@ -11,7 +11,7 @@ export const invalidCounter = 'ct_state_invalid_dropped_pkts'
 export const forwardSection: StaticSection = ({ options, mark }) => [
   // An INVALID packet would be forwarded without NAT and reset the connection (kubernetes/kubernetes#74839).
   ...(options.dropsInvalid
-    ? placed(
+    ? inChain(
         'filter',
         chainNames.forward,
         rule(
@@ -23,7 +23,7 @@ export const forwardSection: StaticSection = ({ options, mark }) => [
         ),
       )
     : []),
-  ...placed(
+  ...inChain(
     'filter',
     chainNames.forward,
     rule([commentOf('kubernetes forwarding rules'), { kind: 'mark', value: mark, mask: mark }], { kind: 'accept' }),

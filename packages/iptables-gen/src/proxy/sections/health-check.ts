@@ -3,14 +3,14 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, originOf, type PortSection, placed, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, transport } from './section.ts'
 
 /** Accepts the health check node port. The rule is repeated for each port of the Service. */
 export const healthCheckSection: PortSection = (port) => {
   const { facts } = port
   if (facts.healthCheckNodePort === undefined) return []
   const { header, module } = transport('TCP', facts.healthCheckNodePort)
-  return placed(
+  return inChain(
     'filter',
     chainNames.nodePorts,
     rule([header, commentOf(`${facts.id} health check node port`), module], { kind: 'accept' }, originOf(port)),

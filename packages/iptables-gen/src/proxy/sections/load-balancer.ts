@@ -4,7 +4,7 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain, firewallChain } from '../chain-names.ts'
-import { commentOf, originOf, type PortSection, placed, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, toAddress, transport } from './section.ts'
 
 /** Sends traffic for each load balancer IP to KUBE-EXT, or to KUBE-FW if the Service has source ranges. */
 export const loadBalancerSection: PortSection = (port) => {
@@ -13,7 +13,7 @@ export const loadBalancerSection: PortSection = (port) => {
   const { header, module } = transport(facts.protocol, facts.port)
   const isGuarded = facts.sourceRanges.length > 0
   return facts.vips.flatMap((ip) => [
-    ...placed(
+    ...inChain(
       'nat',
       chainNames.services,
       rule(
@@ -23,7 +23,7 @@ export const loadBalancerSection: PortSection = (port) => {
       ),
     ),
     ...(isGuarded
-      ? placed(
+      ? inChain(
           'filter',
           chainNames.proxyFirewall,
           rule(

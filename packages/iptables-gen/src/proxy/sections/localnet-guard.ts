@@ -5,7 +5,7 @@
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, placed, type StaticSection } from './section.ts'
+import { commentOf, inChain, type StaticSection } from './section.ts'
 
 /** The IPv4 loopback range. */
 export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
@@ -13,7 +13,7 @@ export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
 /** Drops new connections to loopback addresses from non-loopback sources, if `localhostNodePorts` is on. */
 export const localnetGuardSection: StaticSection = ({ options }) =>
   options.localhostNodePorts
-    ? placed(
+    ? inChain(
         'filter',
         chainNames.firewall,
         rule(

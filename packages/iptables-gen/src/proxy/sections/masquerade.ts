@@ -3,10 +3,10 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, placed, type StaticSection } from './section.ts'
+import { commentOf, inChain, type StaticSection } from './section.ts'
 
 export const masqueradeSection: StaticSection = ({ mark }) => [
-  ...placed(
+  ...inChain(
     'nat',
     chainNames.postrouting,
     rule([{ kind: 'mark', negated: true, value: mark, mask: mark }], { kind: 'return' }),
@@ -14,5 +14,5 @@ export const masqueradeSection: StaticSection = ({ mark }) => [
     rule([], { kind: 'mark', value: mark, mask: 0 }),
     rule([commentOf('kubernetes service traffic requiring SNAT')], { kind: 'masquerade', randomFully: true }),
   ),
-  ...placed('nat', chainNames.markMasq, rule([], { kind: 'mark', value: mark, mask: mark })),
+  ...inChain('nat', chainNames.markMasq, rule([], { kind: 'mark', value: mark, mask: mark })),
 ]

@@ -5,7 +5,7 @@
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, originOf, type PortSection, type PortView, placed, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, type PortView, toAddress, transport } from './section.ts'
 
 /** Generates the REJECT or DROP rules of one Service port. */
 export const noEndpointsSection: PortSection = (port) => {
@@ -13,16 +13,16 @@ export const noEndpointsSection: PortSection = (port) => {
   if (endpoints.hasInternal && endpoints.hasExternal) return []
   const toClusterIp = endpoints.hasInternal
     ? []
-    : placed('filter', chainNames.services, refusal(port, facts.port, toAddress(facts.clusterIp)))
+    : inChain('filter', chainNames.services, refusal(port, facts.port, toAddress(facts.clusterIp)))
   if (endpoints.hasExternal) return toClusterIp
   const toAddresses = [...facts.externalIps, ...facts.vips].flatMap((ip) =>
-    placed('filter', chainNames.externalServices, refusal(port, facts.port, toAddress(ip))),
+    inChain('filter', chainNames.externalServices, refusal(port, facts.port, toAddress(ip))),
   )
   // COMPAT: this rule matches every local address, regardless of `nodePortAddresses`.
   const toNodePort =
     facts.nodePort === undefined
       ? []
-      : placed('filter', chainNames.externalServices, refusal(port, facts.nodePort, undefined))
+      : inChain('filter', chainNames.externalServices, refusal(port, facts.nodePort, undefined))
   return [...toClusterIp, ...toAddresses, ...toNodePort]
 }
 

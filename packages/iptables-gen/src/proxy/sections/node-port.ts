@@ -7,7 +7,7 @@ import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain } from '../chain-names.ts'
 import { isLoopback } from '../node-addresses.ts'
 import { localnet } from './localnet-guard.ts'
-import { commentOf, hostPrefix, originOf, type PortSection, placed, type StaticSection, transport } from './section.ts'
+import { commentOf, hostPrefix, inChain, originOf, type PortSection, type StaticSection, transport } from './section.ts'
 
 /** The name of the nfacct counter for connections to NodePorts on loopback. */
 export const localhostCounter = 'localhost_nps_accepted_pkts'
@@ -24,7 +24,7 @@ export const nodePortSection: PortSection = (port, { options }) => {
   const counts = options.localhostNodePorts && options.family === 4 && options.nfacct
   return [
     ...(counts
-      ? placed(
+      ? inChain(
           'nat',
           chainNames.nodePorts,
           rule(
@@ -34,7 +34,7 @@ export const nodePortSection: PortSection = (port, { options }) => {
           ),
         )
       : []),
-    ...placed('nat', chainNames.nodePorts, rule([header, name, module], target, originOf(port))),
+    ...inChain('nat', chainNames.nodePorts, rule([header, name, module], target, originOf(port))),
   ]
 }
 
@@ -47,7 +47,7 @@ const lastRule = 'kubernetes service nodeports; NOTE: this must be the last rule
 export const nodePortJumpSection: StaticSection = ({ options }) => {
   const isLocal: Match = { kind: 'addr-type', destination: { type: 'LOCAL' } }
   const jumpTo = (destination: Match | undefined, ...rest: readonly Match[]) =>
-    placed(
+    inChain(
       'nat',
       chainNames.services,
       rule([destination, commentOf(lastRule), ...rest], { kind: 'jump', chain: chainNames.nodePorts }),

@@ -15,7 +15,7 @@ import type { ProxyOptions } from '../options.ts'
 import type { ServicePortFacts } from '../service-port.ts'
 
 /** Rules to add to a shared chain, such as KUBE-SERVICES, in the given table. */
-export interface Placed extends Chain {
+export interface SharedChainRules extends Chain {
   readonly table: TableName
 }
 
@@ -50,16 +50,16 @@ export interface NamedPort extends PortView {
 }
 
 /** Generates rules that do not depend on any Service. */
-export type StaticSection = (context: SectionContext) => readonly Placed[]
+export type StaticSection = (context: SectionContext) => readonly SharedChainRules[]
 
 /** Generates a Service port's rules in the chains that all Services share. */
-export type PortSection = (port: PortView, context: SectionContext) => readonly Placed[]
+export type PortSection = (port: PortView, context: SectionContext) => readonly SharedChainRules[]
 
 /** Generates rules in a Service port's own chains, which are all in the nat table. */
 export type OwnSection = (port: NamedPort, context: SectionContext) => readonly Chain[]
 
 /** Returns a section result that adds the rules to the named chain. */
-export function placed(table: TableName, name: string, ...rules: readonly Rule[]): readonly Placed[] {
+export function inChain(table: TableName, name: string, ...rules: readonly Rule[]): readonly SharedChainRules[] {
   return [{ table, name, rules }]
 }
 

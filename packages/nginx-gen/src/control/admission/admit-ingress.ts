@@ -184,7 +184,7 @@ function findOverlap(
   if (wish === 'no') return undefined
   const servedBy = wish === 'yes' ? canariesAt(candidate, ingress, options) : ownersIn(model)
   for (const { host, path } of pathsOf(ingress)) {
-    const others = servedBy.get(placeOf(host, path)) ?? []
+    const others = servedBy.get(hostPathKey(host, path)) ?? []
     const other = others.find(
       (one) =>
         objectKey(one.namespace, one.name) !== keyOf(ingress) &&
@@ -196,7 +196,7 @@ function findOverlap(
   return undefined
 }
 
-/** The Ingresses that use each host and path. The keys come from `placeOf`. */
+/** The Ingresses that use each host and path. The keys come from `hostPathKey`. */
 type Owners = ReadonlyMap<string, readonly ObjectRef[]>
 
 function ownersIn(model: Model): Owners {
@@ -208,8 +208,8 @@ function ownersIn(model: Model): Owners {
       // one with it.
       const isSplit = route.match === 'exact' && route.pathType === 'Prefix' && route.path !== '/'
       for (const path of isSplit ? [route.path, `${route.path}/`] : [route.path]) {
-        const place = placeOf(host, path)
-        owners.set(place, [...(owners.get(place) ?? []), route.ingress])
+        const hostPath = hostPathKey(host, path)
+        owners.set(hostPath, [...(owners.get(hostPath) ?? []), route.ingress])
       }
     }
   }
@@ -224,7 +224,7 @@ function canariesAt(candidate: ClusterSnapshot, ingress: Ingress, options: Contr
   const owners = new Map<string, ObjectRef[]>()
   for (const other of selectIngresses(candidate, options).value) {
     if (keyOf(other) === keyOf(ingress) || canaryWish(other, options) !== 'yes') continue
-    for (const { host, path } of pathsOf(other)) owners.set(placeOf(host, path), [refOf(other, 'Ingress')])
+    for (const { host, path } of pathsOf(other)) owners.set(hostPathKey(host, path), [refOf(other, 'Ingress')])
   }
   return owners
 }
@@ -237,7 +237,7 @@ function pathsOf(ingress: Ingress): readonly { readonly host: string; readonly p
   )
 }
 
-function placeOf(host: string, path: string): string {
+function hostPathKey(host: string, path: string): string {
   return `${host}\n${path}`
 }
 

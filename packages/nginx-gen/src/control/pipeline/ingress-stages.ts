@@ -80,7 +80,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const changed = new Map<string, ReadIngress | undefined>()
   // These tables are keyed by group: all groups, those that influence the layout, and (`inFrame`) those in the base
   // configuration.
-  const translated = graph.table<Group>({ onChange: (key) => place.dirty.add(key) })
+  const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
   const shaping = graph.table<Group>()
   const layout = graph.table<Layout>({ isEqual: deepEqual })
   const inFrame = graph.table<Group>()
@@ -117,7 +117,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
       hasWildcardPassthrough: shaping.values().some(hasWildcardPassthrough),
     })
   })
-  const place = graph.stage('placement', (key) => {
+  const placementStage = graph.stage('placement', (key) => {
     const [group] = translated.peek(key)
     const current = group && layout.get('')
     if (group === undefined || current === undefined) return

@@ -47,7 +47,7 @@ async function rejectedOf<S extends Suspect>(suspects: readonly S[], parallel: n
   for (let at = 0; at < suspects.length; at += parallel) {
     const batch = suspects.slice(at, at + parallel)
     const rejections = await Promise.all(batch.map(({ including }) => including()))
-    rejected.push(...batch.filter((_, place) => rejections[place] !== undefined))
+    rejected.push(...batch.filter((_, index) => rejections[index] !== undefined))
   }
   return rejected
 }

@@ -14,7 +14,7 @@ import { checkAdmission, type Refusal } from './refusal.ts'
 import type { SessionRules } from './session-rules.ts'
 
 /** A route's rule on one Gateway port, with the path of the match that selected it. */
-interface PlacedRule {
+interface RuleOnPort {
   readonly route: ObjectRef
   readonly rule: ResolvedRule
   readonly path: string
@@ -69,14 +69,19 @@ function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
  * Builds the candidate for a rule. It admits the client if any target with the session's Service does. If the rule no
  * longer has that Service, any of its targets counts.
  */
-function candidateOf(placed: PlacedRule, isCertain: boolean, session: RequestSession, rules: SessionRules): Candidate {
-  const { targets } = placed.rule
+function candidateOf(
+  ruleOnPort: RuleOnPort,
+  isCertain: boolean,
+  session: RequestSession,
+  rules: SessionRules,
+): Candidate {
+  const { targets } = ruleOnPort.rule
   const same = targets.filter((target) => leadsToService(target, session))
   const check = (): Refusal | undefined => {
-    const refusals = (same.length > 0 ? same : targets).map((target) => checkTarget(placed, target, session, rules))
+    const refusals = (same.length > 0 ? same : targets).map((target) => checkTarget(ruleOnPort, target, session, rules))
     return refusals.includes(undefined) ? undefined : refusals[0]
   }
-  return { owner: placed.route, isCertain, hasSameService: same.length > 0, check }
+  return { owner: ruleOnPort.route, isCertain, hasSameService: same.length > 0, check }
 }
 
 function leadsToService({ backend }: RuleTarget, session: RequestSession): boolean {
@@ -87,7 +92,7 @@ function leadsToService({ backend }: RuleTarget, session: RequestSession): boole
 }
 
 function checkTarget(
-  { route, rule, path, port }: PlacedRule,
+  { route, rule, path, port }: RuleOnPort,
   target: RuleTarget,
   session: RequestSession,
   rules: SessionRules,

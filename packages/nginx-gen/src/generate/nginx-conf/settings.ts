@@ -5,9 +5,9 @@ import type { Setting, SettingPlace } from '../../read/config-map/define.ts'
 import { type Settings, settings as table } from '../../read/config-map/registry.ts'
 
 /** Renders the directives of all settings that belong in one nginx context, in registry order. */
-export function renderSettingsOf(place: SettingPlace, settings: Settings): readonly ConfigNode[] {
+export function renderSettingsOf(context: SettingPlace, settings: Settings): readonly ConfigNode[] {
   return Object.entries(table).flatMap(([key, definition]) => {
     const setting = definition as Setting<unknown>
-    return setting.place === place ? (setting.render?.(settings[key as keyof Settings]) ?? []) : []
+    return setting.place === context ? (setting.render?.(settings[key as keyof Settings]) ?? []) : []
   })
 }

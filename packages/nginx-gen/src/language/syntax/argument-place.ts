@@ -4,7 +4,7 @@
  * Identifies an argument by its directive, index and enclosing block. These determine whether nginx expands variables
  * in it, and thus how it must be escaped.
  */
-export interface ArgumentPlace {
+export interface ArgumentPosition {
   readonly directive: string
   /** The zero-based index among the directive's arguments. */
   readonly index: number

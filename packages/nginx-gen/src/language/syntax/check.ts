@@ -5,7 +5,7 @@ import type { ObjectRef, Problem } from '@kubewire/kube-model'
 import { quoteFound } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import { byteLength } from './byte-length.ts'
-import { type DirectiveRule, directiveRule, expandsVariables, hasKeys, type Place } from './directives.ts'
+import { type DirectiveRule, directiveRule, expandsVariables, hasKeys, type NginxContext } from './directives.ts'
 import type { Argument, Block, ConfigNode, ConfigTree, Directive, Origin } from './node.ts'
 import { argumentText } from './quote.ts'
 
@@ -29,7 +29,7 @@ export function checkConfig(tree: ConfigTree): readonly Problem[] {
 const maxArgumentBytes = 4096
 
 interface Parent {
-  readonly place: Place
+  readonly place: NginxContext
   readonly name: string
   /**
    * The origin of the nearest enclosing block that has one. Nodes that several locations share have no origin of their
@@ -55,7 +55,7 @@ function checkNode(node: Directive | Block, parent: Parent, problems: Problem[])
   else checkRule(node, rule, parent, report)
   if (node.kind === 'block') {
     const origin = node.origin ?? parent.origin
-    const inside = { place: placeInside(node.name, parent.place), name: node.name }
+    const inside = { place: contextInside(node.name, parent.place), name: node.name }
     checkChildren(node.children, origin === undefined ? inside : { ...inside, origin }, problems)
   }
 }
@@ -69,7 +69,7 @@ function checkRule(node: Directive | Block, rule: DirectiveRule, parent: Parent,
   if (count < rule.least || count > rule.most) report(`directive ${node.name} does not take ${count} arguments`)
   else if (
     rule.isFlag &&
-    !/^(?:on|off)$/i.test(argumentText(node.args[0] as Argument, placeOf(node, 0, parent.name)))
+    !/^(?:on|off)$/i.test(argumentText(node.args[0] as Argument, argumentPosition(node, 0, parent.name)))
   ) {
     report(`directive ${node.name} takes "on" or "off"`)
   }
@@ -77,12 +77,17 @@ function checkRule(node: Directive | Block, rule: DirectiveRule, parent: Parent,
 
 function checkArguments(node: Directive | Block, parent: string, report: (m: string) => void): void {
   node.args.forEach((arg, index) => {
-    const place = placeOf(node, index, parent)
-    const text = argumentText(arg, place)
+    const argPosition = argumentPosition(node, index, parent)
+    const text = argumentText(arg, argPosition)
     if (byteLength(text) >= maxArgumentBytes) report(`argument of ${node.name} is longer than nginx reads (4 KiB)`)
     if (text.includes('\0')) report(`argument of ${node.name} holds a NUL character`)
     const isPattern = node.name.startsWith('proxy_cookie_') && text.startsWith('~')
-    if (scripted.has(node.name) && !isPattern && expandsVariables(place) && /\$(?!\{?\w)|\$\{\w*(?![\w}])/.test(text)) {
+    if (
+      scripted.has(node.name) &&
+      !isPattern &&
+      expandsVariables(argPosition) &&
+      /\$(?!\{?\w)|\$\{\w*(?![\w}])/.test(text)
+    ) {
       report(`invalid variable name in ${quoteFound(text)}`)
     }
   })
@@ -124,7 +129,7 @@ function checkLua(name: string, node: ConfigNode, parent: Parent, problems: Prob
 }
 
 /** Returns the context inside a block. directives.ts explains the letters. */
-function placeInside(name: string, outer: Place): Place {
+function contextInside(name: string, outer: NginxContext): NginxContext {
   const inStream = outer === 'T'
   switch (name) {
     case 'events':
@@ -148,7 +153,7 @@ function placeInside(name: string, outer: Place): Place {
   }
 }
 
-function placeOf(node: Directive | Block, index: number, parent: string): Parameters<typeof argumentText>[1] {
+function argumentPosition(node: Directive | Block, index: number, parent: string): Parameters<typeof argumentText>[1] {
   return { directive: node.name, index, parent }
 }
 

@@ -3,14 +3,14 @@
 // Source: the command arrays of nginx 1.22.1 and of Debian 12's modules lua 0.10.23, headers-more 0.34, stream, brotli,
 // modsecurity.
 
-import type { ArgumentPlace } from './argument-place.ts'
+import type { ArgumentPosition } from './argument-place.ts'
 import { rareDirectives } from './rare-directives.ts'
 
 /**
  * An nginx context, as one letter: `M` main, `E` events, `H` http, `S` server, `L` location, `J` if in a server, `I` if
  * in a location, `X` limit_except, `U` upstream, `T` stream, `V` stream server, `W` stream upstream.
  */
-export type Place = 'M' | 'E' | 'H' | 'S' | 'L' | 'J' | 'I' | 'X' | 'U' | 'T' | 'V' | 'W'
+export type NginxContext = 'M' | 'E' | 'H' | 'S' | 'L' | 'J' | 'I' | 'X' | 'U' | 'T' | 'V' | 'W'
 
 /**
  * The syntax of one directive: the letters of its allowed contexts, and its minimum and maximum number of arguments.
@@ -39,7 +39,7 @@ export function directiveRule(name: string): DirectiveRule | undefined {
  * Reports whether nginx expands variables in this argument. If the table does not say, expansion is assumed, which is
  * safe because `$` is then escaped.
  */
-export function expandsVariables({ directive, index, parent }: ArgumentPlace): boolean {
+export function expandsVariables({ directive, index, parent }: ArgumentPosition): boolean {
   if (keyedBlocks.has(parent)) return parent === 'map' && directive !== 'default' ? index === 0 : parent === 'map'
   const plain = plainArguments[directive]
   return plain === undefined || (plain !== 'all' && !plain.includes(index))
@@ -95,11 +95,11 @@ const plainArguments: { readonly [name: string]: 'all' | readonly number[] } = {
 const rules = new Map<string, DirectiveRule>()
 
 function readRow(row: string): DirectiveRule {
-  const [places = '', count = '', mark = ''] = row.split(' ')
+  const [contexts = '', count = '', mark = ''] = row.split(' ')
   const isFlag = count === 'flag'
   const [least = '1', most = least] = isFlag ? ['1'] : count.split('-')
   return {
-    places,
+    places: contexts,
     least: Number(least),
     most: most === '' ? Number.MAX_SAFE_INTEGER : Number(most),
     isBlock: mark === '{',

@@ -52,7 +52,7 @@ function parseChildren(reading: Reading): { readonly children: ConfigNode[]; rea
 }
 
 function parseStatement(reading: Reading, statement: Statement): ConfigNode {
-  const position = place(reading, statement.start)
+  const position = positionAt(reading, statement.start)
   const [name = '', ...words] = statement.words
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
   const args = words.map(interpolated)
@@ -110,7 +110,7 @@ function report(reading: Reading, message: string, offset: number, fallback = 't
     path: '',
     message,
     fallback,
-    position: { file: reading.fileName, ...place(reading, offset) },
+    position: { file: reading.fileName, ...positionAt(reading, offset) },
   })
 }
 
@@ -120,7 +120,7 @@ function lineStarts(text: string): number[] {
   return starts
 }
 
-function place(reading: Reading, offset: number): ConfigPosition {
+function positionAt(reading: Reading, offset: number): ConfigPosition {
   let low = 0
   let high = reading.lines.length - 1
   while (low < high) {

@@ -2,7 +2,7 @@
 // is the only file that escapes nginx syntax, which ensures that user input cannot break out of its argument.
 // Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token (quotes, `\`, `{`, `;`, `#`).
 
-import type { ArgumentPlace } from './argument-place.ts'
+import type { ArgumentPosition } from './argument-place.ts'
 import { expandsVariables } from './directives.ts'
 import { type Argument, type Block, block, directive, type TextArgument, word } from './node.ts'
 
@@ -19,16 +19,16 @@ export const literalDollar: Block = block('geo', [word(`$${dollarVariable}`)], [
  * Returns an argument's text before quoting. A `$` in a `literal` becomes `${literal_dollar}` where nginx would expand
  * variables.
  */
-export function argumentText(argument: Argument, place: ArgumentPlace): string {
+export function argumentText(argument: Argument, position: ArgumentPosition): string {
   if (argument.kind === 'list') {
-    return argument.items.map((item) => partText(item, place)).join(argument.separator)
+    return argument.items.map((item) => partText(item, position)).join(argument.separator)
   }
-  return partText(argument, place)
+  return partText(argument, position)
 }
 
 /** Returns an argument as it is written in nginx.conf. */
-export function quoteArgument(argument: Argument, place: ArgumentPlace): string {
-  return quoteText(argumentText(argument, place))
+export function quoteArgument(argument: Argument, position: ArgumentPosition): string {
+  return quoteText(argumentText(argument, position))
 }
 
 /**
@@ -56,7 +56,7 @@ const escapes: { readonly [character: string]: string } = {
   '\t': '\\t',
 }
 
-function partText(part: TextArgument, place: ArgumentPlace): string {
-  if (part.kind !== 'literal' || !part.text.includes('$') || !expandsVariables(place)) return part.text
+function partText(part: TextArgument, position: ArgumentPosition): string {
+  if (part.kind !== 'literal' || !part.text.includes('$') || !expandsVariables(position)) return part.text
   return part.text.replaceAll('$', `\${${dollarVariable}}`)
 }

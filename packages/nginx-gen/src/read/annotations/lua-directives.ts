@@ -133,8 +133,8 @@ export const hopsHeader: RegExp = /^x-ingress-hops$/i
  * Renders the loop protection for an error page or mirror location, whose requests could otherwise keep a proxy loop
  * going.
  */
-export function luaEndLoop(place: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
-  return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${place}()`)] : []
+export function luaEndLoop(handler: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
+  return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${handler}()`)] : []
 }
 
 /**

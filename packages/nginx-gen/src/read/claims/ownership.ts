@@ -100,9 +100,9 @@ function entriesByAge(claimants: readonly Claimant[]): Entry[] {
  */
 function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
   const owning = entries.filter(mayOwn)
-  const present = new Set(owning.map(placeOf))
+  const present = new Set(owning.map(precedenceKey))
   const recorded = record.map(absentOwner)
-  const absent = recorded.filter((one) => !present.has(placeOf(one)) && one.claimant.sharesWith.length > 0)
+  const absent = recorded.filter((one) => !present.has(precedenceKey(one)) && one.claimant.sharesWith.length > 0)
   const index = new NameIndex<Entry>()
   for (const one of absent) index.add(one)
   const used = new Set(
@@ -112,9 +112,9 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   )
   const ranks = new Map<string, number>()
   for (const [at, one] of [...recorded.entries()].reverse())
-    if (present.has(placeOf(one)) || used.has(one)) ranks.set(placeOf(one), at).set(slotOf(one), at + 0.5)
+    if (present.has(precedenceKey(one)) || used.has(one)) ranks.set(precedenceKey(one), at).set(slotOf(one), at + 0.5)
   const ranked = [...owning, ...used]
-    .map((entry) => ({ entry, rank: ranks.get(placeOf(entry)) ?? ranks.get(slotOf(entry)) ?? record.length }))
+    .map((entry) => ({ entry, rank: ranks.get(precedenceKey(entry)) ?? ranks.get(slotOf(entry)) ?? record.length }))
     .sort((a, b) => a.rank - b.rank)
   return [
     ...ranked.map(({ entry }) => entry),
@@ -154,7 +154,7 @@ function slotOf({ claim }: Entry): string {
  * Returns the key by which precedence is tracked: the namespace and the name. It is the same for Ingresses and routes,
  * so an owner that migrates from one to the other keeps its precedence.
  */
-function placeOf({ key, claim }: Entry): string {
+function precedenceKey({ key, claim }: Entry): string {
   return claim.source === 'listener' ? `${key} listener` : key
 }
 
@@ -171,7 +171,7 @@ class Grants {
 
   constructor(entries: readonly Entry[]) {
     this.#byKey = new Map(
-      Array.from(groupBy(entries, placeOf), ([key, all]) => {
+      Array.from(groupBy(entries, precedenceKey), ([key, all]) => {
         const guests = [...new Set(all.flatMap(({ claimant }) => claimant.sharesWith))].sort()
         return [key, { guests, parents: [...new Set(all.flatMap(({ claimant }) => claimant.parents ?? []))] }]
       }),
@@ -179,7 +179,7 @@ class Grants {
   }
 
   guestsOf(owner: Entry): readonly string[] {
-    return this.#byKey.get(placeOf(owner))?.guests ?? []
+    return this.#byKey.get(precedenceKey(owner))?.guests ?? []
   }
 
   admits(owner: Entry, namespace: string): boolean {
@@ -188,7 +188,7 @@ class Grants {
 
   /** Reports whether the entry's name has a route that is attached to a Gateway or ListenerSet in `namespace`. */
   isAttachedTo(entry: Entry, namespace: string): boolean {
-    return this.#byKey.get(placeOf(entry))?.parents.includes(namespace) ?? false
+    return this.#byKey.get(precedenceKey(entry))?.parents.includes(namespace) ?? false
   }
 }
 

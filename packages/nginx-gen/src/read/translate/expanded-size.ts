@@ -20,13 +20,13 @@ export const settingsBytes: (features: FeatureValues) => number = oncePerObject(
  */
 export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): string | undefined {
   const { rules = [] } = spec ?? {}
-  const places = rules.reduce((count, { http }) => count + 1 + (http?.paths?.length ?? 0), 0)
+  const entries = rules.reduce((count, { http }) => count + 1 + (http?.paths?.length ?? 0), 0)
   // A route stores its path up to three times. The 1,024 bytes per entry below already cover a path of up to 128 bytes.
   const longPaths = rules
     .flatMap(({ http }) => http?.paths ?? [])
     .reduce((bytes, { path }) => bytes + 3 * Math.max(byteLength(path ?? '') - 128, 0), 0)
   return whyTooLarge(
-    places * (1024 + annotationBytes) + longPaths + comparisonBytes(spec),
+    entries * (1024 + annotationBytes) + longPaths + comparisonBytes(spec),
     'split it, or shorten its annotations',
   )
 }

@@ -123,7 +123,7 @@ export interface PortResources {
 }
 
 /** One socket of a Gateway, with its listeners and its nginx port. */
-export interface PlacedSocket {
+export interface AssignedSocket {
   readonly gateway: ResolvedGateway
   readonly socket: string
   readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
@@ -132,18 +132,18 @@ export interface PlacedSocket {
 }
 
 /** Returns the sockets that nginx serves, skipping those that have no port assigned yet. */
-export function placedSockets(
+export function assignedSockets(
   gateways: readonly ResolvedGateway[],
   snapshot: ClusterSnapshot,
   options: GatewayOptions,
-): readonly PlacedSocket[] {
+): readonly AssignedSocket[] {
   const recorded = recordedPorts(options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options))
   let assumedPort: number = gatewayPortRange.first
   return gateways.flatMap((gateway) =>
     [...listenersBySocket(gateway)].flatMap(([socket, listeners]) => {
-      const accepted = listeners as PlacedSocket['accepted']
+      const accepted = listeners as AssignedSocket['accepted']
       if (sharesAddress(options, gateway.object))
-        return { gateway, socket, accepted, localPort: undefined } as PlacedSocket
+        return { gateway, socket, accepted, localPort: undefined } as AssignedSocket
       const localPort = options.assumedClasses === undefined ? recorded.get(socket) : assumedPort++
       return localPort === undefined ? [] : { gateway, socket, accepted, localPort }
     }),
@@ -157,9 +157,9 @@ export function gatewayPorts(
   options: GatewayOptions,
   resources: PortResources,
 ): readonly GatewayPort[] {
-  const placed = placedSockets(gateways, snapshot, options)
-  const own = new Set(placed.flatMap(({ socket, localPort }) => (localPort === undefined ? [] : socket)))
-  return placed
+  const assigned = assignedSockets(gateways, snapshot, options)
+  const own = new Set(assigned.flatMap(({ socket, localPort }) => (localPort === undefined ? [] : socket)))
+  return assigned
     .filter(({ accepted }) => !isStreamListener(accepted[0].object))
     .map(({ gateway, socket, accepted, localPort }) => {
       const { object, clientValidation } = accepted[0]

@@ -24,7 +24,7 @@ import type { StreamBackend, StreamTarget } from '../model/stream.ts'
 import { endpointsOf, type SlicesOf } from './endpoints.ts'
 import { parametersOf } from './gateway-parameters.ts'
 import { acceptedPolicy, authenticates } from './gateway-policy.ts'
-import { type PlacedSocket, passthroughSocket, placedSockets } from './gateway-ports.ts'
+import { type AssignedSocket, assignedSockets, passthroughSocket } from './gateway-ports.ts'
 import type { Base } from './model-parts.ts'
 import { streamBackend } from './stream-backend.ts'
 
@@ -54,13 +54,13 @@ export function gatewayStreams(
   routesOf: RoutesOf,
 ): readonly GatewayStream[] {
   const { context } = base
-  return placedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions).flatMap((placed) => {
-    const { accepted, localPort } = placed
-    if (localPort === undefined || !isStreamListener(accepted[0].object) || isPassthrough(placed)) return []
+  return assignedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions).flatMap((assigned) => {
+    const { accepted, localPort } = assigned
+    if (localPort === undefined || !isStreamListener(accepted[0].object) || isPassthrough(assigned)) return []
     const protocol = accepted[0].object.protocol === 'UDP' ? 'UDP' : 'TCP'
     const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
       streamBackend(service, port, protocol, slicesOf, context)
-    return { ...streamOf(placed, base, routesByName(placed, routesOf), backendOf), localPort }
+    return { ...streamOf(assigned, base, routesByName(assigned, routesOf), backendOf), localPort }
   })
 }
 
@@ -93,27 +93,29 @@ export function gatewayPassthrough(
       ...(isHeadless && { isHeadless }),
     }
   }
-  const all = placedSockets(gateways, snapshot, options.gateway as GatewayOptions)
-  return all.filter(isPassthrough).flatMap((placed) => {
-    const { accepted, localPort } = placed
+  const all = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
+  return all.filter(isPassthrough).flatMap((assigned) => {
+    const { accepted, localPort } = assigned
     if (localPort === undefined) {
-      const named = [...routesByName(placed, routesOf)].filter(([name, route]) => route !== undefined && !isTaken(name))
-      return named.length === 0 ? [] : streamOf(placed, base, new Map(named), backendOf)
+      const named = [...routesByName(assigned, routesOf)].filter(
+        ([name, route]) => route !== undefined && !isTaken(name),
+      )
+      return named.length === 0 ? [] : streamOf(assigned, base, new Map(named), backendOf)
     }
     const https = all.find(({ socket }) => socket === accepted[0].socket)
     if (https?.localPort === undefined) return []
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
     const own = { localPort, httpsPort: https.localPort, httpsHostnames }
-    return { ...streamOf(placed, base, routesByName(placed, routesOf, httpsHostnames), backendOf), own }
+    return { ...streamOf(assigned, base, routesByName(assigned, routesOf, httpsHostnames), backendOf), own }
   })
 }
 
-function isPassthrough({ socket, accepted }: PlacedSocket): boolean {
+function isPassthrough({ socket, accepted }: AssignedSocket): boolean {
   return socket === passthroughSocket(accepted[0].socket)
 }
 
 function streamOf(
-  { gateway, accepted }: PlacedSocket,
+  { gateway, accepted }: AssignedSocket,
   { context, reader }: StreamsBase,
   routes: ReadonlyMap<string, ResolvedRoute | undefined>,
   backendOf: (backend: ServiceBackend) => StreamBackend,
@@ -144,7 +146,7 @@ function streamOf(
  * listener, the route with the most specific hostname wins, and then the oldest.
  */
 function routesByName(
-  { gateway, accepted: listeners }: PlacedSocket,
+  { gateway, accepted: listeners }: AssignedSocket,
   routesOf: RoutesOf,
   httpsHostnames: readonly string[] = [],
 ): ReadonlyMap<string, ResolvedRoute | undefined> {

@@ -32,7 +32,7 @@ export function buildServers(
     servers.set(host, newServer(host, root, own))
   }
   openCatchAll(ordinary, servers)
-  for (const one of ordinary) placeRules(one, servers, backends, problems)
+  for (const one of ordinary) addRules(one, servers, backends, problems)
   return servers
 }
 
@@ -129,7 +129,7 @@ export function wantedAliases(server: ServerDraft): {
   return { by, names: [...new Set(names)].sort() }
 }
 
-function placeRules(
+function addRules(
   one: ReadIngress,
   servers: ReadonlyMap<string, ServerDraft>,
   backends: ReadonlyMap<string, BackendDraft>,
@@ -146,7 +146,7 @@ function placeRules(
       problems.push(takenByCanary(one, location.field, backend.name))
       continue
     }
-    if (placePath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
+    if (addPath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
     backend.affinityMode ??= wish.mode
     if (wish.isOn) gatherAffinity(wish, backend, location.path, namesOf(server))
   }
@@ -165,28 +165,28 @@ function takenByCanary(one: ReadIngress, path: string, backend: string): Problem
 }
 
 /** Returns a server's index from path type and path to the position in `locations`. Position 0 is the root. */
-const placesOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
+const positionsOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
 
 /**
  * Adds a location to a server and returns true, or reports a conflict if an older Ingress has the same path and type.
  */
-function placePath(server: ServerDraft, placed: LocationDraft, problems: Problem[]): boolean {
-  const { path, pathType } = placed
+function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[]): boolean {
+  const { path, pathType } = added
   // ingress-nginx compares only with the first location of the same path, so it can write a block twice, which blocks
   // every later reload. This keeps the first of each path and type.
-  const places = placesOf(server)
-  const at = places.get(`${pathType} ${path}`) ?? server.locations.length
-  places.set(`${pathType} ${path}`, at)
+  const positions = positionsOf(server)
+  const at = positions.get(`${pathType} ${path}`) ?? server.locations.length
+  positions.set(`${pathType} ${path}`, at)
   const taken = server.locations[at]
   if (taken === undefined || taken.isDefaultBackend) {
-    server.locations[at] = placed
+    server.locations[at] = added
     return true
   }
   problems.push({
     code: 'NGX_CONFLICT',
     severity: 'warning',
-    object: placed.ingress ?? { kind: 'Ingress', name: '' },
-    path: placed.field,
+    object: added.ingress ?? { kind: 'Ingress', name: '' },
+    path: added.field,
     message: `${pathType} ${path} of ${server.host} belongs to the older Ingress ${taken.ingress?.namespace}/${taken.ingress?.name}`,
     fallback: 'this path is ignored',
     effect: 'ignored',
