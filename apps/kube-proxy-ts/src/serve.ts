@@ -7,7 +7,7 @@ import { apiServerHost, clientIdentity, createContactMetric } from '@kubewire/da
 import { nodeBasis } from '@kubewire/iptables-gen/internal'
 import { awaitNode, watchNode } from './cluster/node.ts'
 import { watchObjects } from './cluster/watch-objects.ts'
-import { followConfigFile, watchNodeFaults } from './config/restart-triggers.ts'
+import { exitOnNodeChange, followConfigFile } from './config/restart-triggers.ts'
 import { initialHealth } from './health/proxy-health.ts'
 import { familyName, setOomScore } from './kernel/platform.ts'
 import { createProxyMetrics } from './metrics/metrics.ts'
@@ -47,7 +47,7 @@ export async function serve(options: ServeOptions): Promise<void> {
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
   const state = { health: initialHealth, hasSynced: false }
   const shared: Shared = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, state }
-  watchNodeFaults(shared, nodeBasis(node))
+  exitOnNodeChange(shared, nodeBasis(node))
   followConfigFile(shared)
   await startServers(shared)
 

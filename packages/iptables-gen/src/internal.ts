@@ -2,7 +2,13 @@
 
 export { type IpvsChange, ipvsChanges } from './config/ipvs-changes.ts'
 export { loopbackWarnings } from './config/loopback-warnings.ts'
-export { type NodeBasis, nodeBasis, nodeFault, nodeFaultMessages, untriedChanges } from './config/restart-reasons.ts'
+export {
+  type NodeBasis,
+  nodeBasis,
+  nodeRestartMessages,
+  nodeRestartReason,
+  untriedChanges,
+} from './config/restart-reasons.ts'
 export { splitHostPort } from './config/split-host-port.ts'
 export { checkStart, whyUnsupported } from './config/start-checks.ts'
 export { conntrackSettings, countCpus, needsRouteLocalnet, planSysctls, wantedHashSize } from './config/sysctls.ts'

@@ -1,7 +1,7 @@
 // Watches for the changes that the proxy cannot apply while it runs: to the Node's addresses and to the configuration
 // file. The process exits on such a change, and its supervisor restarts it. Called by `serve`.
 
-import { type NodeBasis, nodeFault, nodeFaultMessages } from '@kubewire/iptables-gen/internal'
+import { type NodeBasis, nodeRestartMessages, nodeRestartReason } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
 import type { Shared } from '../shared.ts'
 import { restartObstacles } from './restart-obstacles.ts'
@@ -11,11 +11,12 @@ import { watchConfig } from './watch-config.ts'
  * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `basis`, the values at
  * startup.
  */
-export function watchNodeFaults({ options, nodeInformer, nodeName }: Shared, basis: NodeBasis): void {
+export function exitOnNodeChange({ options, nodeInformer, nodeName }: Shared, basis: NodeBasis): void {
   const usesPodCidrs = options.configuration.detectLocalMode === 'NodeCIDR'
   const check = (): void => {
-    const fault = nodeFault(basis, nodeInformer.store.getByKey(objectKey(undefined, nodeName)), usesPodCidrs)
-    if (fault !== undefined) options.fail(`Node ${nodeName} ${nodeFaultMessages[fault]}; the proxy has to be restarted`)
+    const reason = nodeRestartReason(basis, nodeInformer.store.getByKey(objectKey(undefined, nodeName)), usesPodCidrs)
+    if (reason !== undefined)
+      options.fail(`Node ${nodeName} ${nodeRestartMessages[reason]}; the proxy has to be restarted`)
   }
   nodeInformer.changes$.subscribe(check)
   // Catch changes that happened between `awaitNode` and this subscription.

@@ -77,9 +77,9 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
         const listing = await options.iptables.listChain(one.table, one.chain.name)
         // A sync ran in the meantime, so the listing may be from before or after it.
         if (installed !== audited) return undefined
-        const fault =
+        const difference =
           listing === unprintable ? await auditJumps(one, options) : auditChain(one, listing, options.family)
-        if (fault !== undefined) return `${one.table} ${one.chain.name}: ${fault}`
+        if (difference !== undefined) return `${one.table} ${one.chain.name}: ${difference}`
       }
       return undefined
     },

@@ -56,7 +56,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
     hasFailed: false,
     emptied: new Map(),
     nextAuditMs: 0,
-    lastFaults: new Set(),
+    lastDifferences: new Set(),
     spellings: new Set(),
   }
   let listing: Promise<string | undefined> | undefined
@@ -130,10 +130,10 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
  * survives a resync, and may be due to how this nft version prints rules, is ignored from then on. If only such
  * differences were found, throws once so that they are logged.
  */
-function judge(faults: readonly NftFault[], state: State): string | undefined {
-  const found = faults.filter(({ what }) => !state.spellings.has(what))
-  const asBefore = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastFaults.has(what))
-  state.lastFaults = new Set(found.map(({ what }) => what))
+function judge(differences: readonly NftFault[], state: State): string | undefined {
+  const found = differences.filter(({ what }) => !state.spellings.has(what))
+  const asBefore = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
+  state.lastDifferences = new Set(found.map(({ what }) => what))
   for (const { what } of asBefore) state.spellings.add(what)
   if (asBefore.length === found.length && asBefore[0] !== undefined)
     throw new Error(
@@ -143,9 +143,9 @@ function judge(faults: readonly NftFault[], state: State): string | undefined {
   return rest.length === 0 ? undefined : describeDifferences(rest)
 }
 
-function describeDifferences(faults: readonly NftFault[]): string {
-  const rest = faults.length - 1
-  return `${faults[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
+function describeDifferences(differences: readonly NftFault[]): string {
+  const rest = differences.length - 1
+  return `${differences[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
 }
 
 interface State {
@@ -161,7 +161,7 @@ interface State {
    * The differences that the last audit found. Those that recur after the resync and may be only formatting are added
    * to `spellings`, and then ignored.
    */
-  lastFaults: ReadonlySet<string>
+  lastDifferences: ReadonlySet<string>
   readonly spellings: Set<string>
 }
 

@@ -80,9 +80,9 @@ function checked(
   const gates = gateErrors(configuration.featureGates).map((message) =>
     gateWarning(source, message, 'the gate is ignored'),
   )
-  const faults = [...checkConfiguration(configuration), ...loggingFaults(configuration)]
-  const problems = [...before, ...faults, ...gates, ...loopbackWarnings(configuration, addressSource(source))]
-  return faults.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
+  const errors = [...checkConfiguration(configuration), ...loggingErrors(configuration)]
+  const problems = [...before, ...errors, ...gates, ...loopbackWarnings(configuration, addressSource(source))]
+  return errors.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
 function addressSource(source: ObjectRef): ObjectRef {
@@ -100,20 +100,20 @@ function gateWarning(source: ObjectRef, message: string, fallback: string): Prob
   }
 }
 
-function loggingFaults({ values }: ProxyConfiguration): readonly Problem[] {
+function loggingErrors({ values }: ProxyConfiguration): readonly Problem[] {
   const format = values.get('logging.format') ?? 'text'
   const flushMs = Number(values.get('logging.flushFrequency') ?? 5000)
   return [
     ...(format === 'text' || format === 'json'
       ? []
-      : [loggingFault('format', JSON.stringify(format), 'Unsupported log format')]),
+      : [loggingError('format', JSON.stringify(format), 'Unsupported log format')]),
     ...(flushMs > 0
       ? []
-      : [loggingFault('flushFrequency', JSON.stringify(printGoDuration(flushMs)), 'Must be greater than zero')]),
+      : [loggingError('flushFrequency', JSON.stringify(printGoDuration(flushMs)), 'Must be greater than zero')]),
   ]
 }
 
-function loggingFault(name: string, value: string, reason: string): Problem {
+function loggingError(name: string, value: string, reason: string): Problem {
   return {
     code: 'IPT_CONFIG_VALUE',
     severity: 'error',

@@ -6,10 +6,10 @@ import type { ProxyConfiguration } from './defaults.ts'
 import { nodeAddresses } from './node-ips.ts'
 
 /** A change to the Node that requires the proxy to restart. */
-export type NodeFault = 'node-deleted' | 'node-ips-changed' | 'pod-cidrs-changed'
+export type NodeRestartReason = 'node-deleted' | 'node-ips-changed' | 'pod-cidrs-changed'
 
 /** The log message for each reason. It follows the Node's name in the log line. */
-export const nodeFaultMessages: Readonly<Record<NodeFault, string>> = {
+export const nodeRestartMessages: Readonly<Record<NodeRestartReason, string>> = {
   'node-deleted': 'was deleted',
   'node-ips-changed': 'has new IP addresses',
   'pod-cidrs-changed': 'has new Pod CIDRs',
@@ -32,7 +32,11 @@ export function nodeBasis(node: Node | undefined): NodeBasis {
  * Returns the reason why the current Node requires a restart, if any. Addresses that first appear after startup count
  * as a change.
  */
-export function nodeFault(basis: NodeBasis, node: Node | undefined, usesPodCidrs: boolean): NodeFault | undefined {
+export function nodeRestartReason(
+  basis: NodeBasis,
+  node: Node | undefined,
+  usesPodCidrs: boolean,
+): NodeRestartReason | undefined {
   if (node === undefined) return basis.isKnown ? 'node-deleted' : undefined
   const now = nodeBasis(node)
   if (!deepEqual(now.ips, basis.ips)) return 'node-ips-changed'

@@ -58,7 +58,7 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   if (listed === undefined) return [missing('the table is missing')]
   const changes = diffNftListing(listed, wanted)
   if (changes === undefined) return [other('a chain, set or map has a different type')]
-  const faultOf = (one: NftContainer): readonly NftFault[] => {
+  const differencesOf = (one: NftContainer): readonly NftFault[] => {
     const known = listedAs(listed, one)
     if (known === undefined) return [missing(`${one.kind} ${one.name} is missing`)]
     const isSame = one.kind === 'map' || known.timeout === listDefinition(one, wanted.family).timeout
@@ -72,7 +72,7 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
       ...gone.map((key) => other(`${kind} ${name} holds ${key}`)),
       ...added.map((element) => other(`${kind} ${name} lacks ${element}`)),
     ]),
-    ...changes.containers.flatMap(faultOf),
+    ...changes.containers.flatMap(differencesOf),
     ...[...changes.removedChains, ...changes.removedSets, ...(changes.removedMaps ?? [])].map((name) =>
       missing(`${name} is unexpected`),
     ),

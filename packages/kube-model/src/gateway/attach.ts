@@ -20,24 +20,24 @@ export function attachRoute<L extends ParentListener>(
   listeners: readonly L[],
 ): readonly L[] | Fault {
   const { sectionName, port } = parentRef
-  const fault = (reason: string, why: string): Fault => ({ reason, message: `${parentKey(route, parentRef)} ${why}` })
+  const error = (reason: string, why: string): Fault => ({ reason, message: `${parentKey(route, parentRef)} ${why}` })
   const named = listeners.filter(
     ({ object }) => (sectionName ?? object.name) === object.name && (port ?? object.port) === object.port,
   )
   if (named.length === 0)
-    return fault(
+    return error(
       'NoMatchingParent',
       `has no listener${sectionName === undefined ? '' : ` named ${sectionName}`}${port === undefined ? '' : ` on port ${port}`}`,
     )
   const ofKind = named.filter(({ supportedKinds }) => supportedKinds.includes(route.kind))
   if (ofKind.length === 0)
-    return fault('NotAllowedByListeners', `has no matching listener that admits the kind ${route.kind}`)
+    return error('NotAllowedByListeners', `has no matching listener that admits the kind ${route.kind}`)
   const allowed = ofKind.filter(({ ref, object }) =>
     allowsNamespace(scope, { from: 'Same', ...object.allowedRoutes?.namespaces }, ref, route.namespace),
   )
   if (allowed.length === 0)
     return {
-      ...fault(
+      ...error(
         'NotAllowedByListeners',
         `does not admit routes of namespace ${route.namespace} (see allowedRoutes.namespaces of its listeners)`,
       ),
@@ -45,7 +45,7 @@ export function attachRoute<L extends ParentListener>(
     }
   const matching = allowed.filter(({ hostname }) => hostnames.some((name) => hostnamesIntersect(hostname, name)))
   if (matching.length > 0) return matching
-  return fault(
+  return error(
     'NoMatchingListenerHostname',
     `admits the route for ${[...new Set(allowed.map(({ hostname }) => hostname))].join(', ')}, not for ${hostnames.join(', ')}`,
   )

@@ -4,7 +4,15 @@
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import { condition, type Fault, ignoredOptions, isFault } from './conditions.ts'
-import { grantFault, isCoreKind, missing, noValidCa, referent, resolveCaBundles, type Scope } from './references.ts'
+import {
+  checkReferenceGrant,
+  isCoreKind,
+  missing,
+  noValidCa,
+  referent,
+  resolveCaBundles,
+  type Scope,
+} from './references.ts'
 import type { BackendTls, Resolved, ServiceBackend } from './resolution.ts'
 import { isStreamKind } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
@@ -61,7 +69,7 @@ export function resolveTlsPolicies(scope: Scope): TlsPolicies {
       conditions: [
         condition(
           'Accepted',
-          conflict ?? rejection ?? targets.map((one) => targetFault(scope, ref, one)).find(isFault),
+          conflict ?? rejection ?? targets.map((one) => checkTarget(scope, ref, one)).find(isFault),
         ),
         condition('ResolvedRefs', fault),
         ...ignoredOptions('spec.options', object.spec?.options),
@@ -71,7 +79,7 @@ export function resolveTlsPolicies(scope: Scope): TlsPolicies {
   return { all, byTarget }
 }
 
-function targetFault({ snapshot }: Scope, policy: ObjectRef, target: GatewayReference): Fault | undefined {
+function checkTarget({ snapshot }: Scope, policy: ObjectRef, target: GatewayReference): Fault | undefined {
   const service = snapshot.services.get(target.name, policy.namespace)
   if (service === undefined) return missing('TargetNotFound', referent(policy, target, 'Service'))
   if (target.sectionName === undefined || service.spec?.ports?.some(({ name }) => name === target.sectionName))
@@ -96,7 +104,9 @@ export function resolveBackend(
   if (!isCoreKind(reference, 'Service'))
     return { reason: 'InvalidKind', message: `${printRef(to)} is not a core Service` }
   const service =
-    grantFault(scope, route, to) ?? scope.snapshot.services.get(to.name, to.namespace) ?? missing('BackendNotFound', to)
+    checkReferenceGrant(scope, route, to) ??
+    scope.snapshot.services.get(to.name, to.namespace) ??
+    missing('BackendNotFound', to)
   if (isFault(service)) return service
   if (reference.port === undefined)
     return { reason: 'BackendNotFound', message: `the reference to ${printRef(to)} needs a port` }

@@ -14,14 +14,14 @@ export interface ObjectFault extends Condition {
  * are omitted.
  */
 export function resolutionFaults({ classes, gateways, routes, policies }: GatewayResolution): readonly ObjectFault[] {
-  const faults = new Map<string, ObjectFault>()
+  const errors = new Map<string, ObjectFault>()
   const add = (object: ObjectRef, conditions: readonly Condition[]): void => {
     for (const one of conditions) {
       const isTrouble =
         one.status === 'False'
           ? !one.reason.startsWith('ListenersNot')
           : one.type === 'PartiallyInvalid' || one.type.startsWith('kubewire/')
-      if (isTrouble) faults.set(`${printRef(object)} ${one.path} ${one.message}`, { ...one, object })
+      if (isTrouble) errors.set(`${printRef(object)} ${one.path} ${one.message}`, { ...one, object })
     }
   }
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets, ...gateway.listeners])
@@ -32,5 +32,5 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
   ])
     add(ref, conditions)
   for (const route of routes) for (const { conditions } of route.parents) add(route.ref, conditions)
-  return [...faults.values()]
+  return [...errors.values()]
 }

@@ -29,7 +29,7 @@ export function mayProtect({ type }: RouteFilter): boolean {
 }
 
 /** Returns the first error in a list of filters, if any. `field` is the list's path. */
-export function filtersFault(
+export function validateFilters(
   filters: readonly RouteFilter[],
   matches: readonly ResolvedMatch[],
   field: string,

@@ -7,7 +7,7 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
 import { resolveListeners, type SocketClaims } from './listeners.ts'
-import { allowsNamespace, parentKey, renewalFault, resolveCertificate, type Scope } from './references.ts'
+import { allowsNamespace, checkLatestVersion, parentKey, resolveCertificate, type Scope } from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
@@ -38,7 +38,7 @@ function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayC
     const found = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
     const fault = (options.checkParameters ?? noParameters)(found?.object, gateway)
     if (fault === undefined || found === undefined || isTrue(found.conditions, 'Accepted'))
-      return fault ?? addressFault(gateway)
+      return fault ?? validateAddresses(gateway)
     const message = `${printRef(found.ref)} is not accepted: ${found.conditions[0]?.message}`
     return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
   }
@@ -102,7 +102,9 @@ function resolveGateway(
   const reference = spec?.tls?.backend?.clientCertificateRef
   const reason = 'InvalidClientCertificateRef'
   const certificate = reference && resolveCertificate(scope, ref, reference, reason)
-  const badCertificate = isFault(certificate) ? certificate : certificate && renewalFault(scope, certificate, reason)
+  const badCertificate = isFault(certificate)
+    ? certificate
+    : certificate && checkLatestVersion(scope, certificate, reason)
   const unresolved = own.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
     ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
     : undefined
@@ -149,7 +151,7 @@ function acceptance(
   }
 }
 
-function addressFault({ spec }: Gateway): Fault | undefined {
+function validateAddresses({ spec }: Gateway): Fault | undefined {
   const other = spec?.addresses?.find(({ type = 'IPAddress' }) => type !== 'IPAddress')
   return (
     other && {

@@ -12,7 +12,7 @@ export {
   withRoutes,
   withWaitingListeners,
 } from './parent-listeners.ts'
-export { grantFault, type TakenListener } from './references.ts'
+export { checkReferenceGrant, type TakenListener } from './references.ts'
 export { createResolverWithout, routeScope, withAncestors } from './resolve.ts'
 export { type AttachedRoute, type RouteScope, resolveRoute } from './route.ts'
 export { isStreamKind, isStreamListener, routeKinds } from './route-kinds.ts'

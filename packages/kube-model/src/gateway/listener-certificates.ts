@@ -5,7 +5,7 @@ import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { type Fault, isFault } from './conditions.ts'
-import { renewalFault, resolveCertificate, type Scope } from './references.ts'
+import { checkLatestVersion, resolveCertificate, type Scope } from './references.ts'
 
 /** The result of resolving a listener's `tls.certificateRefs`. */
 export interface ListenerCertificates {
@@ -29,7 +29,7 @@ export function readCertificates(scope: Scope, owner: ObjectRef, { protocol, tls
   }
   const results = references.map((reference) => resolveCertificate(scope, owner, reference, reason))
   const usable = results.filter((one): one is Secret => !isFault(one))
-  const faults = results.flatMap((one) => (isFault(one) ? one : (renewalFault(scope, one, reason) ?? [])))
+  const faults = results.flatMap((one) => (isFault(one) ? one : (checkLatestVersion(scope, one, reason) ?? [])))
   const isAssumed = ({ isMissing }: Fault): boolean => isMissing === true && scope.options.assumesCertificates === true
   const assumed = faults.find(isAssumed)
   return {

@@ -55,7 +55,7 @@ export function resolveListeners(
       resolveCaBundles(scope, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
     const rejection = here(
       conflict ??
-        protocolFault(scope, listener) ??
+        validateProtocol(scope, listener) ??
         (isFault(assigned) ? assigned : undefined) ??
         (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
     )
@@ -95,7 +95,7 @@ export function ownSocket(gateway: Gateway, { port, protocol }: Pick<Listener, '
   return `${keyOf(gateway)}:${port}${protocol === 'UDP' ? '/UDP' : ''}`
 }
 
-function protocolFault({ options }: Scope, listener: Listener): Fault | undefined {
+function validateProtocol({ options }: Scope, listener: Listener): Fault | undefined {
   const { protocol, port, tls, filters } = listener
   if (!isHttp(listener) && !(options.servesStreams && isStreamListener(listener)))
     return {

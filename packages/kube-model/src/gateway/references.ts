@@ -47,7 +47,7 @@ export function isCoreKind(reference: GatewayReference, kind: string): boolean {
  * Returns an error if `from` refers to a core object in another namespace without a ReferenceGrant. Check this before
  * looking the object up, so that status does not reveal what another namespace contains.
  */
-export function grantFault({ grants }: Scope, from: ObjectRef, to: ObjectRef): Fault | undefined {
+export function checkReferenceGrant({ grants }: Scope, from: ObjectRef, to: ObjectRef): Fault | undefined {
   const permits = ({ spec }: ReferenceGrant): boolean | undefined =>
     spec?.from.some(
       ({ group, kind, namespace }) => group === gatewayGroup && kind === from.kind && namespace === from.namespace,
@@ -89,7 +89,7 @@ export function resolveCertificate(
 ): Secret | Fault {
   const to = referent(from, reference, 'Secret')
   if (!isCoreKind(reference, 'Secret')) return { reason, message: `${printRef(to)} is not a core Secret` }
-  const denied = grantFault(scope, from, to)
+  const denied = checkReferenceGrant(scope, from, to)
   if (denied !== undefined) return denied
   const secret = scope.snapshot.secrets.get(to.name, to.namespace)
   if (secret === undefined) return missing(reason, to)
@@ -98,7 +98,7 @@ export function resolveCertificate(
 }
 
 /** Returns an error if a Secret's latest version is invalid while an earlier version is still being served. */
-export function renewalFault({ options }: Scope, secret: Secret, reason: string): Fault | undefined {
+export function checkLatestVersion({ options }: Scope, secret: Secret, reason: string): Fault | undefined {
   const why = options.checkRenewal?.(secret)
   if (why === undefined) return undefined
   const name = printRef(refOf(secret, 'Secret'))
@@ -121,7 +121,9 @@ export function resolveCaBundles(
     if (!isCoreKind(reference, 'ConfigMap'))
       return { reason: wrongKind, message: `${printRef(to)} is not a core ConfigMap` }
     const found =
-      grantFault(scope, from, to) ?? scope.snapshot.configMaps.get(to.name, to.namespace) ?? missing(reason, to)
+      checkReferenceGrant(scope, from, to) ??
+      scope.snapshot.configMaps.get(to.name, to.namespace) ??
+      missing(reason, to)
     if (isFault(found)) return found
     const why = found.data?.['ca.crt'] ? scope.options.checkCaBundle?.(found) : 'it has no ca.crt'
     return why === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${why}` }

@@ -7,7 +7,7 @@ import type { RouteFilter, RouteRule } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
 import { type Fault, isFault, unsupported } from './conditions.ts'
 import { resolveAuth } from './external-auth.ts'
-import { combineFilters, filtersFault, mayProtect } from './filters.ts'
+import { combineFilters, mayProtect, validateFilters } from './filters.ts'
 import { resolveMatch } from './matches.ts'
 import type {
   ResolvedFilters,
@@ -47,7 +47,7 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
       resolveMatch(match, `${field}.matches[${at}]`, options.checkRegex),
     )
     const matches = results.filter((one): one is ResolvedMatch => !isFault(one))
-    const fault = results.find(isFault) ?? ruleFault(rule, matches, field, options)
+    const fault = results.find(isFault) ?? validateRule(rule, matches, field, options)
     if (fault !== undefined) {
       invalid.push(fault)
       // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
@@ -105,7 +105,7 @@ export function resolveStreamRules(written: readonly RouteRule[], lookups: RuleL
   return { rules, rejection: undefined, dropped: undefined, unresolved: unresolved[0] }
 }
 
-function ruleFault(
+function validateRule(
   rule: RouteRule,
   matches: readonly ResolvedMatch[],
   field: string,
@@ -132,9 +132,9 @@ function ruleFault(
       message: 'only one ExternalAuth filter can apply to a request',
     }
   return (
-    filtersFault(filters, matches, `${field}.filters`, options) ??
+    validateFilters(filters, matches, `${field}.filters`, options) ??
     backendRefs
-      .map((one, at) => filtersFault(one.filters ?? [], matches, `${field}.backendRefs[${at}].filters`, options))
+      .map((one, at) => validateFilters(one.filters ?? [], matches, `${field}.backendRefs[${at}].filters`, options))
       .find(isFault)
   )
 }

@@ -160,9 +160,9 @@ export function gatewaySchemaFaults(
   kind: GatewayKind,
   object: KubeObject & { readonly spec?: unknown },
 ): readonly SchemaFault[] {
-  const faults = checked.get(object) ?? [...checkNames(object), ...check(object.spec, specs[kind], 'spec')]
-  checked.set(object, faults)
-  return faults
+  const errors = checked.get(object) ?? [...checkNames(object), ...check(object.spec, specs[kind], 'spec')]
+  checked.set(object, errors)
+  return errors
 }
 
 /** Returns the objects that are not `Malformed`, in order of precedence: oldest first, then by namespace and name. */
@@ -205,10 +205,10 @@ function check(value: unknown, shape: Shape, path: string): readonly SchemaFault
   if (Array.isArray(shape)) {
     if (!Array.isArray(value)) return expect(false, 'a list')
     const [item, limit] = shape
-    const faults = value.flatMap((one, at) => check(one, item, `${path}[${at}]`))
+    const errors = value.flatMap((one, at) => check(one, item, `${path}[${at}]`))
     if (value.length > limit)
-      faults.push({ reason: 'TooMany', path, message: `expected at most ${limit} items, found ${value.length}` })
-    return faults
+      errors.push({ reason: 'TooMany', path, message: `expected at most ${limit} items, found ${value.length}` })
+    return errors
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return expect(false, 'an object')
   return checkFields(value as Record<string, unknown>, shape as Record<string, Shape>, path)

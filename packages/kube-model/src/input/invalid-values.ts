@@ -13,7 +13,7 @@ import { type KubeObject, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
-import { noneOf, typeFault } from './object-faults.ts'
+import { noneOf, typeError } from './object-faults.ts'
 
 /**
  * Returns a warning for each reason why an API server would reject an object that the generator can still use. `stored`
@@ -33,30 +33,30 @@ export function findInvalid(stored: KubeObject, decoded: Decoded): readonly Prob
 }
 
 function whyInvalid(object: KubeObject, { object: given, misfits }: Decoded): readonly ObjectFault[] {
-  const faults = [
-    ...misfits.map(typeFault),
+  const errors = [
+    ...misfits.map(typeError),
     noneOf(['apiVersion'], object.apiVersion, builtInVersions.get(object.kind ?? '') ?? ''),
   ]
   const { spec }: Service = given
   if (spec?.clusterIPs && !spec.clusterIP)
-    faults.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
-  const ofTypes = faults.flatMap((fault) =>
-    fault ? { field: printFieldPath(fault.steps), message: fault.message } : [],
+    errors.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
+  const ofTypes = errors.flatMap((error) =>
+    error ? { field: printFieldPath(error.steps), message: error.message } : [],
   )
   // The validators require correct types. They apply their own defaults, except that a Secret's `stringData` must
   // already be merged.
   return misfits.length > 0
     ? ofTypes
-    : [...ofTypes, ...checkMetadata(object), ...valueFaults(object.kind === 'Secret' ? object : given)]
+    : [...ofTypes, ...checkMetadata(object), ...valueErrors(object.kind === 'Secret' ? object : given)]
 }
 
-function valueFaults(object: KubeObject): readonly ObjectFault[] {
+function valueErrors(object: KubeObject): readonly ObjectFault[] {
   const stored = object as unknown as ApiObject
   switch (object.kind) {
     case 'ConfigMap':
       return validateConfigMap(stored, undefined)
     case 'Secret':
-      return [...validateSecret(stored, undefined), ...base64Faults(object)]
+      return [...validateSecret(stored, undefined), ...base64Errors(object)]
     case 'IngressClass':
       return validateIngressClass(stored, undefined)
     default:
@@ -71,7 +71,7 @@ function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolea
   return list === 'addresses' && /^127(?:\.\d+){3}$|^::1$/.test(endpoints?.[Number(i)]?.addresses?.[Number(j)] ?? '')
 }
 
-function base64Faults({ data = {} }: Secret): readonly ObjectFault[] {
+function base64Errors({ data = {} }: Secret): readonly ObjectFault[] {
   return Object.entries(data).flatMap(([key, value]) => {
     const text = value.replaceAll(/[\r\n]/g, '')
     const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)

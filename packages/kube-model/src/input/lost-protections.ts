@@ -23,7 +23,7 @@ interface Part {
  */
 export function lostProtections(decoded: Decoded, home: readonly string[], keys: readonly string[]): readonly Fault[] {
   const inPlace = mappingAt(decoded.object, home)
-  const faults: Fault[] = []
+  const errors: Fault[] = []
   const open = rejectedParts(decoded, home)
   const seen = new Set<unknown>()
   for (const { steps, value } of open) {
@@ -38,15 +38,15 @@ export function lostProtections(decoded: Decoded, home: readonly string[], keys:
     const isAtHome = steps.slice(0, -1).join() === home.join()
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
-      if (!isAtHome) faults.push({ steps, message: `expected it under ${home.join('.')}` })
-      else if (key !== steps.at(-1)) faults.push({ steps, message: `unknown field, did you mean ${key}?` })
+      if (!isAtHome) errors.push({ steps, message: `expected it under ${home.join('.')}` })
+      else if (key !== steps.at(-1)) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
       seen.add(value)
       for (const [name, part] of Object.entries(value))
         open.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: part })
     }
   }
-  return faults
+  return errors
 }
 
 /** The maximum path length in a message. */

@@ -24,10 +24,10 @@ export function whyUnusable(object: KubeObject, { misfits }: Decoded): Fault | u
     return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
   if (kind === 'Service' && String(apiVersion).includes('/')) return noneOf(['apiVersion'], apiVersion, 'v1')
   const misfit = misfits.find(isEssential)
-  if (misfit !== undefined) return typeFault(misfit)
+  if (misfit !== undefined) return typeError(misfit)
   if (metadata?.name === undefined) return { steps: ['metadata', 'name'], message: 'expected a name, got none' }
-  if (kind === 'Service') return serviceFault(object)
-  return kind === 'Ingress' ? ingressFault(object) : undefined
+  if (kind === 'Service') return serviceError(object)
+  return kind === 'Ingress' ? ingressError(object) : undefined
 }
 
 const essentialFields: ReadonlySet<string> = new Set(
@@ -55,7 +55,7 @@ const typeNames: { readonly [kind: string]: string } = {
 }
 
 /** Describes a type error. The message omits the value, which may be part of a Secret. */
-export function typeFault({ steps, key, type, value }: WrongValue): Fault {
+export function typeError({ steps, key, type, value }: WrongValue): Fault {
   const message = `expected ${typeNames[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
   return { steps: key === undefined ? steps : [...steps, key], message }
 }
@@ -66,7 +66,7 @@ export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: 
   return { steps, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
-function serviceFault({ spec }: Service): Fault | undefined {
+function serviceError({ spec }: Service): Fault | undefined {
   return (
     noneOf(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
     noneOf(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
@@ -74,24 +74,24 @@ function serviceFault({ spec }: Service): Fault | undefined {
   )
 }
 
-function ingressFault({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): Fault | undefined {
+function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): Fault | undefined {
   for (const [i, { http }] of rules.entries())
     for (const [j, { path = '/', pathType, backend }] of (http?.paths ?? []).entries()) {
       const at = (field: string): FieldPath => ['spec', 'rules', i, 'http', 'paths', j, field]
       if (!path.startsWith('/')) return { steps: at('path'), message: 'expected a path that starts with /' }
-      const fault =
+      const error =
         noneOf(at('pathType'), pathType, 'Exact', 'Prefix', 'ImplementationSpecific') ??
-        backendFault(at('backend'), backend)
-      if (fault !== undefined) return fault
+        backendError(at('backend'), backend)
+      if (error !== undefined) return error
     }
   for (const [i, { hosts = [] }] of tls.entries()) {
     const j = hosts.findIndex((host) => !/^[\w*.-]*$/.test(host))
     if (j >= 0) return { steps: ['spec', 'tls', i, 'hosts', j], message: 'expected a host name' }
   }
-  return defaultBackend && backendFault(['spec', 'defaultBackend'], defaultBackend)
+  return defaultBackend && backendError(['spec', 'defaultBackend'], defaultBackend)
 }
 
-function backendFault(steps: FieldPath, backend: IngressBackend | undefined): Fault | undefined {
+function backendError(steps: FieldPath, backend: IngressBackend | undefined): Fault | undefined {
   if (backend === undefined) return { steps, message: 'expected object, got undefined' }
   const { service, resource } = backend
   if (resource !== undefined || (service?.name && (service.port?.number || service.port?.name))) return undefined

@@ -83,8 +83,8 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): R
   const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
   const unusable =
     kind === meant ? whyUnusable(object, decoded) : { steps: ['kind'], message: `unknown kind, did you mean ${meant}?` }
-  const errors = [...misplaced, ...(unusable ? [] : mistakes)].map((fault) =>
-    errorOf(item, named, fault, 'this object is skipped'),
+  const errors = [...misplaced, ...(unusable ? [] : mistakes)].map((error) =>
+    errorOf(item, named, error, 'this object is skipped'),
   )
   if (unusable) errors.push(errorOf(item, named, unusable, 'this object is skipped, as an API server would reject it'))
   const strays = misplaced.length + mistakes.length > 0 && !unusable ? [] : decoded.unknown

@@ -27,13 +27,13 @@ const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|glob
 /** Translates without Lua. The result's `problems` name each Ingress or ConfigMap that was removed or replaced. */
 export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<ControllerOptions>): Translation {
   const translation = translateWith(snapshot, { ...flags, balancing: 'static', metrics: false })
-  const faults = [...moduleFaults(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
-  if (faults.length === 0) return translation
+  const errors = [...missingModuleErrors(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
+  if (errors.length === 0) return translation
 
   const ingresses = new Map([...snapshot.ingresses].map((one) => [keyOf(one), one]))
   const configMaps = [...snapshot.configMaps]
   const problems: Problem[] = []
-  for (const own of groupBy(faults, ({ object }) => printRef(object)).values()) {
+  for (const own of groupBy(errors, ({ object }) => printRef(object)).values()) {
     const { object } = own[0] as Problem
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
     const denial = ingress && standIn(ingress, own, translation.value)
@@ -41,7 +41,7 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
     if (ingress === undefined) configMaps.push(denyingAll(object))
     else if (denial === undefined) ingresses.delete(keyOf(ingress))
     else ingresses.set(keyOf(ingress), denial)
-    problems.push(...own.map((fault) => ({ ...fault, fallback: ingress === undefined ? allDenied : effectOf(denial) })))
+    problems.push(...own.map((error) => ({ ...error, fallback: ingress === undefined ? allDenied : effectOf(denial) })))
   }
   const left = snapshotOf([...ingresses.values(), ...configMaps])
   // Translates again, because another snippet may use a variable that a removed one defined. Each round has fewer
@@ -50,13 +50,16 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   return { ...rest, problems: [...problems, ...rest.problems] }
 }
 
-function moduleFaults(snapshot: ClusterSnapshot, { value: { options, settings }, accepted }: Translation): Problem[] {
+function missingModuleErrors(
+  snapshot: ClusterSnapshot,
+  { value: { options, settings }, accepted }: Translation,
+): Problem[] {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const configMap = { kind: 'ConfigMap', namespace, name }
-  const faults: Problem[] = []
+  const errors: Problem[] = []
   const report = (object: Problem['object'], path: string, what: string): void => {
     const message = `${what} needs a module that stock nginx lacks`
-    faults.push({ code: 'NGX_NEEDS_MODULE', severity: 'error', object, path, message, fallback: '' })
+    errors.push({ code: 'NGX_NEEDS_MODULE', severity: 'error', object, path, message, fallback: '' })
   }
   const inspect = (object: Problem['object'], field: string, entries: readonly [string, unknown][]): void => {
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
@@ -76,15 +79,15 @@ function moduleFaults(snapshot: ClusterSnapshot, { value: { options, settings },
       annotations.filter(([key]) => key.startsWith(`${options.annotationsPrefix}/`)),
     )
   }
-  return faults
+  return errors
 }
 
 /**
  * Returns the Ingress that denies the paths of a faulty one, if needed. A snippet that nginx cannot read always counts
  * as an access rule, because it may contain a misspelled `deny`.
  */
-function standIn(ingress: Ingress, faults: readonly Problem[], model: Model): Ingress | undefined {
-  const unreadable = faults.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
+function standIn(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
+  const unreadable = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
   if (unreadable.length === 0) return denialOf(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
   const isHostWide = unreadable.some(({ path }) => path === serverSnippet)

@@ -95,11 +95,11 @@ export function admitAmong(
     refused: setAside,
   } = translateCluster(candidate, { ...options, hostOwnership: false })
   const own = problems.filter(({ object }) => isRefTo(object, ingress))
-  const fault = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
+  const firstError = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
   // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
   // answer 503 (see Extract in ingress-nginx).
   const isSetAside = setAside.some((object) => isRefTo(object, ingress))
-  if (isSetAside && fault !== undefined) return refused(messageOf(fault))
+  if (isSetAside && firstError !== undefined) return refused(messageOf(firstError))
   const overlap = findOverlap(model, candidate, ingress, options)
   if (overlap !== undefined) return refused(overlap)
   const servers = model.servers.filter(({ locations }) =>

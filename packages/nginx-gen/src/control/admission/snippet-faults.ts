@@ -65,7 +65,7 @@ export function predictSnippetFaults(
       report(
         { kind: 'ConfigMap', namespace, name },
         `data["${key}"]`,
-        ownFault(global, context, served, model),
+        snippetError(global, context, served, model),
         'the value is not applied',
       )
     const annotation = `${options.annotationsPrefix}/${key}`
@@ -83,7 +83,7 @@ export function predictSnippetFaults(
       report(
         ref,
         `metadata.annotations["${annotation}"]`,
-        ownFault(text, context, served, model) ?? conflict,
+        snippetError(text, context, served, model) ?? conflict,
         'the Ingress is quarantined',
       )
     }
@@ -104,7 +104,7 @@ export function predictSnippetFaults(
       report(
         refOf(ingress, 'Ingress'),
         `metadata.annotations["${annotation}"]`,
-        variableFault(text, served, model),
+        variableError(text, served, model),
         'the Ingress is quarantined',
       )
     }
@@ -121,7 +121,7 @@ function annotationText(ingress: Ingress, annotation: string, prefix: string): s
 /** Matches the annotations in whose value nginx expands variables. */
 const expandsInNginx = /-(?:url|signin|target|v?host|redirect|redirect-to|root|prefix|cache-key|ssl-name|error-page)$/
 
-function variableFault(
+function variableError(
   text: string,
   served: readonly Ingress[],
   model: Pick<Model, 'settings' | 'options'>,
@@ -132,7 +132,7 @@ function variableFault(
 }
 
 /** Returns the first error that a snippet has by itself, when it is placed inside the blocks of `context`. */
-function ownFault(
+function snippetError(
   text: string,
   context: readonly string[],
   served: readonly Ingress[],
@@ -156,7 +156,7 @@ function ownFault(
           : /^(?:location|modsecurity_rules)$/.test(name)
             ? []
             : args
-    const unknown = variableFault(read.join(' '), served, { settings, options })
+    const unknown = variableError(read.join(' '), served, { settings, options })
     if (unknown !== undefined) return unknown
     const zone =
       name === 'limit_req'

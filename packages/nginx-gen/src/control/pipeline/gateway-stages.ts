@@ -4,7 +4,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
-import { grantFault, listenerId, withRoutes } from '@kubewire/kube-model/internal/gateway'
+import { checkReferenceGrant, listenerId, withRoutes } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { Stage, Table } from '../graph/graph.ts'
@@ -41,7 +41,7 @@ export function addGatewayStages(stageParts: StageParts, layout: Table<Layout>):
     routeStage: addRouteStages(parts),
     featuresOf: (key) => (key === '' ? tables.gateways.peek('')[0]?.features[''] : tables.features.peek(key)[0]),
     permits: (route, service) =>
-      tables.scopes.peek('').some((scope) => grantFault(scope, route, service) === undefined),
+      tables.scopes.peek('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),
     complete: (gateway, routes, isSorted) => completeGateway(tables, gateway, routes, isSorted),
   }
 }

@@ -31,7 +31,7 @@ import { gainsProtection } from '../access/host-changes.ts'
 import { Graph, type Stage, type Table } from '../graph/graph.ts'
 import { type Change, type ClusterView, inputName, objectOf, recordedInputs } from '../graph/inputs.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
-import { renewalFaultOf, withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
+import { renewalErrorOf, withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
 import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quarantine/left-out-settings.ts'
 import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
@@ -314,7 +314,7 @@ export class Pipeline {
       context: {
         ...base.context,
         rejectionOf: (content) => quarantine.reasonOf(content, texts),
-        renewalFaultOf: (secret) => renewalFaultOf(secret, recorded.snapshot.secrets, options),
+        renewalErrorOf: (secret) => renewalErrorOf(secret, recorded.snapshot.secrets, options),
       },
       texts,
       extension,

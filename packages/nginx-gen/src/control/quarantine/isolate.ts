@@ -43,7 +43,7 @@ export async function isolateInvalid<R extends Rejection>(
       return
     }
     const named = batch.length === 1 ? batch : batch.filter((one) => isNamed(one, rejection))
-    const certain = risky.filter((one) => hasSameFault(one, rejection))
+    const certain = risky.filter((one) => hasSameError(one, rejection))
     // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
     if (
       batch.length === 1 ||
@@ -132,7 +132,7 @@ export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
  * Reports whether the Ingress must fail with the same error, so that it needs no test of its own. That is true of
  * errors that do not depend on the directive's context, such as an unknown directive.
  */
-function hasSameFault(ingress: Ingress, rejection: Rejection): boolean {
+function hasSameError(ingress: Ingress, rejection: Rejection): boolean {
   const unknown = /unknown directive "([^"]+)"/.exec(rejection.message)?.[1]
   if (unknown !== undefined) return directivesOf(ingress).has(unknown)
   return /invalid (?:number of arguments|value)/.test(rejection.message) && holdsStatement(ingress, rejection)

@@ -28,8 +28,8 @@ export function withLastGoodPairs(
       good.delete(key)
       return secret
     }
-    const fault = readPair(secret, options)
-    if (typeof fault !== 'string') {
+    const error = readPair(secret, options)
+    if (typeof error !== 'string') {
       good.set(key, secret)
       return secret
     }
@@ -40,7 +40,7 @@ export function withLastGoodPairs(
     }
     const fallback = 'its last good certificate and key are used'
     const object = refOf(secret, 'Secret')
-    report({ code: 'NGX_CERTIFICATE', severity: 'warning', object, path: 'data', message: fault, fallback })
+    report({ code: 'NGX_CERTIFICATE', severity: 'warning', object, path: 'data', message: error, fallback })
     return withPairOf(secret)(last)
   }
   return {
@@ -56,14 +56,14 @@ export function withLastGoodPairs(
  * Returns the error in the latest version of a Secret if `served` carries the last good pair instead, and otherwise
  * `undefined`.
  */
-export function renewalFaultOf(
+export function renewalErrorOf(
   served: Secret,
   latest: ObjectCollection<Secret>,
   options: ControllerOptions,
 ): string | undefined {
   const secret = latest.get(served.metadata?.name ?? '', served.metadata?.namespace)
-  const fault = secret === undefined || secret === served ? undefined : readPair(secret, options)
-  return typeof fault === 'string' ? fault : undefined
+  const error = secret === undefined || secret === served ? undefined : readPair(secret, options)
+  return typeof error === 'string' ? error : undefined
 }
 
 function pairOf(data: Secret['data']): Secret['data'] {

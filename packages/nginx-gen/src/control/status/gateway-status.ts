@@ -71,7 +71,7 @@ export function planGatewayStatuses(
       }
     return {
       addresses,
-      fault: denied ?? addressFault(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
+      fault: denied ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
       notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
     }
   }
@@ -116,7 +116,7 @@ function ownAddresses(
     : (service.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
 }
 
-function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
+function addressError({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
   const unusable = spec?.addresses?.find(({ value }) => value && !addresses.some((one) => one.value === value))
   if (unusable !== undefined)
     return { reason: 'AddressNotUsable', message: `the load balancer has not assigned ${unusable.value}` }

@@ -59,7 +59,7 @@ export function findRejected(
  * Checks whether the current extension causes the failure, by comparing it with the last good one. If so, returns the
  * test that fails because of it.
  */
-export async function findExtensionFault(pipeline: Pipeline, test: ConfigTest): Promise<Check | undefined> {
+export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<Check | undefined> {
   const trial = new Trial(pipeline)
   const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
   const sample = all.slice(0, 1).map(plainIngress)

@@ -12,7 +12,7 @@ import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { Check } from '../quarantine/proof.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
 import { AccessGuard } from './access-guard.ts'
-import { findExtensionFault, findRejected, type RunningConfig } from './find-rejected.ts'
+import { findExtensionFailure, findRejected, type RunningConfig } from './find-rejected.ts'
 import { NextConfig, type RenderedConfig } from './next-config.ts'
 import {
   added,
@@ -360,7 +360,7 @@ export class Synchronizer {
   async #isolate(message: string): Promise<SyncEvent> {
     const { frame, used, classes, files } = this.#next as NextConfig
     const extension = this.#newExtension()
-    const proof = extension && (await findExtensionFault(this.#pipeline, this.#port.test))
+    const proof = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
     if (proof !== undefined) {
       if (this.#pipeline.extension === extension) this.#giveUpExtension(message, proof)
       return { kind: 'quarantined' }

@@ -52,9 +52,9 @@ export function gatewayFaults(model: Model): readonly ObjectFault[] {
  * Converts a failed condition of a Gateway API object into a `Problem` that states its effect. With
  * `options.assumesCertificates`, a missing certificate is only a warning.
  */
-export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Problem {
-  const { object, path = '', message, reason, type } = fault
-  if (options?.assumesCertificates && fault.isMissing && reason === 'InvalidCertificateRef')
+export function gatewayProblem(condition: ObjectFault, options?: GatewayOptions): Problem {
+  const { object, path = '', message, reason, type } = condition
+  if (options?.assumesCertificates && condition.isMissing && reason === 'InvalidCertificateRef')
     return {
       code: 'NGX_GATEWAY',
       severity: 'warning',
@@ -70,8 +70,8 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
     object,
     path,
     message: `${message} (${reason})`,
-    fallback: effectOf(fault),
-    reason: fault.isTooLarge ? 'TooLarge' : reason,
+    fallback: effectOf(condition),
+    reason: condition.isTooLarge ? 'TooLarge' : reason,
   }
 }
 
@@ -220,9 +220,14 @@ export function withConflicts(
       for (const target of targets) {
         const message = conflictOf({ features, policy: listener.policy, settings }, route.ref.namespace, target)
         if (message === undefined) continue
-        const fault = { status: 'False', reason: 'IncompatibleFilters', path: `spec.rules[${index}]`, message } as const
+        const condition = {
+          status: 'False',
+          reason: 'IncompatibleFilters',
+          path: `spec.rules[${index}]`,
+          message,
+        } as const
         const conditions = parent.conditions.map((one) =>
-          one.type === 'ResolvedRefs' ? { type: one.type, ...fault } : one,
+          one.type === 'ResolvedRefs' ? { type: one.type, ...condition } : one,
         )
         return { ...parent, conditions }
       }

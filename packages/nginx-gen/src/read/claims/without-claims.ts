@@ -55,11 +55,11 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
   const hostnames = route.hostnames.filter((hostname) =>
     rejected.every(({ name }) => name !== hostnamePattern(hostname).name && !coversHostname(hostname, name)),
   )
-  const fault = { reason: 'HostnameOwned', path: first.path, message: first.message }
+  const rejection = { reason: 'HostnameOwned', path: first.path, message: first.message }
   const marked = (conditions: readonly Condition[]): readonly Condition[] =>
     hostnames.length > 0
-      ? [...conditions, { ...fault, type: 'kubewire/HostnameOwned', status: 'True' }]
-      : conditions.map((one) => (one.type === 'Accepted' ? { ...fault, type: 'Accepted', status: 'False' } : one))
+      ? [...conditions, { ...rejection, type: 'kubewire/HostnameOwned', status: 'True' }]
+      : conditions.map((one) => (one.type === 'Accepted' ? { ...rejection, type: 'Accepted', status: 'False' } : one))
   const parents = route.parents.map((parent) => ({ ...parent, conditions: marked(parent.conditions) }))
   return { ...route, hostnames, parents }
 }

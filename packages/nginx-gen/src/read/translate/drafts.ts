@@ -35,7 +35,7 @@ export interface ReadContext {
   /** Returns nginx's error for a key of `GatewayOptions.rejected`. If set, it is used instead of that option. */
   readonly rejectionOf?: (key: string) => string | undefined
   /** Returns why the snapshot contains an earlier version of a Secret instead of the latest one, if it does. */
-  readonly renewalFaultOf?: (secret: Secret) => string | undefined
+  readonly renewalErrorOf?: (secret: Secret) => string | undefined
 }
 
 /** A server under construction. */

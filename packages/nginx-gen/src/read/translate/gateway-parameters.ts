@@ -47,7 +47,7 @@ function untrustedKeys(values: Entries['values']): readonly string[] {
   return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
 }
 
-function untrustedFault(values: Entries['values'], path: string): Fault | undefined {
+function missingTrustedProxiesError(values: Entries['values'], path: string): Fault | undefined {
   const [key] = untrustedKeys(values)
   return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
 }
@@ -71,15 +71,15 @@ export function readParameters(
   if (fault !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return fault
   const path = 'spec.infrastructure.parametersRef'
   const reference = gateway?.spec?.infrastructure?.parametersRef
-  const { values: own, fault: ownFault } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
-  if (ownFault !== undefined) return ownFault
+  const { values: own, fault: gatewayError } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
+  if (gatewayError !== undefined) return gatewayError
   const allowed = ofClass.get('gateway-keys') ?? openKeys.filter((key) => !ofClass.has(key))
   const isNarrower = (key: string): boolean => key === 'service-type' && own.get(key)?.[0] === 'ClusterIP'
   const forbidden = [...own.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const get = (key: string): readonly string[] | undefined => own.get(key) ?? ofClass.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  const untrusted = untrustedFault(new Map([...ofClass, ...own]), path)
+  const untrusted = missingTrustedProxiesError(new Map([...ofClass, ...own]), path)
   if (untrusted !== undefined) return untrusted
   const type = get('service-type')?.[0]
   if (type !== undefined && type !== 'LoadBalancer' && own.has('load-balancer-source-ranges'))
@@ -132,7 +132,7 @@ function classEntries(
 ): Entries & { readonly isUsable: boolean } {
   const [reference, path] = [gatewayClass.spec?.parametersRef, 'spec.parametersRef']
   const read = readConfigMap(snapshot, reference, reference?.namespace, path)
-  const fault = read.fault ?? untrustedFault(read.values, path)
+  const fault = read.fault ?? missingTrustedProxiesError(read.values, path)
   const text = fault && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
   if (text === undefined) return { ...read, fault, isUsable: fault === undefined }
   const lastGood = [...text.matchAll(/^(\S+) (.*)/gm)].map(([, key = '', items = '']) => [key, itemsOf(items)] as const)

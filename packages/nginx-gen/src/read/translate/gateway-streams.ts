@@ -34,7 +34,7 @@ type RoutesOf = (listener: ResolvedListener) => readonly ResolvedRoute[]
 type StreamsBase = Pick<Base, 'context' | 'reader'>
 
 /** Returns an error for a TLS, TCP or UDP listener whose Gateway requires authentication, which only HTTP supports. */
-export function streamListenerFault(
+export function streamListenerError(
   { context, reader }: StreamsBase,
   gateway: Gateway,
   listener: Listener,

@@ -43,7 +43,7 @@ import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } fr
 import { readParameters } from './gateway-parameters.ts'
 import { acceptedPolicy, readPolicy } from './gateway-policy.ts'
 import { listenerSocket, type PortResources, reachedSocket } from './gateway-ports.ts'
-import { streamListenerFault } from './gateway-streams.ts'
+import { streamListenerError } from './gateway-streams.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
 import { createCertificateStore } from './tls.ts'
@@ -154,10 +154,10 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     },
     watches: watchedNamespace(context.snapshot, context.options),
     socketOf: (gateway, listener) =>
-      streamListenerFault({ context, reader }, gateway, listener) ??
+      streamListenerError({ context, reader }, gateway, listener) ??
       listenerSocket(context.options, gatewayOptions, gateway, listener),
     reachedSocketOf: (gateway, listener) => reachedSocket(context.options, gatewayOptions, gateway, listener),
-    checkRenewal: (secret) => context.renewalFaultOf?.(secret),
+    checkRenewal: (secret) => context.renewalErrorOf?.(secret),
     checkCertificate: (secret) => {
       const found = readSecret(context, secret)
       return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))

@@ -262,13 +262,13 @@ export class Reading {
     code: NginxProblemCode,
     effect: NonNullable<Problem['effect']>,
     annotation: Pick<Annotation<unknown>, 'names'>,
-    fault: string | AnnotationFault,
+    error: string | AnnotationFault,
     fallback: string,
   ): void {
     const name = this.#find(annotation)?.name ?? annotation.names[0]
     const path = `metadata.annotations["${this.#prefix}${name}"]`
     const severity = effect === 'ignored' ? 'warning' : 'error'
-    const details = typeof fault === 'string' ? { message: fault } : fault
+    const details = typeof error === 'string' ? { message: error } : error
     this.problems.push({
       code,
       severity,
