@@ -7,12 +7,12 @@ import type { Cluster } from '../api/source.ts'
 import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
 import { type Clock, systemClock, wallMs as wallMsOf } from '../clock.ts'
 import {
-  canClaim,
-  claimedLease,
+  acquiredLease,
+  canAcquire,
   holdsLease,
   initialLeaseState,
   type Lease,
-  type LeaseClaim,
+  type LeaseCandidate,
   type LeaseState,
   leaseHolder,
   observeLease,
@@ -151,7 +151,7 @@ export async function runAsLeader(
 }
 
 interface Election {
-  readonly claim: LeaseClaim
+  readonly claim: LeaseCandidate
   readonly renewDeadlineMs: number
   readonly retryMs: number
   readonly isReleased: boolean
@@ -193,7 +193,7 @@ async function campaign(
   const { clock, retryMs, random } = election
   let state = initialLeaseState
   let reported: Leadership | undefined
-  let isClaimInDoubt = false
+  let isWriteInDoubt = false
   const announce = async (isLeader: boolean): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
     if (reported?.isLeader === isLeader && reported.leader === leadership.leader) return
@@ -201,9 +201,9 @@ async function campaign(
     await onChange(leadership)
   }
   while (!signal.aborted) {
-    const attempt = await tryClaim(cluster, election, state, signal)
+    const attempt = await tryAcquireOrRenew(cluster, election, state, signal)
     state = attempt.state
-    isClaimInDoubt = signal.aborted && !attempt.isDecided
+    isWriteInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
     if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
     const pauseMs = reported?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
@@ -212,15 +212,15 @@ async function campaign(
   }
   await beforeRelease()
   if (signal.reason === clusterClosed) return
-  if (election.isReleased && (isClaimInDoubt || leaseHolder(state) === election.claim.identity))
+  if (election.isReleased && (isWriteInDoubt || leaseHolder(state) === election.claim.identity))
     await release(cluster, election)
 }
 
 // Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
 // take the Lease.
-function stillLeads(state: LeaseState, { claim, clock, renewDeadlineMs }: Election): boolean {
+function stillLeads(state: LeaseState, { claim: candidate, clock, renewDeadlineMs }: Election): boolean {
   const nowMs = clock.nowMs()
-  return holdsLease(state, claim, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
+  return holdsLease(state, candidate, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
 }
 
 /** Returns the time left until the renew deadline, or infinity if this candidate is not the leader. */
@@ -236,27 +236,28 @@ interface Attempt {
 }
 
 /** Makes one attempt to acquire or renew the Lease. */
-async function tryClaim(
+async function tryAcquireOrRenew(
   cluster: Cluster,
   election: Election,
   state: LeaseState,
   signal: AbortSignal,
 ): Promise<Attempt> {
-  const { claim, clock } = election
+  const { claim: candidate, clock } = election
   // One attempt may not outlive the renew deadline, or a hanging request would hide the loss of leadership.
-  const timeoutMs = Math.max(1000, leadRestMs(state, election, holdsLease(state, claim, clock.nowMs())))
+  const timeoutMs = Math.max(1000, leadRestMs(state, election, holdsLease(state, candidate, clock.nowMs())))
   const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
   try {
-    if (holdsLease(state, claim, clock.nowMs())) {
+    if (holdsLease(state, candidate, clock.nowMs())) {
       const renewed = await writeLease(cluster, election, state, limits)
       if (renewed !== undefined) return { state: renewed, isDecided: true }
     }
-    const path = leasePath(claim)
+    const path = leasePath(candidate)
     const found = await cluster
-      .request<Lease>({ method: 'GET', path: `${path}/${encodeURIComponent(claim.name)}`, ...limits })
+      .request<Lease>({ method: 'GET', path: `${path}/${encodeURIComponent(candidate.name)}`, ...limits })
       .catch(notFound)
     const seen = found === undefined ? { ...state, lease: undefined } : observeLease(state, found, clock.nowMs())
-    if (!canClaim(seen, claim, clock.nowMs())) return { state: { ...seen, renewedAtMs: undefined }, isDecided: true }
+    if (!canAcquire(seen, candidate, clock.nowMs()))
+      return { state: { ...seen, renewedAtMs: undefined }, isDecided: true }
     const written = await writeLease(cluster, election, seen, limits)
     // If another candidate wrote first, the next attempt finds out which one.
     return { state: written ?? seen, isDecided: written !== undefined }
@@ -279,9 +280,9 @@ async function writeLease(
   state: LeaseState,
   limits: Limits,
 ): Promise<LeaseState | undefined> {
-  const { claim, clock, wallMs } = election
-  const body = claimedLease(state, claim, wallMs())
-  const path = leasePath(claim)
+  const { claim: candidate, clock, wallMs } = election
+  const body = acquiredLease(state, candidate, wallMs())
+  const path = leasePath(candidate)
   // Count the lease duration from before the request. Other candidates count from when they see the change, which is
   // later.
   const startedAtMs = clock.nowMs()
@@ -289,7 +290,7 @@ async function writeLease(
   try {
     const lease = await cluster.request<Lease>({
       method: isNew ? 'POST' : 'PUT',
-      path: isNew ? path : `${path}/${encodeURIComponent(claim.name)}`,
+      path: isNew ? path : `${path}/${encodeURIComponent(candidate.name)}`,
       body,
       ...limits,
     })
@@ -302,12 +303,12 @@ async function writeLease(
 
 // Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
 // shutdown aborted may still have been stored.
-async function release(cluster: Cluster, { claim, wallMs, onError }: Election): Promise<void> {
-  const request = { path: `${leasePath(claim)}/${encodeURIComponent(claim.name)}`, timeoutMs: 5000 }
+async function release(cluster: Cluster, { claim: candidate, wallMs, onError }: Election): Promise<void> {
+  const request = { path: `${leasePath(candidate)}/${encodeURIComponent(candidate.name)}`, timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {
       const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(notFound)
-      if (lease?.spec?.holderIdentity === claim.identity)
+      if (lease?.spec?.holderIdentity === candidate.identity)
         await cluster.request({ ...request, method: 'PUT', body: releasedLease(lease, wallMs()) })
       return
     } catch (thrown) {
@@ -316,7 +317,7 @@ async function release(cluster: Cluster, { claim, wallMs, onError }: Election): 
   }
 }
 
-function leasePath({ namespace }: LeaseClaim): string {
+function leasePath({ namespace }: LeaseCandidate): string {
   return `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`
 }
 

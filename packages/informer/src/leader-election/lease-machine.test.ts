@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import {
-  canClaim,
-  claimedLease,
+  acquiredLease,
+  canAcquire,
   holdsLease,
   initialLeaseState,
   type Lease,
@@ -52,7 +52,7 @@ describe('a candidate', () => {
     ],
   ])('%s', (_name, lease, seenAtMs, nowMs, may) => {
     const state = lease === undefined ? initialLeaseState : observeLease(initialLeaseState, lease, seenAtMs)
-    expect(canClaim(state, claim, nowMs)).toBe(may)
+    expect(canAcquire(state, claim, nowMs)).toBe(may)
   })
 
   it('counts only a changed spec as a renewal by the holder', () => {
@@ -65,7 +65,7 @@ describe('a candidate', () => {
 describe('the Lease that a candidate writes', () => {
   const wallMs = Date.parse('2026-02-03T04:05:06.789Z')
   it('has leaseTransitions 0 when it is first created', () => {
-    expect(claimedLease(initialLeaseState, claim, wallMs)).toMatchObject({
+    expect(acquiredLease(initialLeaseState, claim, wallMs)).toMatchObject({
       kind: 'Lease',
       metadata: { name: 'ingress', namespace: 'edge' },
       spec: {
@@ -77,7 +77,7 @@ describe('the Lease that a candidate writes', () => {
     })
   })
   it('keeps acquireTime, leaseTransitions and resourceVersion on renewal', () => {
-    const lease = claimedLease(observeLease(initialLeaseState, heldBy('me'), 0), claim, wallMs)
+    const lease = acquiredLease(observeLease(initialLeaseState, heldBy('me'), 0), claim, wallMs)
     expect(lease.spec).toMatchObject({
       leaseTransitions: 3,
       acquireTime: '2025-01-01T00:00:00.000000Z',
@@ -86,7 +86,7 @@ describe('the Lease that a candidate writes', () => {
     expect(lease.metadata?.resourceVersion).toBe('7')
   })
   it('has one more transition after a takeover', () => {
-    const lease = claimedLease(observeLease(initialLeaseState, heldBy('other'), 0), claim, wallMs)
+    const lease = acquiredLease(observeLease(initialLeaseState, heldBy('other'), 0), claim, wallMs)
     expect(lease.spec).toMatchObject({ holderIdentity: 'me', leaseTransitions: 4, acquireTime: microTime(wallMs) })
   })
   it('has no holder and a duration of one second on release', () => {

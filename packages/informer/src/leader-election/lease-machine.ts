@@ -30,7 +30,7 @@ export interface LeaseState {
 }
 
 /** The Lease to acquire, the candidate's identity and the lease duration. */
-export interface LeaseClaim {
+export interface LeaseCandidate {
   readonly name: string
   readonly namespace: string
   readonly identity: string
@@ -59,33 +59,33 @@ export function leaseHolder({ lease }: LeaseState): string | undefined {
  * Reports whether the candidate may write the Lease: it is the holder, there is no holder, or the holder has not
  * renewed for the lease duration.
  */
-export function canClaim(state: LeaseState, claim: LeaseClaim, nowMs: number): boolean {
+export function canAcquire(state: LeaseState, candidate: LeaseCandidate, nowMs: number): boolean {
   const holder = leaseHolder(state)
-  if (holder === undefined || holder === claim.identity) return true
-  const durationMs = (state.lease?.spec?.leaseDurationSeconds ?? claim.leaseDurationSeconds) * 1000
+  if (holder === undefined || holder === candidate.identity) return true
+  const durationMs = (state.lease?.spec?.leaseDurationSeconds ?? candidate.leaseDurationSeconds) * 1000
   return nowMs >= state.seenAtMs + durationMs
 }
 
 /** Reports whether the candidate is the last known holder and its Lease has not expired at `nowMs`. */
-export function holdsLease(state: LeaseState, claim: LeaseClaim, nowMs: number): boolean {
-  if (leaseHolder(state) !== claim.identity || state.renewedAtMs === undefined) return false
-  return nowMs < state.renewedAtMs + claim.leaseDurationSeconds * 1000
+export function holdsLease(state: LeaseState, candidate: LeaseCandidate, nowMs: number): boolean {
+  if (leaseHolder(state) !== candidate.identity || state.renewedAtMs === undefined) return false
+  return nowMs < state.renewedAtMs + candidate.leaseDurationSeconds * 1000
 }
 
 /** Returns the Lease to write in order to acquire or renew it. `wallMs` becomes its `renewTime`. */
-export function claimedLease(state: LeaseState, claim: LeaseClaim, wallMs: number): Lease {
+export function acquiredLease(state: LeaseState, candidate: LeaseCandidate, wallMs: number): Lease {
   const before = state.lease?.spec
-  const isOurs = before?.holderIdentity === claim.identity
+  const isOurs = before?.holderIdentity === candidate.identity
   const isTransition = state.lease !== undefined && !isOurs
   const time = microTime(wallMs)
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
-    metadata: { ...state.lease?.metadata, name: claim.name, namespace: claim.namespace },
+    metadata: { ...state.lease?.metadata, name: candidate.name, namespace: candidate.namespace },
     spec: {
       ...before,
-      holderIdentity: claim.identity,
-      leaseDurationSeconds: claim.leaseDurationSeconds,
+      holderIdentity: candidate.identity,
+      leaseDurationSeconds: candidate.leaseDurationSeconds,
       acquireTime: isOurs ? (before?.acquireTime ?? time) : time,
       renewTime: time,
       leaseTransitions: (before?.leaseTransitions ?? 0) + (isTransition ? 1 : 0),

@@ -14,7 +14,7 @@ import type { AnyElement, ElementChange, NewParts, NftChanges, NftContainer } fr
 import { diffElements } from './diff-tables.ts'
 import { flatLayout } from './flat-layout.ts'
 import { kubeProxyLayout } from './kube-proxy-layout.ts'
-import type { Claim, Entry, Layout } from './layout.ts'
+import type { ElementGroup, Entry, Layout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { printNftElement } from './print-rule.ts'
 import { sharedMembers } from './service-chains.ts'
@@ -154,10 +154,10 @@ function foldShared(
   layout = layoutOf(options),
   membersOf = sharedMembers,
 ): Required<NftTable> {
-  const claims = new Map<string, Claim>()
-  for (const port of ports) for (const claim of layout.claims(port, options)) claims.set(claim.id, claim)
+  const groups = new Map<string, ElementGroup>()
+  for (const port of ports) for (const group of layout.claims(port, options)) groups.set(group.id, group)
   const content = new Map<string, AnyElement[]>()
-  for (const claim of claims.values()) byContainer(claim.entries(), content)
+  for (const group of groups.values()) byContainer(group.entries(), content)
   for (const port of ports) byContainer(membersOf(port), content)
   const containers = layout.containers(options).map((one) => {
     const elements = content.get(one.name) ?? one.elements

@@ -20,14 +20,14 @@ import {
 } from './flat-frame.ts'
 import { sizeBits, sizeClassOf } from './flat-ladder.ts'
 import { inSlotOrder } from './flat-slots.ts'
-import { claimOf, kubeProxyLayout } from './kube-proxy-layout.ts'
-import type { Claim, Entry, Layout } from './layout.ts'
+import { elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
+import type { ElementGroup, Entry, Layout } from './layout.ts'
 import { listDisjointPrefixes } from './list-ranges.ts'
 import type { NftOptions } from './nft-options.ts'
 import { allowedSources, natParts, served, unserved } from './service-chains.ts'
 
 /**
- * The groups of elements (`Claim`) have the same IDs as in kube-proxy's layout, so if two Services use one address and
+ * The groups of elements (`ElementGroup`) have the same IDs as in kube-proxy's layout, so if two Services use one address and
  * port, the same Service wins in both layouts.
  */
 export const flatLayout: Layout = {
@@ -36,9 +36,9 @@ export const flatLayout: Layout = {
   hasOwnParts: hasAffinity,
   ownParts: natParts,
   claims: (port, options) => [
-    ...(hasAffinity(port) ? affinityClaims(port) : endpointClaims(port)),
-    ...noEndpointClaims(port),
-    ...sourceRangeClaims(port, options),
+    ...(hasAffinity(port) ? affinityElements(port) : endpointElements(port)),
+    ...noEndpointElements(port),
+    ...sourceRangeElements(port, options),
   ],
 }
 
@@ -68,18 +68,18 @@ function hasAffinity({ facts }: PortView): boolean {
   return facts.affinitySeconds !== undefined
 }
 
-function affinityClaims(port: PortView): readonly Claim[] {
+function affinityElements(port: PortView): readonly ElementGroup[] {
   return served(port)
     .filter(({ map }) => map !== 'firewall-ips')
-    .map(claimOf)
+    .map(elementGroupOf)
 }
 
-function endpointClaims(port: PortView): readonly Claim[] {
+function endpointElements(port: PortView): readonly ElementGroup[] {
   const { isInternalLocal, isExternalLocal, clusterIp } = port.facts
   const { cluster, local, hasEndpoints, hasInternal } = port.endpoints
   if (!hasEndpoints) return []
   const external = externalDestinations(port).map(
-    (to): Claim => ({
+    (to): ElementGroup => ({
       id: `service-${to.addressing} ${to.key}`,
       entries: () => [
         [traitSet(isExternalLocal ? 'external-local' : 'external', to.addressing), to.key],
@@ -116,15 +116,17 @@ function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[
   return entries
 }
 
-function noEndpointClaims(port: PortView): readonly Claim[] {
+function noEndpointElements(port: PortView): readonly ElementGroup[] {
   return unserved(port).map((mapEntry) => {
     const { key, verdict } = mapEntry.element
     const set = traitSet('rejected', mapEntry.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
-    return verdict.kind === 'drop' ? claimOf(mapEntry) : { ...claimOf(mapEntry), entries: () => [[set, key]] }
+    return verdict.kind === 'drop'
+      ? elementGroupOf(mapEntry)
+      : { ...elementGroupOf(mapEntry), entries: () => [[set, key]] }
   })
 }
 
-function sourceRangeClaims(port: PortView, options: NftOptions): readonly Claim[] {
+function sourceRangeElements(port: PortView, options: NftOptions): readonly ElementGroup[] {
   const sources = allowedSources(port, options)
   if (sources.length === 0) return []
   return port.facts.vips.map((ip) => {

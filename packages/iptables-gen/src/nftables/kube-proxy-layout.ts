@@ -2,7 +2,7 @@
 // Service port. Used by build-table.ts, and extended by the flat layout.
 
 import { isLoopback } from '../proxy/node-addresses.ts'
-import type { Claim, Layout } from './layout.ts'
+import type { ElementGroup, Layout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from './service-chains.ts'
 import { frontEnd, nodePort, staticChains } from './static-chains.ts'
@@ -16,11 +16,11 @@ export const kubeProxyLayout: Layout = {
     const { chains, sets } = natParts(port, options)
     return { chains: [...chains, ...firewallChain(port, options)], sets }
   },
-  claims: (port) => sharedElements(port).map(claimOf),
+  claims: (port) => sharedElements(port).map(elementGroupOf),
 }
 
-/** Wraps a verdict map element in a `Claim`. Its ID is the map and key, so only one Service port can own that key. */
-export function claimOf({ map, element }: VerdictMapEntry): Claim {
+/** Wraps a verdict map element in a `ElementGroup`. Its ID is the map and key, so only one Service port can own that key. */
+export function elementGroupOf({ map, element }: VerdictMapEntry): ElementGroup {
   return { id: `${map} ${element.key}`, entries: () => [[map, element]] }
 }
 

@@ -13,7 +13,7 @@ export type Entry = readonly [container: string, element: AnyElement]
  * The elements that a Service port needs for one address and port, which `id` identifies. If several Services use the
  * same `id`, only the last one's elements are installed.
  */
-export interface Claim {
+export interface ElementGroup {
   readonly id: string
   entries(): readonly Entry[]
 }
@@ -29,5 +29,5 @@ export interface Layout {
   containers(options: NftOptions): readonly NftContainer[]
   hasOwnParts(port: PortView): boolean
   ownParts(port: PortView, options: NftOptions): NewParts
-  claims(port: PortView, options: NftOptions): readonly Claim[]
+  claims(port: PortView, options: NftOptions): readonly ElementGroup[]
 }

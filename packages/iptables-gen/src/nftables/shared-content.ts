@@ -4,7 +4,7 @@
 
 import { compareText } from '@kubewire/kube-model'
 import type { PortView } from '../proxy/sections/section.ts'
-import type { Claim, Entry } from './layout.ts'
+import type { ElementGroup, Entry } from './layout.ts'
 import { sharedMembers } from './service-chains.ts'
 
 /** The elements that a change of ports may have affected, before and after the change. */
@@ -14,18 +14,18 @@ export interface ContentChange {
 }
 
 /**
- * A mutable index of the shared elements. A `Claim` is the group of elements for one address and port; if several ports
+ * A mutable index of the shared elements. A `ElementGroup` is the group of elements for one address and port; if several ports
  * have the same one, the last port in name order wins.
  */
 export class SharedContent {
-  readonly #claimsOf: (port: PortView) => readonly Claim[]
+  readonly #claimsOf: (port: PortView) => readonly ElementGroup[]
   // The ports that have a claim, by its ID. The winner is last.
   readonly #owners = new Map<string, readonly PortView[]>()
   // The number of ports that need a set member, by `set member`.
   readonly #counts = new Map<string, number>()
 
-  constructor(ports: readonly PortView[], claimsOf: (port: PortView) => readonly Claim[]) {
-    this.#claimsOf = claimsOf
+  constructor(ports: readonly PortView[], groupsOf: (port: PortView) => readonly ElementGroup[]) {
+    this.#claimsOf = groupsOf
     for (const port of ports) this.#add(port)
   }
 
@@ -54,9 +54,9 @@ export class SharedContent {
     for (const [set, member] of sharedMembers(port)) this.#count(`${set} ${member}`, -1)
   }
 
-  #winner(id: string): Claim | undefined {
+  #winner(id: string): ElementGroup | undefined {
     const owner = this.#owners.get(id)?.at(-1)
-    return owner && this.#claimsOf(owner).findLast((claim) => claim.id === id)
+    return owner && this.#claimsOf(owner).findLast((group) => group.id === id)
   }
 
   #own(id: string, port: PortView): void {

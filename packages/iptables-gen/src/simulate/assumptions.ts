@@ -1,12 +1,12 @@
 // Keeps the assumptions of a simulated path consistent. When the simulator cannot evaluate a match, such as `-i eth0`
-// for an unknown interface, it follows both branches. Each branch records its assumption (a `Claim`), so that it never
+// for an unknown interface, it follows both branches. Each branch records its assumption (a `MatchAssumption`), so that it never
 // assumes the opposite at a later rule. Used by walk-chain.ts.
 
 import type { Match } from '../match/registry.ts'
 import type { PacketState } from '../packet.ts'
 
 /** The assumption that a match, taken without its `!`, is true or false for the packet. */
-export interface Claim {
+export interface MatchAssumption {
   readonly subject: string
   /** For interface matches, the interface name, which may end in `+`. Empty for other matches. */
   readonly name: string
@@ -15,9 +15,9 @@ export interface Claim {
 
 /** Everything that one path has assumed so far. */
 export interface Assumed {
-  readonly claims: readonly Claim[]
+  readonly claims: readonly MatchAssumption[]
   /** One entry for each rule that was assumed not to match. At least one assumption in each entry is false. */
-  readonly misses: readonly (readonly Claim[])[]
+  readonly misses: readonly (readonly MatchAssumption[])[]
 }
 
 /** The initial state of every path. */
@@ -27,7 +27,7 @@ export const nothingAssumed: Assumed = { claims: [], misses: [] }
  * Returns the assumption that a match succeeds. Most unsupported modules keep per-rule state, so assumptions about them
  * apply only to the rule that `ruleId` identifies.
  */
-export function claimOf(match: Match, packet: PacketState, ruleId: string): Claim {
+export function assumptionOf(match: Match, packet: PacketState, ruleId: string): MatchAssumption {
   const holds = !('negated' in match && match.negated === true)
   if (match.kind === 'in-interface') return { subject: match.kind, name: match.name, holds }
   // DNAT changes the route, and can change the result of a set or address type match.
@@ -38,32 +38,34 @@ export function claimOf(match: Match, packet: PacketState, ruleId: string): Clai
 }
 
 /** Adds the assumption that all of `more` are true. Returns `undefined` if that contradicts the path. */
-export function assumeAll({ claims, misses }: Assumed, more: readonly Claim[]): Assumed | undefined {
-  if (more.some((claim) => follows(claims, opposite(claim)))) return undefined
+export function assumeAll({ claims, misses }: Assumed, more: readonly MatchAssumption[]): Assumed | undefined {
+  if (more.some((assumption) => follows(claims, opposite(assumption)))) return undefined
   const all = [...claims, ...more]
-  return misses.some((miss) => miss.every((claim) => follows(all, claim))) ? undefined : { claims: all, misses }
+  return misses.some((miss) => miss.every((assumption) => follows(all, assumption)))
+    ? undefined
+    : { claims: all, misses }
 }
 
 /** Adds the assumption that at least one of `claims` is false. Returns `undefined` if that contradicts the path. */
-export function assumeNotAll(assumed: Assumed, claims: readonly Claim[]): Assumed | undefined {
-  const open = claims.filter((claim) => !follows(assumed.claims, claim))
+export function assumeNotAll(assumed: Assumed, claims: readonly MatchAssumption[]): Assumed | undefined {
+  const open = claims.filter((assumption) => !follows(assumed.claims, assumption))
   if (open.length === 0) return undefined
   return open.length === 1 ? assumeAll(assumed, open.map(opposite)) : { ...assumed, misses: [...assumed.misses, open] }
 }
 
-function opposite(claim: Claim): Claim {
-  return { ...claim, holds: !claim.holds }
+function opposite(assumption: MatchAssumption): MatchAssumption {
+  return { ...assumption, holds: !assumption.holds }
 }
 
 /**
- * Reports whether one of `claims` implies `claim`. For example, `-i eth0` implies `-i eth+` and rules out `-i cni0`.
+ * Reports whether one of `claims` implies `assumption`. For example, `-i eth0` implies `-i eth+` and rules out `-i cni0`.
  */
-function follows(claims: readonly Claim[], claim: Claim): boolean {
+function follows(claims: readonly MatchAssumption[], assumption: MatchAssumption): boolean {
   return claims.some((known) => {
-    if (known.subject !== claim.subject) return false
-    if (claim.holds) return known.holds && covers(claim.name, known.name)
-    if (!known.holds) return covers(known.name, claim.name)
-    return !covers(known.name, claim.name) && !covers(claim.name, known.name)
+    if (known.subject !== assumption.subject) return false
+    if (assumption.holds) return known.holds && covers(assumption.name, known.name)
+    if (!known.holds) return covers(known.name, assumption.name)
+    return !covers(known.name, assumption.name) && !covers(assumption.name, known.name)
   })
 }
 

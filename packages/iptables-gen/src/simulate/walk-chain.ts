@@ -9,7 +9,7 @@ import type { Rule } from '../ruleset/rule.ts'
 import type { Table } from '../ruleset/ruleset.ts'
 import type { Effect } from '../target/define.ts'
 import { targetDefinition } from '../target/registry.ts'
-import { type Assumed, assumeAll, assumeNotAll, claimOf } from './assumptions.ts'
+import { type Assumed, assumeAll, assumeNotAll, assumptionOf } from './assumptions.ts'
 import { candidateRules } from './candidate-rules.ts'
 import type { Stage } from './hooks.ts'
 import { type TraceStep, unmodelledTarget } from './trace.ts'
@@ -121,9 +121,9 @@ function runRule(rule: Rule, branch: Branch, at: RuleLocation, walk: Walk): read
   ]
   if (match.unknown.length === 0) return enter(branch.assumed)
   const ruleId = `${stage.table} ${stage.hook} ${at.chain.name} ${at.position}`
-  const claims = match.unknown.map((one) => claimOf(one, branch.packet, ruleId))
-  const hit = assumeAll(branch.assumed, claims)
-  const miss = assumeNotAll(branch.assumed, claims)
+  const assumptions = match.unknown.map((one) => assumptionOf(one, branch.packet, ruleId))
+  const hit = assumeAll(branch.assumed, assumptions)
+  const miss = assumeNotAll(branch.assumed, assumptions)
   if (hit === undefined) return [skipped({})]
   if (miss === undefined) return enter(hit)
   const results = mayBranch(walk.limits) ? enter(hit) : []

@@ -6,7 +6,7 @@ import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
-import { resolveListeners, type SocketClaims } from './listeners.ts'
+import { resolveListeners, type SocketReservations } from './listeners.ts'
 import { allowsNamespace, checkLatestVersion, parentKey, resolveCertificate, type Scope } from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
@@ -47,11 +47,17 @@ function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayC
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
     (set) => set.spec && parentKey(refOf(set), set.spec.parentRef),
   )
-  const claims: SocketClaims = { sockets: new Map(), holders: new Map() }
+  const reservations: SocketReservations = { sockets: new Map(), holders: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && (names.has('*') || names.has(gateway.spec?.gatewayClassName ?? '')))
     .map((gateway) =>
-      resolveGateway(scope, gateway, sets.get(printRef(refOf(gateway, 'Gateway'))) ?? [], claims, rejectionOf(gateway)),
+      resolveGateway(
+        scope,
+        gateway,
+        sets.get(printRef(refOf(gateway, 'Gateway'))) ?? [],
+        reservations,
+        rejectionOf(gateway),
+      ),
     )
 }
 
@@ -59,19 +65,19 @@ function resolveGateway(
   scope: Scope,
   object: Gateway,
   sets: readonly ListenerSet[],
-  claims: SocketClaims,
+  reservations: SocketReservations,
   rejection: Fault | undefined,
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
   // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames.
-  const onlyHolding = (): SocketClaims => ({ sockets: new Map(), holders: claims.holders })
+  const onlyHolding = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
   const own = resolveListeners(
     scope,
     object,
     ref,
     spec?.listeners ?? [],
-    rejection === undefined ? claims : onlyHolding(),
+    rejection === undefined ? reservations : onlyHolding(),
   )
   const accepted =
     rejection === undefined
@@ -95,7 +101,7 @@ function resolveGateway(
       waitingListeners.push(...waiting.map((listener) => ({ ...listener, fault })))
       return reject(fault.reason, fault.message)
     }
-    const added = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], claims)
+    const added = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], reservations)
     listeners.push(...added)
     return result(acceptance(added, ({ fault }) => fault === undefined))
   })

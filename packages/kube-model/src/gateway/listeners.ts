@@ -14,14 +14,14 @@ import type { ResolvedListener } from './resolution.ts'
 import { isStreamListener } from './route-kinds.ts'
 
 /** The sockets and hostnames that listeners of higher precedence have already taken. */
-export interface SocketClaims {
+export interface SocketReservations {
   /** The protocol and hostnames of the accepted listeners, by socket. */
-  readonly sockets: Map<string, SocketClaim>
+  readonly sockets: Map<string, SocketReservation>
   /** The Gateway or ListenerSet that has reserved a hostname, even with a rejected listener, by `SOCKET HOSTNAME`. */
   readonly holders: Map<string, ObjectRef>
 }
 
-interface SocketClaim {
+interface SocketReservation {
   readonly protocol: string
   readonly hostnames: Map<string, ObjectRef>
 }
@@ -30,14 +30,14 @@ const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || proto
 
 /**
  * Resolves the listeners of a Gateway or of one of its ListenerSets, and records their sockets and hostnames in
- * `claims`.
+ * `reservations`.
  */
 export function resolveListeners(
   scope: Scope,
   gateway: Gateway,
   owner: ObjectRef,
   listeners: readonly Listener[],
-  claims: SocketClaims,
+  reservations: SocketReservations,
 ): readonly ResolvedListener[] {
   const resolved = listeners.map((listener, at): ResolvedListener => {
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
@@ -45,8 +45,8 @@ export function resolveListeners(
     const assigned = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
     const socket = isFault(assigned) ? '' : assigned
     const reached = isFault(assigned) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : assigned
-    const lostHost = takenHost(scope, owner, listener) ?? heldHost(claims, reached, owner, listener)
-    const conflict = here(conflictOf(scope, listener, listeners, claims.sockets.get(socket)) ?? lostHost)
+    const lostHost = takenHost(scope, owner, listener) ?? heldHost(reservations, reached, owner, listener)
+    const conflict = here(conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? lostHost)
     const kinds = kindsOf(scope, listener)
     const certificates = readCertificates(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
@@ -59,7 +59,7 @@ export function resolveListeners(
         (isFault(assigned) ? assigned : undefined) ??
         (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
     )
-    const isAnothers = lostHost !== undefined || claims.sockets.get(socket)?.hostnames.has(hostname) === true
+    const isAnothers = lostHost !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
     return {
       ref: owner,
       object: listener,
@@ -81,11 +81,12 @@ export function resolveListeners(
     }
   })
   for (const { socket, heldSocket, hostname, object, conditions } of resolved) {
-    if (heldSocket !== undefined && hostname !== anyHostname) claims.holders.set(`${heldSocket} ${hostname}`, owner)
+    if (heldSocket !== undefined && hostname !== anyHostname)
+      reservations.holders.set(`${heldSocket} ${hostname}`, owner)
     if (!isTrue(conditions, 'Accepted')) continue
-    const claim = claims.sockets.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
-    claim.hostnames.set(hostname, owner)
-    claims.sockets.set(socket, claim)
+    const reservation = reservations.sockets.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
+    reservation.hostnames.set(hostname, owner)
+    reservations.sockets.set(socket, reservation)
   }
   return resolved
 }
@@ -120,7 +121,7 @@ function conflictOf(
   { options }: Scope,
   listener: Listener,
   siblings: readonly Listener[],
-  claim: SocketClaim | undefined,
+  reservation: SocketReservation | undefined,
 ): Fault | undefined {
   const { port, protocol, hostname = anyHostname } = listener
   const competes = (one: Listener): boolean =>
@@ -129,10 +130,10 @@ function conflictOf(
       : isHttp(one) || (isStreamListener(one) && !isHttp(listener))
   const rivals = siblings.filter((one) => one !== listener && one.port === port && competes(one))
   const onWire = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
-  const other = [claim, ...rivals].find((one) => one !== undefined && onWire(one.protocol) !== onWire(protocol))
+  const other = [reservation, ...rivals].find((one) => one !== undefined && onWire(one.protocol) !== onWire(protocol))
   if (other !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${other.protocol}` }
-  const holder = claim?.hostnames.get(hostname)
+  const holder = reservation?.hostnames.get(hostname)
   if (holder === undefined && !rivals.some((one) => one.hostname === listener.hostname)) return undefined
   const overlap = ['TCP', 'UDP'].includes(protocol)
     ? `also uses ${protocol} port ${port}`
@@ -159,7 +160,7 @@ function takenHost({ taken }: Scope, ref: ObjectRef, object: Listener): Fault | 
  * earlier listener is invalid, so that a mistake does not let another namespace take over the host.
  */
 function heldHost(
-  { holders }: SocketClaims,
+  { holders }: SocketReservations,
   socket: string | undefined,
   { namespace }: ObjectRef,
   { hostname, port }: Listener,

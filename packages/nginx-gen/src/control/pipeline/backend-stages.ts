@@ -9,7 +9,7 @@ import { compareAges } from '../../read/translate/select.ts'
 import { streamServices } from '../../read/translate/stream.ts'
 import type { Stage, Table } from '../graph/graph.ts'
 import { diagnoseConfigMaps, diagnoseEndpoints, diagnoseStreams } from './diagnostics.ts'
-import type { BackendClaim } from './outputs.ts'
+import type { BackendDefinition } from './outputs.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /** Adds the stages `flag-services` and `backends`. `streams` has the ports of the TCP and UDP ConfigMaps. */
@@ -32,13 +32,13 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
   // One cell for each backend. Several Ingresses and routes may define the same backend, and `wins` picks one
   // definition.
   const backendStage = graph.stage('backends', (name) => {
-    const claims = outputs.claims.peek(name)
-    if (claims.length === 0) return
+    const definitions = outputs.claims.peek(name)
+    if (definitions.length === 0) return
     const { context, slicesOf, resolve, model } = settings()
-    const claim = claims.reduce((best, one) => (wins(one, best) ? one : best))
-    const backend = claim.hasEndpoints ? claim.backend : withEndpoints(claim.backend, context, slicesOf)
+    const definition = definitions.reduce((best, one) => (wins(one, best) ? one : best))
+    const backend = definition.hasEndpoints ? definition.backend : withEndpoints(definition.backend, context, slicesOf)
     outputs.backends.put(name, backend)
-    outputs.putDiagnostics(diagnoseEndpoints(backend, claim.origin?.key, context, resolve))
+    outputs.putDiagnostics(diagnoseEndpoints(backend, definition.origin?.key, context, resolve))
     for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
       outputs.data.backends.put(key, text)
     outputs.putProblems(
@@ -46,7 +46,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     )
     for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
   })
-  outputs.onClaim = (name) => backendStage.dirty.add(name)
+  outputs.onBackendDefinition = (name) => backendStage.dirty.add(name)
   return { flagStage, streams }
 }
 
@@ -55,7 +55,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
  * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
  * Ingress wins.
  */
-function wins({ origin: one }: BackendClaim, { origin: other }: BackendClaim): boolean {
+function wins({ origin: one }: BackendDefinition, { origin: other }: BackendDefinition): boolean {
   if (one === undefined || other === undefined) return false
   if (one.isClaim !== other.isClaim) return one.isClaim
   const isOlder = compareAges(one, other) < 0

@@ -26,7 +26,7 @@ import type { IngressVersion } from '../quarantine/quarantine.ts'
  * The definition of a backend by one group of Ingresses or one route. The `backends` stage picks one for each backend
  * name.
  */
-export interface BackendClaim {
+export interface BackendDefinition {
   readonly backend: Backend
   /**
    * The Ingress that sets the backend's load balancing, and whether it does so as `spec.defaultBackend`. Its age is
@@ -71,9 +71,9 @@ export class Outputs {
   readonly files: Table<NamedFile>
   readonly certificates: Table<Certificate>
   /** The definitions of each backend, by backend name. */
-  readonly claims: Table<BackendClaim>
+  readonly claims: Table<BackendDefinition>
   /** Called when the definitions of a backend have changed. */
-  onClaim: (name: string) => void = () => {}
+  onBackendDefinition: (name: string) => void = () => {}
   readonly backends: Table<Backend>
   /** The DNS names of ExternalName Services, which the daemon must resolve. */
   readonly externalNames: Table<true>
@@ -136,7 +136,7 @@ export class Outputs {
     this.classes = graph.table()
     this.files = journaled()
     this.certificates = graph.table()
-    this.claims = graph.table({ onChange: (name) => this.onClaim(name) })
+    this.claims = graph.table({ onChange: (name) => this.onBackendDefinition(name) })
     this.backends = journaled()
     this.externalNames = journaled()
     this.patterns = journaled()

@@ -34,20 +34,20 @@ export function collectBackends(
 ): Map<string, BackendDraft> {
   const drafts = new Map<string, BackendDraft>()
   drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
-  const claims = defaultBackendClaims(ingresses)
+  const owners = defaultBackendOwners(ingresses)
   for (const one of ingresses) {
     for (const { backend, path, name } of one.mentions) {
       if (name === undefined) {
         problems.push(backendProblem(one, path, 'the backend is not a Service', 'the path is ignored'))
         continue
       }
-      const claim = claims.get(name)
-      const field = claim === undefined ? path : defaultBackendField
+      const owner = owners.get(name)
+      const field = owner === undefined ? path : defaultBackendField
       const draft =
         drafts.get(name) ??
-        newDraft(name, backend, claim ?? findPreview(one, name, ingresses) ?? one, context, slicesOf, field, problems)
+        newDraft(name, backend, owner ?? findPreview(one, name, ingresses) ?? one, context, slicesOf, field, problems)
       drafts.set(name, draft)
-      if (one.isCanary && (claim === undefined || claim === one)) draft.canary ??= featureOf(one.features, canary)
+      if (one.isCanary && (owner === undefined || owner === one)) draft.canary ??= featureOf(one.features, canary)
     }
   }
   addAuthBackends(ingresses, context, drafts)
@@ -70,16 +70,16 @@ function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIng
  * backend even if an older Ingress uses it, so the last such Ingress decides its balancing and whether it is a canary
  * (controller.go createUpstreams). A canary does not take over a backend that ordinary Ingresses use.
  */
-function defaultBackendClaims(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
-  const claims = new Map<string, ReadIngress>()
+function defaultBackendOwners(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
+  const owners = new Map<string, ReadIngress>()
   for (const one of ingresses) {
     const first = one.mentions[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
     const { name } = first
     if (!one.isCanary || !ingresses.some((other) => !other.isCanary && other.mentions.some((it) => it.name === name)))
-      claims.set(name, one)
+      owners.set(name, one)
   }
-  return claims
+  return owners
 }
 
 /** Converts a draft to a backend of the model. */
@@ -130,7 +130,7 @@ function newDraft(
     canary: undefined,
     alternatives: [],
     isOrdinary: !one.isCanary,
-    origin: { ingress: one.ingress, isClaim: path === defaultBackendField },
+    origin: { ingress: one.ingress, isFromDefaultBackend: path === defaultBackendField },
   }
 }
 

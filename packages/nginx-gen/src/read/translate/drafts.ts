@@ -62,6 +62,6 @@ export interface BackendDraft extends Backend {
    * (controller.go, NoServer).
    */
   isOrdinary: boolean
-  /** The Ingress that decided the load balancing. `isClaim` is true if it did so through `spec.defaultBackend`. */
-  readonly origin?: { readonly ingress: Ingress; readonly isClaim: boolean } | undefined
+  /** The Ingress that decided the load balancing. `isFromDefaultBackend` is true if it did so through `spec.defaultBackend`. */
+  readonly origin?: { readonly ingress: Ingress; readonly isFromDefaultBackend: boolean } | undefined
 }
