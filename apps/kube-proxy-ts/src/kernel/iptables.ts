@@ -4,7 +4,7 @@
 
 import { CommandError, type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
-import { createStandingProgram } from './standing-program.ts'
+import { createPersistentProcess } from './standing-program.ts'
 
 /** Thrown when an iptables command fails or cannot be started. */
 export class IptablesError extends Error {
@@ -109,7 +109,10 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   const runNow = (program: string, args: readonly string[], more: CommandOptions = {}): Promise<CommandResult> =>
     asIptables(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...more }))
   const run: typeof runNow = (program, args, more) => inTurn(() => runNow(program, args, more))
-  const standing = createStandingProgram(`${name}-restore`, restoreArgs, { doneLine, timeoutMs: commandLimitMs })
+  const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
+    doneLine,
+    timeoutMs: commandLimitMs,
+  })
   let isStaying: Promise<boolean> | undefined
   const restore = async (pieces: Iterable<string>): Promise<void> => {
     const result = await run(`${name}-restore`, restoreArgs, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
@@ -158,9 +161,9 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     },
     restore,
     async restoreNext(text) {
-      isStaying ??= inTurn(() => standing.answers(answerLimitMs))
+      isStaying ??= inTurn(() => persistentRestore.answers(answerLimitMs))
       if (!(await isStaying)) return restore([text])
-      const result = await inTurn(() => asIptables(standing.feed(text)))
+      const result = await inTurn(() => asIptables(persistentRestore.feed(text)))
       // The process should keep waiting for input, so an exit is a failure whatever its status.
       if (result.isDone !== true) throw restoreFailure(`${name}-restore`, result, [text], result.linesBefore)
     },

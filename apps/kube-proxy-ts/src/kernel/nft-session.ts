@@ -1,7 +1,7 @@
 // A long-lived `nft --interactive` process, which nft.ts uses for small changes to sets and maps. Starting nft, and
 // waiting for it to exit after a deletion, takes many times longer than such a transaction itself.
 
-import { createStandingProgram } from './standing-program.ts'
+import { createPersistentProcess } from './standing-program.ts'
 
 /**
  * Loads a transaction, and resolves to whether that succeeded. If not, the caller must use `nft -f`, which also reports
@@ -27,7 +27,7 @@ export function startNftSession(program: string): NftSession {
   // Merge stderr into stdout, so that errors arrive before `doneLine`. Without a home directory, nft writes no history
   // file.
   const script = 'HOME=/dev/null exec "$0" --interactive 2>&1'
-  const nft = createStandingProgram('sh', ['-c', script, program], { probeLine, doneLine, timeoutMs: 60_000 })
+  const nft = createPersistentProcess('sh', ['-c', script, program], { probeLine, doneLine, timeoutMs: 60_000 })
   const run = (line: string): Promise<boolean> =>
     nft.feed(line).then(
       ({ stdout }) => stdout === `${doneLine}\n`,

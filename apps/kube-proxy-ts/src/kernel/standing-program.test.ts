@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { createStandingProgram, type StandingProgram } from './standing-program.ts'
+import { createPersistentProcess, type PersistentProcess } from './standing-program.ts'
 
 // A script that prints its PID for `who`, exits with status N for `end N`, stops for `hang`, echoes `# done`, and
 // ignores other lines.
@@ -14,10 +14,10 @@ while IFS= read -r line; do
   esac
 done`
 
-const shell = (more: { readonly maxTexts?: number; readonly timeoutMs?: number } = {}): StandingProgram =>
-  createStandingProgram('sh', ['-c', script], { doneLine: '# done', timeoutMs: 60_000, ...more })
+const shell = (more: { readonly maxTexts?: number; readonly timeoutMs?: number } = {}): PersistentProcess =>
+  createPersistentProcess('sh', ['-c', script], { doneLine: '# done', timeoutMs: 60_000, ...more })
 
-async function pidOf(program: StandingProgram): Promise<number> {
+async function pidOf(program: PersistentProcess): Promise<number> {
   return Number.parseInt((await program.feed('who\n')).stdout, 10)
 }
 
@@ -85,12 +85,12 @@ describe('a long-lived child process', () => {
     ['exits immediately', 'true', [], 60_000],
     ['is not installed', '/nonexistent/restore', [], 60_000],
   ] as const)('fails the probe if it %s', async (_how, name, args, limitMs) => {
-    const program = createStandingProgram(name, args, { doneLine: '# done', timeoutMs: 60_000 })
+    const program = createPersistentProcess(name, args, { doneLine: '# done', timeoutMs: 60_000 })
     expect(await program.answers(limitMs)).toBe(false)
   })
 
   it('rejects with KIT_COMMAND_MISSING if the program does not exist', async () => {
-    const program = createStandingProgram('/nonexistent/restore', [], { doneLine: '# done', timeoutMs: 60_000 })
+    const program = createPersistentProcess('/nonexistent/restore', [], { doneLine: '# done', timeoutMs: 60_000 })
     await expect(program.feed('who\n')).rejects.toMatchObject({ code: 'KIT_COMMAND_MISSING' })
     await expect(program.feed('who\n')).rejects.toMatchObject({ code: 'KIT_COMMAND_MISSING' })
   })

@@ -16,7 +16,7 @@ export interface FedResult extends CommandResult {
 }
 
 /** A long-lived child process that is started on demand. */
-export interface StandingProgram {
+export interface PersistentProcess {
   /**
    * Writes one input and waits until the program has processed it. Calls must not overlap. If the result lacks
    * `isDone`, the process has exited or was killed, and the next call starts a new one.
@@ -32,7 +32,7 @@ export interface StandingProgram {
 }
 
 /** How the end of an input is detected, and the limits of one process. */
-export interface StandingOptions {
+export interface PersistentProcessOptions {
   /** The line that the program prints on standard output once it has processed all preceding input. */
   readonly doneLine: string
   /** The input line that makes the program print `doneLine`. The default is `doneLine` itself. */
@@ -43,11 +43,11 @@ export interface StandingOptions {
 }
 
 /** Creates the wrapper. No process is started before the first input. */
-export function createStandingProgram(
+export function createPersistentProcess(
   program: string,
   args: readonly string[],
-  { doneLine, probeLine = doneLine, timeoutMs, maxTexts = 1000 }: StandingOptions,
-): StandingProgram {
+  { doneLine, probeLine = doneLine, timeoutMs, maxTexts = 1000 }: PersistentProcessOptions,
+): PersistentProcess {
   let running: Running | undefined
   const feed = (text: string, limitMs: number): Promise<FedResult> =>
     new Promise((resolve, reject) => {

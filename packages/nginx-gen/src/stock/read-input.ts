@@ -18,7 +18,7 @@ import { parseSettings } from '../read/config-map/parse.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
 import { mainConfigMap } from './main-config-map.ts'
-import { standIns } from './stand-ins.ts'
+import { denyingReplacements } from './stand-ins.ts'
 
 /** The snapshot and options to translate, and the problems found while preparing them. */
 export interface StockInput {
@@ -41,7 +41,11 @@ export function readInput(input: ReadObjects, given: Partial<ControllerOptions>)
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
   const read = indexObjects([...withDefaultClass(input.objects), ...classes])
   const snapshot = { ...read, configMaps: withObjects(read.configMaps, main ? [main.configMap] : []).configMaps }
-  const denied = standIns(input.unread, { snapshot, options, settings: parseSettings(main?.configMap.data).value })
+  const denied = denyingReplacements(input.unread, {
+    snapshot,
+    options,
+    settings: parseSettings(main?.configMap.data).value,
+  })
 
   const updated = [...(main?.problems ?? []), ...denied.map(({ problem }) => problem)]
   const { ingresses } = withObjects(

@@ -15,7 +15,7 @@ import { type Salvaged, type SalvagedRule, salvageIngress } from './salvage-ingr
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
 
 /** A denial, which replaces any Ingress of the same name, and the problem that made it necessary. */
-export interface StandIn {
+export interface Replacement {
   readonly denial: Ingress
   readonly problem: Problem
 }
@@ -24,7 +24,7 @@ export interface StandIn {
  * Returns the denials for the `unread` objects, and for the Ingresses in the snapshot that are invalid or have a
  * mistyped class.
  */
-export function standIns(unread: readonly Unread[], context: Context): readonly StandIn[] {
+export function denyingReplacements(unread: readonly Unread[], context: Context): readonly Replacement[] {
   const { snapshot, options } = context
   const { value: served, problems: invalid } = selectIngresses(snapshot, options)
   const mayBeOurs = nearOwnClass(context)
@@ -40,7 +40,7 @@ export function standIns(unread: readonly Unread[], context: Context): readonly 
   const taken = new Set(served.map(keyOf))
   const isOurs = ownClass(snapshot, options)
   const neighbours = neighboursAmong(served)
-  return candidates.flatMap((candidate): StandIn | [] => {
+  return candidates.flatMap((candidate): Replacement | [] => {
     const { problem } = candidate
     const salvaged = salvageIngress(candidate)
     if (salvaged === undefined) return []

@@ -36,7 +36,7 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   for (const own of groupBy(errors, ({ object }) => printRef(object)).values()) {
     const { object } = own[0] as Problem
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
-    const denial = ingress && standIn(ingress, own, translation.value)
+    const denial = ingress && denyingReplacement(ingress, own, translation.value)
     // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
     if (ingress === undefined) configMaps.push(denyingAll(object))
     else if (denial === undefined) ingresses.delete(keyOf(ingress))
@@ -86,7 +86,7 @@ function missingModuleErrors(
  * Returns the Ingress that denies the paths of a faulty one, if needed. A snippet that nginx cannot read always counts
  * as an access rule, because it may contain a misspelled `deny`.
  */
-function standIn(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
+function denyingReplacement(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
   const unreadable = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
   if (unreadable.length === 0) return denialOf(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`

@@ -60,7 +60,7 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   // A snippet may change any variable after the router has run, so texts with variables must then stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   const keepsPatterns = setsVariables || usesUnsettledPattern(settings)
-  const stands = (text: TextArgument): TextArgument => {
+  const replaceCarried = (text: TextArgument): TextArgument => {
     const { carrier } = text
     if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return bare(text)
     if (carrier.kind === 'matched') return regex('^')
@@ -69,8 +69,8 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
     if (!carried.some(({ variable }) => variable === name)) carried.push({ variable: name, text: bare(text), pattern })
     return word(`$${name}`)
   }
-  const body = settings.body.map((node) => replaceTexts(node, stands))
-  const server = settings.server.map((node) => replaceTexts(node, stands))
+  const body = settings.body.map((node) => replaceTexts(node, replaceCarried))
+  const server = settings.server.map((node) => replaceTexts(node, replaceCarried))
   const declared = carried.map(({ variable }) =>
     block('map', [literal(''), `$${variable}`], [directive('default', literal(''))]),
   )
