@@ -14,7 +14,7 @@ import type { SessionRules } from './session-rules.ts'
 import { findStreamRules } from './stream-rules.ts'
 
 /** The decision on a session. It is empty if the session continues unchanged. */
-export interface Verdict {
+export interface SessionDecision {
   /** Why the session must end. */
   readonly refusal?: Refusal | undefined
   /** The Ingress or route that now serves the session in place of its original one. */
@@ -22,7 +22,7 @@ export interface Verdict {
 }
 
 /** Decides whether a session may continue under the current rules. */
-export function judgeSession(session: Session, rules: SessionRules): Verdict {
+export function judgeSession(session: Session, rules: SessionRules): SessionDecision {
   if (!rules.settings()['end-refused-sessions']) return {}
   const { owner, services } = session
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }

@@ -19,7 +19,7 @@ import {
 import { type Check, prove } from '../quarantine/proof.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
-import { retestOf, retestOfIngress, type Verdict } from './retries.ts'
+import { type RetestableEntry, retestOf, retestOfIngress } from './retries.ts'
 import type { ConfigTest } from './sync-port.ts'
 import { Trial, type TrialPart } from './trial.ts'
 
@@ -51,7 +51,7 @@ export function findRejected(
   test: ConfigTest,
   parallelTests: number,
   running?: RunningConfig,
-): Promise<readonly Verdict[]> {
+): Promise<readonly RetestableEntry[]> {
   return new Search(pipeline, test, parallelTests, running).run()
 }
 
@@ -110,7 +110,7 @@ class Search {
     this.#settings = { used: pipeline.settings.texts, written: configMap?.data ?? {}, good: lastGood.settings }
   }
 
-  async run(): Promise<readonly Verdict[]> {
+  async run(): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#test({ ingresses: this.#sample })
     if (rejection !== undefined) {
       const suspects = this.#trial.contents()
@@ -159,7 +159,7 @@ class Search {
     return prove(suspects, this.#running?.test)
   }
 
-  async #findContents(all: readonly string[]): Promise<readonly Verdict[]> {
+  async #findContents(all: readonly string[]): Promise<readonly RetestableEntry[]> {
     const partOf = (kept: readonly string[]): TrialPart => ({
       ingresses: [],
       without: all.filter((key) => !kept.includes(key)),
@@ -174,7 +174,7 @@ class Search {
     }))
   }
 
-  async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly Verdict[]> {
+  async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
     const { used, written, good } = this.#settings
     const { quarantine } = this.#pipeline
     const partOf = (settings: SettingTexts): TrialPart => ({ ingresses: this.#sample, without: contents, settings })
@@ -214,13 +214,13 @@ class Search {
   /**
    * Tests the only new Ingress without a search. The test of the sample that has just passed is the first control test.
    */
-  async #judgeAlone(ingress: Ingress): Promise<readonly Verdict[]> {
+  async #judgeAlone(ingress: Ingress): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })
     if (rejection === undefined || (await this.#test({ ingresses: this.#sample })) !== undefined) return []
-    return this.#verdictsOn([ingress], rejection.message, ingress, [])
+    return this.#entriesFor([ingress], rejection.message, ingress, [])
   }
 
-  async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly Verdict[]> {
+  async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly RetestableEntry[]> {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.
     const evident = new Map<Ingress, Rejection>()
@@ -242,26 +242,26 @@ class Search {
       })
     })
     const proven = await prove(suspects, running, this.#parallel)
-    return proven.flatMap(({ ingress, blamed, message }) => this.#verdictsOn(blamed, message, ingress, []))
+    return proven.flatMap(({ ingress, blamed, message }) => this.#entriesFor(blamed, message, ingress, []))
   }
 
-  async #findConflicts(all: readonly Ingress[]): Promise<readonly Verdict[]> {
+  async #findConflicts(all: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
     const found = await this.#findAmong(
       all,
       (ingresses) => ({ ingresses }),
       (one) => this.#served.has(one),
     )
-    return found.flatMap(({ item, message, before }) => this.#verdictsOn([item], message, item, before))
+    return found.flatMap(({ item, message, before }) => this.#entriesFor([item], message, item, before))
   }
 
   // Builds the quarantine entries for `blamed`. They are released when a test of `ingress` together with `rivals`
   // passes.
-  #verdictsOn(
+  #entriesFor(
     blamed: readonly Ingress[],
     message: string,
     ingress: Ingress,
     rivals: readonly Ingress[],
-  ): readonly Verdict[] {
+  ): readonly RetestableEntry[] {
     const candidate = this.#trial.render({ ingresses: [...rivals, ingress] })
     const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, rivals, candidate })
     return blamed.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))

@@ -12,7 +12,7 @@ import type { Candidate, ConfigTest } from './sync-port.ts'
 import { Trial } from './trial.ts'
 
 /** A quarantine entry, with the test that releases it once it passes. */
-export type Verdict = Quarantined & { readonly retest: Check }
+export type RetestableEntry = Quarantined & { readonly retest: Check }
 
 /**
  * A quarantine entry or a rejected extension. `isInForce` reports whether it is still excluded, and `end` restores it.

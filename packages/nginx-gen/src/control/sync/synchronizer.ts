@@ -24,7 +24,7 @@ import {
   wholeData,
 } from './pending.ts'
 import { commitAccess, pendingAccess, pushedAccess } from './pending-access.ts'
-import { Retries, type Verdict } from './retries.ts'
+import { type RetestableEntry, Retries } from './retries.ts'
 import {
   initialSyncState,
   type Loaded,
@@ -262,7 +262,7 @@ export class Synchronizer {
     }
   }
 
-  #quarantine(entries: readonly Verdict[]): SyncEvent | undefined {
+  #quarantine(entries: readonly RetestableEntry[]): SyncEvent | undefined {
     for (const { retest, ...entry } of new Map(entries.map((one) => [`${one.kind} ${one.key}`, one])).values()) {
       this.#retries.enforce(this.#pipeline.quarantine, entry, retest)
       this.#port.report({ kind: 'quarantined', entry })

@@ -102,12 +102,12 @@ export function renderStreamTables(
 }
 
 /** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */
-function rangeRows(verdict: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
+function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
   const spans = ranges.map((range) => {
     const [address = '', length] = range.split('/')
     const [family, bits] = address.includes(':') ? [6, 128] : [4, 32]
     const [value, hosts] = [BigInt(`0x${hexOf(address)}`), (1n << BigInt(bits - Number(length ?? bits))) - 1n]
-    const keyOf = (end: bigint): string => `${verdict}${family}-${end.toString(16).padStart(bits / 4, '0')}`
+    const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
     return { first: keyOf(value & ~hosts), last: keyOf(value | hosts) }
   })
   let covered = ''
