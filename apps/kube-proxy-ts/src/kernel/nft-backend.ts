@@ -110,7 +110,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       // A sync ran in the meantime, so the listing may be from before or after it.
       if (state.installed !== audited) return undefined
       const listed = text === undefined ? undefined : withoutEmptied(text, state)
-      return judge(auditNftListing(listed, audited), state)
+      return reportableDifferences(auditNftListing(listed, audited), state)
     },
   }
 }
@@ -130,7 +130,7 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
  * survives a resync, and may be due to how this nft version prints rules, is ignored from then on. If only such
  * differences were found, throws once so that they are logged.
  */
-function judge(differences: readonly NftFault[], state: State): string | undefined {
+function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
   const found = differences.filter(({ what }) => !state.spellings.has(what))
   const asBefore = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
   state.lastDifferences = new Set(found.map(({ what }) => what))

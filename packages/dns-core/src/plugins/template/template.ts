@@ -171,9 +171,9 @@ function answerFromRules(
       continue
     }
     const data = templateData(rule, query, zone, match, context)
-    const judged = variablesOf(rule.conditions, query, context.metadata, data)
-    if (judged === 'failed') return failed(rcode.SERVFAIL)
-    if (judged === 'false') {
+    const variables = variablesOf(rule.conditions, query, context.metadata, data)
+    if (variables === 'failed') return failed(rcode.SERVFAIL)
+    if (variables === 'false') {
       if (!fallsThrough(rule.fallthrough, name)) return failed(rcode.SERVFAIL)
       continue
     }
@@ -190,7 +190,7 @@ function answerFromRules(
       const labels = [server, zone, view, String(data['Class']), String(data['Type']), section, text]
       ports.metrics.add(metric, labels)
     }
-    return makeReply(rule, { ...data, Var: judged }, query, context, fail)
+    return makeReply(rule, { ...data, Var: variables }, query, context, fail)
   }
   return next
 }

@@ -14,9 +14,9 @@ import {
   withDefault,
   withSnippets,
 } from '../../testing/sync-objects.ts'
-import { judgeSession } from './judge-session.ts'
+import { reauthorizeSession } from './judge-session.ts'
 
-const checkSession = (session, rules) => judgeSession(session, rules).refusal
+const checkSession = (session, rules) => reauthorizeSession(session, rules).refusal
 const ref = (kind, name, namespace = 'shop') => ({ kind, namespace, name })
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }

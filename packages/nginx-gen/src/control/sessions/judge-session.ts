@@ -22,7 +22,7 @@ export interface SessionDecision {
 }
 
 /** Decides whether a session may continue under the current rules. */
-export function judgeSession(session: Session, rules: SessionRules): SessionDecision {
+export function reauthorizeSession(session: Session, rules: SessionRules): SessionDecision {
   if (!rules.settings()['end-refused-sessions']) return {}
   const { owner, services } = session
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }

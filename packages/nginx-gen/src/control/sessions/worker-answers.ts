@@ -7,7 +7,7 @@
 
 import { printOrigin, type Session } from '../../read/model/session.ts'
 import { graceMs, msOf } from './grace.ts'
-import { judgeSession } from './judge-session.ts'
+import { reauthorizeSession } from './judge-session.ts'
 import { describeRefusal, type Refusal } from './refusal.ts'
 import { RuleReads } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
@@ -84,7 +84,7 @@ export class WorkerAnswers {
     const notes: WorkerAnswer['notes'][number][] = []
     const begun: Refusal[] = []
     for (const submitted of query.sessions) {
-      const { site, refusal, reason, heir } = this.#judge(submitted, worker)
+      const { site, refusal, reason, heir } = this.#reauthorize(submitted, worker)
       refusals.push(reason ?? false)
       notes.push({ site, cause: refusal?.cause, heir })
       if (isReleased) continue
@@ -134,13 +134,16 @@ export class WorkerAnswers {
     return worker
   }
 
-  #judge({ session, redirected }: SubmittedSession, worker: Worker): Judged {
+  #reauthorize({ session, redirected }: SubmittedSession, worker: Worker): DescribedDecision {
     if (session === undefined) return {}
     const name = `${session.protocol} ${session.port} ${session.host}`
     const site = worker.sites.get(name) ?? { name, worker }
     worker.sites.set(name, site)
     const rules = this.#reads.rulesFor(site)
-    const { heir, refusal = redirected && judgeSession(redirected, rules).refusal } = judgeSession(session, rules)
+    const { heir, refusal = redirected && reauthorizeSession(redirected, rules).refusal } = reauthorizeSession(
+      session,
+      rules,
+    )
     return {
       site: name,
       refusal,
@@ -150,7 +153,7 @@ export class WorkerAnswers {
   }
 }
 
-interface Judged extends Partial<Record<'site' | 'reason' | 'heir', string | undefined>> {
+interface DescribedDecision extends Partial<Record<'site' | 'reason' | 'heir', string | undefined>> {
   readonly refusal?: Refusal | undefined
 }
 
@@ -160,6 +163,6 @@ interface Judged extends Partial<Record<'site' | 'reason' | 'heir', string | und
  */
 function whyStuck(stuck: string | Session, rules: SessionRules): string | undefined {
   if (typeof stuck === 'string') return stuck
-  const { refusal } = judgeSession(stuck, rules)
+  const { refusal } = reauthorizeSession(stuck, rules)
   return refusal && describeRefusal(stuck, refusal)
 }

@@ -120,7 +120,7 @@ class Search {
     }
     const fresh = this.#all.filter((one) => !this.#served.has(one))
     const [only] = fresh.length === 1 ? fresh : []
-    const invalid = await (only === undefined ? this.#findInvalid(fresh) : this.#judgeAlone(only))
+    const invalid = await (only === undefined ? this.#findInvalid(fresh) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
     const outage = await this.#running?.test()
     if (outage !== undefined) {
@@ -214,7 +214,7 @@ class Search {
   /**
    * Tests the only new Ingress without a search. The test of the sample that has just passed is the first control test.
    */
-  async #judgeAlone(ingress: Ingress): Promise<readonly RetestableEntry[]> {
+  async #testAlone(ingress: Ingress): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })
     if (rejection === undefined || (await this.#test({ ingresses: this.#sample })) !== undefined) return []
     return this.#entriesFor([ingress], rejection.message, ingress, [])
