@@ -24,7 +24,7 @@ export interface Suspect {
  * already served has passed before, so it must fail twice, and the test of the running configuration (`running`) must
  * pass.
  */
-export async function prove<S extends Suspect>(
+export async function confirmSuspects<S extends Suspect>(
   suspects: readonly S[],
   running?: Check,
   parallel = 1,

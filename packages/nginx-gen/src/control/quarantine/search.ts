@@ -41,7 +41,7 @@ export async function findGuilty<T, R>(
   let kept = items
   let last: R | undefined = refusal
   while (guilty.length < limit && last !== undefined) {
-    const found = await endOfRefusedPrefix(kept, last, test)
+    const found = await endOfFailingPrefix(kept, last, test)
     if (found === undefined) break
     guilty.push(found)
     kept = kept.filter((item) => item !== found.item)
@@ -51,7 +51,7 @@ export async function findGuilty<T, R>(
 }
 
 // Returns the last item of the shortest failing prefix, or `undefined` if even the empty list fails.
-async function endOfRefusedPrefix<T, R>(
+async function endOfFailingPrefix<T, R>(
   items: readonly T[],
   refusal: R,
   refusalOf: (kept: readonly T[]) => Promise<R | undefined>,

@@ -16,12 +16,12 @@ import {
   plainIngress,
   type SettingTexts,
 } from '../quarantine/left-out-settings.ts'
-import { type Check, prove } from '../quarantine/proof.ts'
+import { type Check, confirmSuspects } from '../quarantine/proof.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
 import { type RetestableEntry, retestOf, retestOfIngress } from './retries.ts'
 import type { ConfigTest } from './sync-port.ts'
-import { Trial, type TrialPart } from './trial.ts'
+import { type ClusterSubset, SubsetRenderer } from './trial.ts'
 
 /** The configuration that nginx is serving. */
 export interface RunningConfig {
@@ -38,7 +38,7 @@ export interface RunningConfig {
  * If more new Ingresses than this have the same error, such as an unknown directive, only one of them is confirmed by a
  * test.
  */
-const maxProofsOfOneFault = 16
+const maxConfirmationsPerError = 16
 
 /**
  * Returns the entries to quarantine, or an empty list if no Ingress, Gateway content or setting is confirmed as the
@@ -60,14 +60,16 @@ export function findRejected(
  * test that fails because of it.
  */
 export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<Check | undefined> {
-  const trial = new Trial(pipeline)
+  const renderer = new SubsetRenderer(pipeline)
   const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
   const sample = all.slice(0, 1).map(plainIngress)
   // An Ingress or a setting may be invalid too, so also try with a minimal Ingress, and then with default settings.
   for (const part of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
-    const without = retestOf(test, trial.render({ ...part, hasGoodExtension: true }))
-    const [proven] = await prove([{ without, including: retestOf(test, trial.render(part)), isServed: false }])
-    if (proven !== undefined) return proven.including
+    const without = retestOf(test, renderer.render({ ...part, hasGoodExtension: true }))
+    const [confirmed] = await confirmSuspects([
+      { without, including: retestOf(test, renderer.render(part)), isServed: false },
+    ])
+    if (confirmed !== undefined) return confirmed.including
   }
   return undefined
 }
@@ -80,7 +82,7 @@ class Search {
   readonly #testConfig: ConfigTest
   readonly #parallel: number
   readonly #running: RunningConfig | undefined
-  readonly #trial: Trial
+  readonly #renderer: SubsetRenderer
   readonly #entryOf: ReturnType<Pipeline['quarantiner']>
   readonly #all: readonly Ingress[]
   readonly #served: ReadonlySet<Ingress>
@@ -102,7 +104,7 @@ class Search {
     this.#testConfig = test
     this.#parallel = parallel
     this.#running = running
-    this.#trial = new Trial(pipeline)
+    this.#renderer = new SubsetRenderer(pipeline)
     this.#entryOf = pipeline.quarantiner()
     this.#all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
     this.#served = new Set(this.#all.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)))
@@ -113,7 +115,7 @@ class Search {
   async run(): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#test({ ingresses: this.#sample })
     if (rejection !== undefined) {
-      const suspects = this.#trial.contents()
+      const suspects = this.#renderer.contents()
       const contents = await this.#findContents(suspects)
       // Test the settings without any Gateway contents, because an invalid one would fail every test.
       return contents.length > 0 ? contents : this.#findSetting(suspects, rejection)
@@ -125,8 +127,8 @@ class Search {
     const outage = await this.#running?.test()
     if (outage !== undefined) {
       if (this.#running?.isOverdue()) {
-        const holdingUp = await this.#findInvalid([...this.#served])
-        if (holdingUp.length > 0) return holdingUp
+        const blocking = await this.#findInvalid([...this.#served])
+        if (blocking.length > 0) return blocking
         // The object that breaks the running configuration may have been deleted since, so test the current Ingresses
         // together.
         const conflicts = fresh.length > 0 ? await this.#findConflicts([...this.#served, ...fresh]) : []
@@ -138,8 +140,10 @@ class Search {
     return broken.length > 0 ? broken : this.#findConflicts([...this.#served, ...fresh])
   }
 
-  #test(part: TrialPart): Promise<Rejection | undefined> {
-    const test = withVariablesOf(this.#all, (ingresses) => this.#testConfig(this.#trial.render({ ...part, ingresses })))
+  #test(part: ClusterSubset): Promise<Rejection | undefined> {
+    const test = withVariablesOf(this.#all, (ingresses) =>
+      this.#testConfig(this.#renderer.render({ ...part, ingresses })),
+    )
     return test(part.ingresses)
   }
 
@@ -147,7 +151,11 @@ class Search {
    * Bisects for the items that nginx rejects in combination with the items before them, and returns those that are
    * confirmed.
    */
-  async #findAmong<T>(items: readonly T[], partOf: (kept: readonly T[]) => TrialPart, isServed: (item: T) => boolean) {
+  async #findAmong<T>(
+    items: readonly T[],
+    partOf: (kept: readonly T[]) => ClusterSubset,
+    isServed: (item: T) => boolean,
+  ) {
     const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(partOf(kept))
     const rejection = items.length === 0 ? undefined : await test(items)
     const { guilty = [] } = rejection === undefined ? {} : await findGuilty(items, rejection, test)
@@ -156,11 +164,11 @@ class Search {
       const [without, including] = [() => test(before), () => test([...before, item])]
       return { item, message, before, without, including, isServed: isServed(item) }
     })
-    return prove(suspects, this.#running?.test)
+    return confirmSuspects(suspects, this.#running?.test)
   }
 
   async #findContents(all: readonly string[]): Promise<readonly RetestableEntry[]> {
-    const partOf = (kept: readonly string[]): TrialPart => ({
+    const partOf = (kept: readonly string[]): ClusterSubset => ({
       ingresses: [],
       without: all.filter((key) => !kept.includes(key)),
     })
@@ -170,14 +178,14 @@ class Search {
       key: item,
       settings: this.#settings.used,
       reason: `nginx rejects it: ${message}`,
-      retest: retestOf(this.#testConfig, this.#trial.render(partOf([...before, item]))),
+      retest: retestOf(this.#testConfig, this.#renderer.render(partOf([...before, item]))),
     }))
   }
 
   async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
     const { used, written, good } = this.#settings
     const { quarantine } = this.#pipeline
-    const partOf = (settings: SettingTexts): TrialPart => ({ ingresses: this.#sample, without: contents, settings })
+    const partOf = (settings: SettingTexts): ClusterSubset => ({ ingresses: this.#sample, without: contents, settings })
     const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(partOf(settings))
     const all = keysByDependency(used)
     // First search all keys, starting from the defaults. If that finds a key that must be kept, search the changed
@@ -202,10 +210,10 @@ class Search {
       const isServed = used[key] === good[key] || (key in good && (await test(withValue(good[key]))) !== undefined)
       const suspect = { without: () => test(before), including: () => test(withValue(used[key])), isServed }
       const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
-      if ((await prove([suspect], control)).length === 0) continue
+      if ((await confirmSuspects([suspect], control)).length === 0) continue
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
       if (isRepeated) quarantine.lastGood.settings = { ...good, [key]: '' }
-      const retest = retestOf(this.#testConfig, this.#trial.render(partOf(withValue(used[key]))))
+      const retest = retestOf(this.#testConfig, this.#renderer.render(partOf(withValue(used[key]))))
       return [{ kind: 'setting', key, value: written[key] ?? '', reason: found.refusal.message, retest }]
     }
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
@@ -223,11 +231,11 @@ class Search {
   async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly RetestableEntry[]> {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.
-    const evident = new Map<Ingress, Rejection>()
+    const failedAlone = new Map<Ingress, Rejection>()
     const test = async (part: readonly Ingress[]): Promise<Rejection | undefined> => {
       const rejection = await this.#test({ ingresses: [...this.#sample, ...part] })
       const [only] = part.length === 1 ? part : []
-      if (only && rejection && !this.#served.has(only) && isNamed(only, rejection)) evident.set(only, rejection)
+      if (only && rejection && !this.#served.has(only) && isNamed(only, rejection)) failedAlone.set(only, rejection)
       return rejection
     }
     const found = await isolateInvalid(ingresses, test, this.#parallel)
@@ -235,14 +243,16 @@ class Search {
     const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
       const alike = entries.map(([ingress]) => ingress)
       const isServed = alike.some((one) => this.#served.has(one))
-      const isShared = !isServed && alike.length > maxProofsOfOneFault
+      const isShared = !isServed && alike.length > maxConfirmationsPerError
       return (isShared ? alike.slice(0, 1) : alike).map((ingress) => {
-        const including: Check = async () => evident.get(ingress) ?? test([ingress])
+        const including: Check = async () => failedAlone.get(ingress) ?? test([ingress])
         return { ingress, blamed: isShared ? alike : [ingress], message, without, including, isServed }
       })
     })
-    const proven = await prove(suspects, running, this.#parallel)
-    return proven.flatMap(({ ingress, blamed, message }) => this.#entriesFor(blamed, message, ingress, []))
+    const confirmed = await confirmSuspects(suspects, running, this.#parallel)
+    return confirmed.flatMap(({ ingress, blamed: invalidIngresses, message }) =>
+      this.#entriesFor(invalidIngresses, message, ingress, []),
+    )
   }
 
   async #findConflicts(all: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
@@ -257,13 +267,13 @@ class Search {
   // Builds the quarantine entries for `blamed`. They are released when a test of `ingress` together with `rivals`
   // passes.
   #entriesFor(
-    blamed: readonly Ingress[],
+    invalidIngresses: readonly Ingress[],
     message: string,
     ingress: Ingress,
     rivals: readonly Ingress[],
   ): readonly RetestableEntry[] {
-    const candidate = this.#trial.render({ ingresses: [...rivals, ingress] })
+    const candidate = this.#renderer.render({ ingresses: [...rivals, ingress] })
     const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, rivals, candidate })
-    return blamed.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))
+    return invalidIngresses.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))
   }
 }

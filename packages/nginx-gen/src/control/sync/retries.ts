@@ -9,7 +9,7 @@ import type { Check } from '../quarantine/proof.ts'
 import type { Quarantine, Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import type { Candidate, ConfigTest } from './sync-port.ts'
-import { Trial } from './trial.ts'
+import { SubsetRenderer } from './trial.ts'
 
 /** A quarantine entry, with the test that releases it once it passes. */
 export type RetestableEntry = Quarantined & { readonly retest: Check }
@@ -117,12 +117,12 @@ export function retestOf(test: ConfigTest, candidate: Candidate): Check {
 export function retestOfIngress(
   pipeline: Pipeline,
   test: ConfigTest,
-  proof: { readonly ingress: Ingress; readonly rivals: readonly Ingress[]; readonly candidate: Candidate },
+  confirmed: { readonly ingress: Ingress; readonly rivals: readonly Ingress[]; readonly candidate: Candidate },
 ): Check {
   const { translated } = pipeline.outputs
-  const { ingress } = proof
-  let { rivals, candidate } = proof
-  const render = (ingresses: readonly Ingress[]): Candidate => new Trial(pipeline).render({ ingresses })
+  const { ingress } = confirmed
+  let { rivals, candidate } = confirmed
+  const render = (ingresses: readonly Ingress[]): Candidate => new SubsetRenderer(pipeline).render({ ingresses })
   return async () => {
     const now = rivals.flatMap((one) => translated.get(keyOf(one))?.reading.ingress ?? [])
     const part = [...now, ingress]

@@ -360,9 +360,9 @@ export class Synchronizer {
   async #isolate(message: string): Promise<SyncEvent> {
     const { frame, used, classes, files } = this.#next as NextConfig
     const extension = this.#newExtension()
-    const proof = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
-    if (proof !== undefined) {
-      if (this.#pipeline.extension === extension) this.#giveUpExtension(message, proof)
+    const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
+    if (failingTest !== undefined) {
+      if (this.#pipeline.extension === extension) this.#giveUpExtension(message, failingTest)
       return { kind: 'quarantined' }
     }
     // Try without the unused settings classes, which may read a variable that no snippet defines any more.

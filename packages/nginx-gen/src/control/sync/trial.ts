@@ -9,7 +9,7 @@ import type { SettingTexts } from '../quarantine/left-out-settings.ts'
 import type { Candidate } from './sync-port.ts'
 
 /** The subset of the cluster to render. */
-export interface TrialPart {
+export interface ClusterSubset {
   readonly ingresses: readonly Ingress[]
   /** The data of the main ConfigMap. Default: the settings in use. */
   readonly settings?: SettingTexts
@@ -20,7 +20,7 @@ export interface TrialPart {
 }
 
 /** Renders subsets of the cluster as it was when this object was created. */
-export class Trial {
+export class SubsetRenderer {
   readonly #pipeline: Pipeline
   readonly #inUse: SettingTexts
   readonly #extensions: { readonly [K in 'inUse' | 'good']: Pipeline['extension'] }
@@ -63,7 +63,7 @@ export class Trial {
     return this.#pipeline.quarantine.usedContents()
   }
 
-  render({ ingresses, settings = this.#inUse, without = [], hasGoodExtension }: TrialPart): Candidate {
+  render({ ingresses, settings = this.#inUse, without = [], hasGoodExtension }: ClusterSubset): Candidate {
     const pipeline = this.#pipeline
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses
