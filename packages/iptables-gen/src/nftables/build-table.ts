@@ -100,8 +100,8 @@ function tableOf(
   link?: { readonly from: NftTable; readonly changes: NftChanges },
 ): BuiltNftTable {
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
-  const frameOf = remembered(() => foldShared(portsOf(), options))
-  const open = remembered(() => withOwn(frameOf(), portsOf(), options))
+  const sharedPart = remembered(() => foldShared(portsOf(), options))
+  const open = remembered(() => withOwn(sharedPart(), portsOf(), options))
   // No closure may capture `link`, or each table would keep all earlier tables alive.
   const from = link && new WeakRef(link.from)
   const changes = link?.changes
@@ -114,13 +114,13 @@ function tableOf(
       return open().sets
     },
     get maps() {
-      return frameOf().maps
+      return sharedPart().maps
     },
     get endpointMaps() {
-      return frameOf().endpointMaps
+      return sharedPart().endpointMaps
     },
     get frame() {
-      return frameOf()
+      return sharedPart()
     },
     get lots() {
       return portsOf()

@@ -128,7 +128,7 @@ function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists 
 // Compares a generated table with one that was read from the kernel, or with an empty table.
 function diffWithSaved(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
-  diffFrame(installed, wanted, context)
+  diffStaticChains(installed, wanted, context)
   const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
   if (stale.size === 0) createLots(wanted, draft)
   else diffOwnChains(installed, wanted, stale, context)
@@ -193,7 +193,7 @@ function createLots<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
 
 // Compares the static chains. Services add rules only to the dispatch chains. If those are missing, generating their
 // rules is deferred to the last transaction, so that the kernel can start on the earlier ones.
-function diffFrame(installed: Table, wanted: PartTable, context: Context): void {
+function diffStaticChains(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   const fresh = new Set<string>()
   const known = new Set<string>()

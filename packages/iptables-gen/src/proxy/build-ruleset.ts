@@ -15,7 +15,7 @@ import {
 } from '@kubewire/kube-model'
 import { type PartChange, PartTable } from '../ruleset/part-table.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
-import { type Frames, makeFrames } from './frames.ts'
+import { buildStaticTables, type StaticTables } from './frames.ts'
 import { sliceServiceKey } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
 import type { PortView } from './sections/section.ts'
@@ -121,7 +121,7 @@ interface Known {
   readonly services: readonly ServiceRules[]
   readonly endpointCount: number
   readonly isLargeCluster: boolean
-  readonly frames: Frames
+  readonly frames: StaticTables
   readonly tables: { readonly filter: PartTable<ServiceRules>; readonly nat: PartTable<ServiceRules> }
   readonly tally: Tally
 }
@@ -200,7 +200,7 @@ function advance(before: Known | undefined, changed: readonly Changed[], options
     else if (was !== undefined) changes.push({ before: was })
   }
   const services = mergeServices(old, changes)
-  const frames = makeFrames({ options, mark: 2 ** options.masqueradeBit, isLargeCluster }, before?.frames)
+  const frames = buildStaticTables({ options, mark: 2 ** options.masqueradeBit, isLargeCluster }, before?.frames)
   const tableOf = (name: 'filter' | 'nat'): PartTable<ServiceRules> => {
     const table = before?.tables[name]
     if (table === undefined) return new PartTable(serviceMaker(name, options), frames[name], services)

@@ -10,7 +10,7 @@ import { firstSections, lastSections } from './sections/registry.ts'
 import type { SectionContext, StaticSection } from './sections/section.ts'
 
 /** The static chains of each table. */
-export interface Frames {
+export interface StaticTables {
   readonly filter: Frame
   readonly nat: Frame
 }
@@ -28,16 +28,16 @@ const declaredChains = {
 } as const
 
 /** Builds the static chains. Returns `before` itself if nothing changed, so that callers can compare by identity. */
-export function makeFrames(context: SectionContext, before: Frames | undefined): Frames {
+export function buildStaticTables(context: SectionContext, before: StaticTables | undefined): StaticTables {
   const first = runSections(firstSections, context)
   const last = runSections(lastSections, context)
-  const frames = { filter: makeFrame('filter', first, last), nat: makeFrame('nat', first, last) }
-  return before !== undefined && deepEqual(before, frames) ? before : frames
+  const tables = { filter: buildStaticChains('filter', first, last), nat: buildStaticChains('nat', first, last) }
+  return before !== undefined && deepEqual(before, tables) ? before : tables
 }
 
 type RulesByChain = ReadonlyMap<string, readonly Rule[]>
 
-function makeFrame(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): Frame {
+function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): Frame {
   const chains = new Map<string, FrameChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)
   for (const name of [...targets, ...declaredChains[table]]) {

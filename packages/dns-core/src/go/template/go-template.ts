@@ -9,13 +9,13 @@ import { printValue, type TemplateObject, type TemplateValue } from './go-templa
 export type Template = (data: TemplateObject) => string
 
 /** The evaluation scope of an action: the current value (`.`), and the variables, including the root data (`$`). */
-interface Frame {
+interface Scope {
   readonly dot: TemplateValue
   readonly variables: Map<string, TemplateValue>
 }
 
-type Expression = (frame: Frame, piped?: TemplateValue) => TemplateValue
-type Part = (frame: Frame) => string
+type Expression = (currentScope: Scope, piped?: TemplateValue) => TemplateValue
+type Part = (currentScope: Scope) => string
 
 /** Compiles a template, or returns its syntax error. */
 export function compileTemplate(text: string): Template | { readonly error: string } {
@@ -30,8 +30,8 @@ export function compileTemplate(text: string): Template | { readonly error: stri
   }
 }
 
-function render(parts: readonly Part[], frame: Frame): string {
-  return parts.map((part) => part(frame)).join('')
+function render(parts: readonly Part[], currentScope: Scope): string {
+  return parts.map((part) => part(currentScope)).join('')
 }
 
 interface Piece {
@@ -87,12 +87,12 @@ function readParts(reader: Reader): Part[] {
 
 function readAction(text: string, reader: Reader): Part {
   const { names, declares, expression } = readAssignment(text, reader)
-  return (frame) => {
-    const value = expression(frame)
+  return (currentScope) => {
+    const value = expression(currentScope)
     const [name] = names
     if (name === undefined) return printValue(value)
-    if (!declares && !frame.variables.has(name)) throw new Error(`undefined variable: ${name}`)
-    frame.variables.set(name, value)
+    if (!declares && !currentScope.variables.has(name)) throw new Error(`undefined variable: ${name}`)
+    currentScope.variables.set(name, value)
     return ''
   }
 }
@@ -126,8 +126,8 @@ function readControl(reader: Reader, keyword: Keyword): Part {
   const no = readElse(reader, keyword)
   reader.variables = outer
   if (reader.pieces[reader.at]?.text !== 'end') throw new Error('unexpected EOF')
-  return (frame) => {
-    const scope: Frame = { dot: frame.dot, variables: new Map(frame.variables) }
+  return (currentScope) => {
+    const scope: Scope = { dot: currentScope.dot, variables: new Map(currentScope.variables) }
     const value = head.expression(scope)
     if (keyword === 'range') return renderRange(value, head.names, yes, no, scope)
     const [name] = head.names
@@ -154,7 +154,7 @@ function renderRange(
   names: readonly string[],
   yes: readonly Part[],
   no: readonly Part[],
-  scope: Frame,
+  scope: Scope,
 ): string {
   const entries = entriesOf(value)
   if (entries.length === 0) return render(no, scope)
@@ -200,7 +200,7 @@ function readPipeline(reader: TokenReader): Expression {
     reader.at++
     const left = expression
     const right = readCall(reader)
-    expression = (frame, piped) => right(frame, left(frame, piped))
+    expression = (currentScope, piped) => right(currentScope, left(currentScope, piped))
   }
   return expression
 }
@@ -218,14 +218,15 @@ function readCall(reader: TokenReader): Expression {
     token = reader.words[reader.at]
   }
   if (known !== undefined) {
-    return (frame, piped) => known(operands.map((o) => o(frame)).concat(piped === undefined ? [] : [piped]))
+    return (currentScope, piped) =>
+      known(operands.map((o) => o(currentScope)).concat(piped === undefined ? [] : [piped]))
   }
   const [first, ...args] = operands
   if (first === undefined) throw new Error('missing value for command')
   // A field may be a function: `.Meta "kubernetes/client-namespace"`.
-  return (frame, piped) => {
-    const given = args.map((arg) => arg(frame)).concat(piped === undefined ? [] : [piped])
-    return given.length === 0 ? first(frame) : callField(head, frame, given)
+  return (currentScope, piped) => {
+    const given = args.map((arg) => arg(currentScope)).concat(piped === undefined ? [] : [piped])
+    return given.length === 0 ? first(currentScope) : callField(head, currentScope, given)
   }
 }
 
@@ -235,10 +236,10 @@ function readOperand(reader: TokenReader): Expression {
     const inner = readPipeline(reader)
     if (reader.words[reader.at++] !== ')') throw new Error('unclosed left paren')
     const next = reader.words[reader.at] ?? ''
-    if (!/^\.\w/.test(next)) return (frame) => inner(frame)
+    if (!/^\.\w/.test(next)) return (currentScope) => inner(currentScope)
     // A field of a parenthesized pipeline, as in `(index .List 0).Field`.
     reader.at++
-    return (frame) => pathOf(next).reduce<TemplateValue>(fieldOf, inner(frame))
+    return (currentScope) => pathOf(next).reduce<TemplateValue>(fieldOf, inner(currentScope))
   }
   if (token.startsWith('"')) {
     const value = JSON.parse(token) as string
@@ -256,8 +257,11 @@ function readOperand(reader: TokenReader): Expression {
       throw new Error(`undefined variable ${JSON.stringify(variable)}`)
     }
     const path = pathOf(named[2] ?? '')
-    return (frame) =>
-      path.reduce<TemplateValue>(fieldOf, variable === undefined ? frame.dot : frame.variables.get(variable))
+    return (currentScope) =>
+      path.reduce<TemplateValue>(
+        fieldOf,
+        variable === undefined ? currentScope.dot : currentScope.variables.get(variable),
+      )
   }
   throw new Error(`function ${JSON.stringify(token)} not defined`)
 }
@@ -281,11 +285,11 @@ function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
   return object[name]
 }
 
-function callField(path: string, frame: Frame, args: readonly TemplateValue[]): TemplateValue {
+function callField(path: string, currentScope: Scope, args: readonly TemplateValue[]): TemplateValue {
   const names = pathOf(path)
   const last = names.pop()
   const variable = path.startsWith('$') ? names.shift() : undefined
-  const start = variable === undefined ? frame.dot : frame.variables.get(variable)
+  const start = variable === undefined ? currentScope.dot : currentScope.variables.get(variable)
   const method = last === undefined ? undefined : memberOf(names.reduce<TemplateValue>(fieldOf, start), last)
   if (typeof method !== 'function') throw new Error(`${path} has arguments but cannot be invoked as function`)
   return method(...args)

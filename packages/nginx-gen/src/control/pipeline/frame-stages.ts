@@ -8,7 +8,7 @@ import { createRenderer } from '../../generate/nginx-conf/render.ts'
 import { notesPassthrough } from '../../generate/nginx-conf/sessions.ts'
 import { type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
 import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
-import { renderFrame, withClasses } from '../../generate/routing/frame.ts'
+import { renderBaseConfig, withClasses } from '../../generate/routing/frame.ts'
 import { routingOf } from '../../generate/routing/routing.ts'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { DictionarySizes } from '../../generate/shared-memory/dictionary-sizes.ts'
@@ -27,7 +27,7 @@ import type { StageParts } from './stage-parts.ts'
 import { addStreamStage, type WantedStreams } from './stream-stage.ts'
 
 /** The base configuration that nginx should run, and the model that it was rendered from. */
-export interface WantedFrame {
+export interface WantedBaseConfig {
   /** Identifies the base configuration: its hash, or the whole text of nginx.conf if there is no routing table. */
   readonly id: string
   /** Prints the complete nginx.conf, with these settings classes added. */
@@ -41,28 +41,28 @@ export interface WantedFrame {
 }
 
 /** The stages and tables that `Pipeline` uses. */
-export interface FrameStages {
+export interface BaseConfigStages {
   /** The stages that have a single cell. */
   readonly singles: readonly Stage[]
   readonly frameStage: Stage
-  readonly frames: Table<WantedFrame>
+  readonly frames: Table<WantedBaseConfig>
   readonly wantedStreams: Table<WantedStreams>
   /** Assembles the model of the whole cluster. */
   model(): Model
 }
 
 /** Adds the stages `flag-services`, `backends`, `frame` and `stream-nginx` to the graph. */
-export function addFrameStages(
+export function addBaseConfigStages(
   parts: StageParts,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
   options: Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
     readonly sharedDicts: () => DictionarySizes
     readonly streamNginx?: StreamNginxOptions | undefined
   },
-): FrameStages {
+): BaseConfigStages {
   const { graph, outputs, settings } = parts
   const { flagStage, streams } = addBackendStages(parts)
-  const frames = graph.table<WantedFrame>({ hasJournal: true })
+  const frames = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
   const join = (hosts: Hosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
@@ -105,11 +105,13 @@ export function addFrameStages(
     const paths = { ...defaultConfigPaths, ...options.paths, ...own, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
-    const frame = hasRoutingTable(form) ? renderFrame(routingOf(model, paths, settings().routingOf(base))) : undefined
+    const frame = hasRoutingTable(form)
+      ? renderBaseConfig(routingOf(model, paths, settings().routingOf(base)))
+      : undefined
     if (frame !== undefined && frame.used.size > 0) {
       outputs.putRoutes(frame.table, frame.used.values())
       const routed = new Set(frame.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
-      const textWith: WantedFrame['textWith'] = (classes) => printConfig(withClasses(frame, classes))
+      const textWith: WantedBaseConfig['textWith'] = (classes) => printConfig(withClasses(frame, classes))
       return frames.put('', { id: frame.hash, textWith, model, routed, classes: [...frame.used.keys()] })
     }
     const tree: ConfigTree = frame?.treeWith([]) ?? staticRenderer.render(model, paths)
@@ -118,7 +120,7 @@ export function addFrameStages(
   })
   const apart = addStreamStage(
     parts,
-    () => withStreams((frames.get('') as WantedFrame).model, areStreamsApart()),
+    () => withStreams((frames.get('') as WantedBaseConfig).model, areStreamsApart()),
     () => frames.committed('')?.model,
     options,
   )

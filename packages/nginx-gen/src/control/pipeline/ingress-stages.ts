@@ -78,12 +78,12 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
   const changed = new Map<string, ReadIngress | undefined>()
-  // These tables are keyed by group: all groups, those that influence the layout, and (`inFrame`) those in the base
+  // These tables are keyed by group: all groups, those that influence the layout, and (`inBaseConfig`) those in the base
   // configuration.
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
   const shaping = graph.table<Group>()
   const layout = graph.table<Layout>({ isEqual: deepEqual })
-  const inFrame = graph.table<Group>()
+  const inBaseConfig = graph.table<Group>()
 
   outputs.onTranslated = (key, now) => {
     changed.set(key, now?.reading)
@@ -121,7 +121,8 @@ export function addIngressStages(parts: StageParts): IngressStages {
     const [group] = translated.peek(key)
     const current = group && layout.get('')
     if (group === undefined || current === undefined) return
-    if (current.isWhole || current.hasWildcardPassthrough || group.routes === undefined) return inFrame.put(key, group)
+    if (current.isWhole || current.hasWildcardPassthrough || group.routes === undefined)
+      return inBaseConfig.put(key, group)
     outputs.putRoutes(group.routes.table, group.routes.used.values())
     const names = namesOfHosts(
       group.servers.map(({ server }) => server),
@@ -132,7 +133,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
 
   const builtInHosts = (): Hosts => translateHosts([], settings(), { fallback, slicesOf: () => [] }, [])
   const hosts = (which: 'all' | 'frame'): Hosts => {
-    const all = (which === 'all' ? translated : inFrame).values()
+    const all = (which === 'all' ? translated : inBaseConfig).values()
     const servers = all.flatMap((group) => group.servers)
     if (!servers.some(({ server }) => server.host === catchAllHost)) servers.push(...builtInHosts().servers)
     return {
@@ -192,7 +193,7 @@ function translateGroup(
   if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, blocks: [], routes: undefined }
   const routing = base.routingOf(model)
   const blocks = model.servers.filter((server) => routing.lookAt(server).reason !== undefined)
-  const isInFrame =
+  const isInBaseConfig =
     hasCatchAll ||
     (areRedirectsServers(model) && redirects.length > 0) ||
     blocks.length + model.streamSnippets.length > 0 ||
@@ -202,6 +203,6 @@ function translateGroup(
     servers,
     redirects,
     blocks,
-    routes: isInFrame ? undefined : routesOf(model.servers, model.wwwRedirects, routing),
+    routes: isInBaseConfig ? undefined : routesOf(model.servers, model.wwwRedirects, routing),
   }
 }

@@ -37,7 +37,7 @@ import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
 import type { SessionRules } from '../sessions/session-rules.ts'
-import { addFrameStages, type FrameStages, type WantedFrame } from './frame-stages.ts'
+import { addBaseConfigStages, type BaseConfigStages, type WantedBaseConfig } from './frame-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
 import { Outputs } from './outputs.ts'
@@ -66,7 +66,7 @@ export class Pipeline {
   readonly #settingStage: Stage
   readonly #versions: VersionStages
   readonly #ingress: IngressStages
-  readonly #frame: FrameStages
+  readonly #baseConfig: BaseConfigStages
   #settings: Settings | undefined
   /**
    * The values that the settings were computed from. While they are deeply equal, the settings are kept and no cell is
@@ -93,7 +93,7 @@ export class Pipeline {
     this.#ingress = addIngressStages(parts)
     this.gateway = addGatewayStages(parts, this.#ingress.layout)
     const stages = { ingress: this.#ingress, gateway: this.gateway }
-    this.#frame = addFrameStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
+    this.#baseConfig = addBaseConfigStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
     this.configure()
   }
 
@@ -102,12 +102,12 @@ export class Pipeline {
     return this.#settings as Settings
   }
 
-  get frame(): WantedFrame {
-    return this.#frame.frames.get('') as WantedFrame
+  get frame(): WantedBaseConfig {
+    return this.#baseConfig.frames.get('') as WantedBaseConfig
   }
 
   get streams(): WantedStreams | undefined {
-    return this.#frame.wantedStreams.get('')
+    return this.#baseConfig.wantedStreams.get('')
   }
 
   /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
@@ -139,7 +139,7 @@ export class Pipeline {
   update(): void {
     this.#model = undefined
     // The quarantine can change these tables without a call to `note`, so compare their versions.
-    const tables = [this.outputs.translated, this.gateway.routes, this.gateway.gateways, this.#frame.frames]
+    const tables = [this.outputs.translated, this.gateway.routes, this.gateway.gateways, this.#baseConfig.frames]
     const versions = tables.map(({ version }) => version)
     this.#graph.run()
     if (this.#hasNewObjects || tables.some(({ version }, at) => version !== versions[at]))
@@ -148,7 +148,7 @@ export class Pipeline {
     const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
     if (!deepEqual(sizes, this.#sharedDicts)) {
       this.#sharedDicts = sizes
-      this.#frame.frameStage.dirty.add('')
+      this.#baseConfig.frameStage.dirty.add('')
       this.#graph.run()
     }
     this.quarantine.forgetUnused()
@@ -216,7 +216,7 @@ export class Pipeline {
    * call this for every change.
    */
   model(): Model {
-    this.#model ??= this.#frame.model()
+    this.#model ??= this.#baseConfig.model()
     return this.#model
   }
 
@@ -246,13 +246,18 @@ export class Pipeline {
     return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
   }
 
-  hasNewFrame(): boolean {
-    return this.frame.id !== this.#frame.frames.committed('')?.id
+  hasNewBaseConfig(): boolean {
+    return this.frame.id !== this.#baseConfig.frames.committed('')?.id
   }
 
   /** Returns the tables whose committed values `acceptedState` reads. */
   statusTables(): readonly Table<unknown>[] {
-    return [this.#frame.frames, this.gateway.gateways, this.gateway.routes, this.gateway.policies] as Table<unknown>[]
+    return [
+      this.#baseConfig.frames,
+      this.gateway.gateways,
+      this.gateway.routes,
+      this.gateway.policies,
+    ] as Table<unknown>[]
   }
 
   /**
@@ -261,7 +266,7 @@ export class Pipeline {
    */
   acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
     const { gateways, routes, complete } = this.gateway
-    const [frame, gateway] = [this.#frame.frames.committed(''), gateways.committed('')]
+    const [frame, gateway] = [this.#baseConfig.frames.committed(''), gateways.committed('')]
     const isApart = this.options.streamNginx !== undefined
     const apart = this.acceptedStreams?.model
     if (frame === undefined || gateway === undefined || (isApart && apart === undefined)) return undefined
@@ -337,7 +342,7 @@ export class Pipeline {
       this.#versions.ownership,
       this.#ingress.layoutStage,
       ...this.gateway.singles,
-      ...this.#frame.singles,
+      ...this.#baseConfig.singles,
     ])
       dirty.add('')
     for (const one of snapshot.ingresses) this.note({ kind: 'ingresses', key: keyOf(one) })

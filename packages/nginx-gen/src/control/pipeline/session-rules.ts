@@ -37,7 +37,7 @@ export function createSessionRules(
     isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
       const group = ingress.hostsAround(ingress.groups.firstOnHost(name) ?? '')
-      const server = (group && serversOfGroup(group).get(name)) ?? serversOfFrame(frame).get(name)
+      const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(frame).get(name)
       return server && forSessions(server)
     },
     serversAliasing: (host) =>
@@ -91,7 +91,7 @@ function indexServers(servers: readonly Server[]): ReadonlyMap<string, Server> {
 }
 
 const serversOfGroup = oncePerObject(({ servers }: Hosts) => indexServers(servers.map(({ server }) => server)))
-const serversOfFrame = oncePerObject(({ servers }: Model) => indexServers(servers))
+const serversOfBaseConfig = oncePerObject(({ servers }: Model) => indexServers(servers))
 
 /**
  * Lists the wildcard and regex aliases in nginx's order: the longest wildcard first, and regexes last. A server with

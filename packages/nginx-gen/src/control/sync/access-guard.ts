@@ -5,7 +5,7 @@
 import { printRef } from '@kubewire/kube-model'
 import { hasLua } from '../../read/flags/form.ts'
 import { deniedPathsKey } from '../access/denied-paths.ts'
-import type { WantedFrame } from '../pipeline/frame-stages.ts'
+import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { findPendingAccess } from './pending-access.ts'
 import type { SyncPort } from './sync-port.ts'
@@ -50,7 +50,7 @@ export class AccessGuard {
    * Pushes the current list and reports newly waiting objects, once the grace period is over. Call it after each push
    * that leaves changes for a reload.
    */
-  async update(running: WantedFrame): Promise<void> {
+  async update(running: WantedBaseConfig): Promise<void> {
     if (!this.#isOverdue()) return
     const { objects, denied } = findPendingAccess(this.#pipeline, running)
     const canDeny = hasLua(running.model.options)

@@ -6,7 +6,7 @@ import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import type { DataChange } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
-import type { WantedFrame } from '../pipeline/frame-stages.ts'
+import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { Settings } from '../pipeline/stage-parts.ts'
 import { wholeData } from './pending.ts'
@@ -17,7 +17,7 @@ import { type AccessUpdate, pendingAccess } from './pending-access.ts'
  * that routes share).
  */
 export interface RenderedConfig {
-  readonly frame: WantedFrame
+  readonly frame: WantedBaseConfig
   readonly classes: readonly SettingsClass[]
   readonly settings: Settings
   /** The keys of the Secrets, ConfigMaps and regexes that Gateways and routes use. */
@@ -32,7 +32,7 @@ const maxUnusedClasses = 64
 
 /** A configuration that is about to be loaded, with its data. */
 export class NextConfig implements RenderedConfig {
-  readonly frame: WantedFrame
+  readonly frame: WantedBaseConfig
   readonly settings: Settings
   readonly classes: readonly SettingsClass[]
   /** The members of `classes` that some route uses. */

@@ -16,7 +16,7 @@ import { hostChanges } from '../access/host-changes.ts'
 import { type AccessChange, isGain } from '../access/path-access.ts'
 import { annotationsOf, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
 import { type RouteAttachment, routeChanges } from '../access/route-changes.ts'
-import type { WantedFrame } from '../pipeline/frame-stages.ts'
+import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Outputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { asRouteTable } from '../pipeline/session-rules.ts'
@@ -43,7 +43,7 @@ export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
  * Returns the uncommitted changes that are already in effect without a reload, because their routing table entries have
  * been pushed.
  */
-export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedFrame): AccessUpdate {
+export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedBaseConfig): AccessUpdate {
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
   const isRouted = (host: string, now: Server | undefined): boolean =>
     !blocksOf(running).has(host) && (now === undefined || data.routes.peek(host).length > 0)
@@ -63,7 +63,7 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
 
 /** Returns the lower-case hosts that have their own server block, and so change only with a reload. */
 const blocksOf = oncePerObject(
-  ({ model, routed }: WantedFrame): ReadonlySet<string> =>
+  ({ model, routed }: WantedBaseConfig): ReadonlySet<string> =>
     new Set(model.servers.flatMap(({ host }) => (routed.has(host) ? [] : host.toLowerCase()))),
 )
 
@@ -79,7 +79,7 @@ export function commitAccess(outputs: Outputs, { servers, attachments }: AccessU
  */
 export function findPendingAccess(
   pipeline: Pipeline,
-  running: WantedFrame,
+  running: WantedBaseConfig,
 ): { readonly objects: readonly PendingObject[]; readonly denied: DeniedPaths | undefined } {
   const settings = { running: running.model.settings, wanted: pipeline.settings.model.settings }
   const objects = new Map<string, PendingObject>()

@@ -6,7 +6,7 @@ import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../.
 import { backendLabel } from '../../read/model/backend.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
 import type { Table } from '../graph/graph.ts'
-import type { WantedFrame } from '../pipeline/frame-stages.ts'
+import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Outputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
@@ -84,7 +84,7 @@ export function added<V>(table: Table<V>): readonly (readonly [string, V])[] {
 export function reasonsToReload(
   { outputs, frame }: Pipeline,
   loaded: Loaded,
-  before: WantedFrame,
+  before: WantedBaseConfig,
 ): readonly ReloadCause[] {
   const hosts = outputs.data.routes
     .changes()
@@ -92,7 +92,7 @@ export function reasonsToReload(
     .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${key.split(' ').at(-1)} has settings that are new` }))
     .slice(0, 10)
   if (frame.id === before.id) return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
-  const blocksOf = ({ model, routed }: WantedFrame): typeof model => ({
+  const blocksOf = ({ model, routed }: WantedBaseConfig): typeof model => ({
     ...model,
     servers: model.servers.filter(({ host }) => !routed.has(host)),
   })
@@ -123,7 +123,7 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
     problems: added(outputs.problems).map(([, problem]) => problem),
     routes: gateway.routes.changes().map(([key]) => key),
     haveGatewaysChanged:
-      gateway.gateways.changes().length + gateway.policies.changes().length > 0 || pipeline.hasNewFrame(),
+      gateway.gateways.changes().length + gateway.policies.changes().length > 0 || pipeline.hasNewBaseConfig(),
   }
   return () => {
     const ingresses = served.flatMap(([key, now]) => {

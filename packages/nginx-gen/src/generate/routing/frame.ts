@@ -41,7 +41,7 @@ import type { RouteTable } from './table.ts'
  * A rendered frame, with the routing table for the hosts of its model. `hash` identifies the frame, and `treeWith`
  * returns nginx.conf with the given settings classes inserted.
  */
-export interface Frame {
+export interface BaseConfig {
   readonly hash: string
   readonly treeWith: (classes: readonly SettingsClass[]) => ConfigTree
   readonly table: RouteTable
@@ -54,7 +54,7 @@ export interface Frame {
  * Renders the frame of a model. The router serves Ingress hosts and Gateways if possible, otherwise only Gateways,
  * otherwise it is omitted.
  */
-export function renderFrame(routing: Routing): Frame {
+export function renderBaseConfig(routing: Routing): BaseConfig {
   const hosts = planModel(routing)
   const { treeWith, table, used } =
     withRouter(routing, hosts) ?? withOnlyGateways(routing, hosts) ?? withoutRouter(routing)
@@ -65,11 +65,11 @@ export function renderFrame(routing: Routing): Frame {
  * Returns the complete configuration. Its first line is a comment with the frame's hash, from which a restarted
  * controller learns which frame nginx is running.
  */
-export function withClasses({ hash, treeWith, used }: Frame, classes: readonly SettingsClass[]): ConfigTree {
+export function withClasses({ hash, treeWith, used }: BaseConfig, classes: readonly SettingsClass[]): ConfigTree {
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
 }
 
-type Form = Pick<Frame, 'treeWith' | 'table' | 'used'>
+type Form = Pick<BaseConfig, 'treeWith' | 'table' | 'used'>
 
 function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefined {
   const { render } = routing

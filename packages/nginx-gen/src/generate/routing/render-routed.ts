@@ -9,7 +9,7 @@ import { definedOptions } from '@kubewire/kube-model/internal'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../nginx-conf/paths.ts'
-import { renderFrame, withClasses } from './frame.ts'
+import { renderBaseConfig, withClasses } from './frame.ts'
 import { createClassKeeper } from './kept-classes.ts'
 import type { HostPlan } from './plan-hosts.ts'
 import { type Routing, routingOf } from './routing.ts'
@@ -54,12 +54,19 @@ export function createRoutedRenderer(): RoutedRenderer {
   return {
     render: (model, paths = {}, keep = [], entered = []) => {
       routing = routingOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, routing)
-      const frame = renderFrame(routing)
-      const { hash, table, hosts, used } = frame
+      const baseConfig = renderBaseConfig(routing)
+      const { hash, table, hosts, used } = baseConfig
       const kept = used.size === 0 ? [] : keeper(used, { all: keep, entered }, routing.render)
       const all = [...used.values(), ...kept]
       const rendered = all.map(({ name }) => name).sort()
-      return { tree: withClasses(frame, all), frame: hash, classes: [...used.keys()].sort(), rendered, table, hosts }
+      return {
+        tree: withClasses(baseConfig, all),
+        frame: hash,
+        classes: [...used.keys()].sort(),
+        rendered,
+        table,
+        hosts,
+      }
     },
   }
 }
@@ -77,8 +84,8 @@ export function renderRouted(model: Model, paths: Partial<ConfigPaths> = {}): Ro
  * text was not rendered with dynamic routing.
  */
 export function readFrame(text: string): { readonly frame: string; readonly classes: readonly string[] } | undefined {
-  const frame = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]
-  if (frame === undefined) return undefined
+  const baseConfig = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]
+  if (baseConfig === undefined) return undefined
   const classes = [...text.matchAll(/^ *location (@class-[0-9a-f]+) \{$/gm)].map(([, name = '']) => name)
-  return { frame, classes: [...new Set(classes)].sort() }
+  return { frame: baseConfig, classes: [...new Set(classes)].sort() }
 }
