@@ -135,7 +135,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     }
   }
   return {
-    render: (snapshot, fateOf) => render(whole, withFates(snapshot, fateOf, good), heldClasses),
+    render: (snapshot, fateOf) => render(whole, withQuarantineApplied(snapshot, fateOf, good), heldClasses),
     renderOnly: (snapshot, ingresses) => render(partial, snapshotOfIngresses(snapshot, ingresses), noClasses),
     get goodSettings() {
       return goodSettings
@@ -239,7 +239,7 @@ function servedOf(
   return served
 }
 
-function withFates(
+function withQuarantineApplied(
   snapshot: ClusterSnapshot,
   fateOf: (ingress: Ingress) => IngressFate,
   good: ReadonlyMap<ObjectKey, Ingress>,
@@ -247,8 +247,8 @@ function withFates(
   let isChanged = false
   const kept: Ingress[] = []
   for (const ingress of snapshot.ingresses) {
-    const fate = fateOf(ingress)
-    const version = fate === 'serve' ? ingress : fate === 'previous' ? good.get(keyOf(ingress)) : undefined
+    const treatment = fateOf(ingress)
+    const version = treatment === 'serve' ? ingress : treatment === 'previous' ? good.get(keyOf(ingress)) : undefined
     if (version !== undefined) kept.push(version)
     if (version !== ingress) isChanged = true
   }

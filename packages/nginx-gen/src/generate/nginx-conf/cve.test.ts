@@ -10,9 +10,9 @@ import { locationLines, type ShopOptions, shop } from '../../testing/shop.ts'
  * The Ingress is rejected (`refused`), its paths answer 503 (`denied`), or the attack text does not become a directive
  * (`harmless`).
  */
-type Fate = 'refused' | 'denied' | 'harmless'
+type AttackOutcome = 'refused' | 'denied' | 'harmless'
 
-function fateOf(test: ShopOptions): Fate {
+function outcomeOf(test: ShopOptions): AttackOutcome {
   const built = shop(test)
   if (built.translation.accepted.length === 0) return 'refused'
   if (/^ *(?:return 299|load_module \/tmp|alias|root|ssl_engine)/m.test(built.text)) throw new Error('injected')
@@ -35,7 +35,7 @@ const regexPath = (path: string): ShopOptions => ({
 })
 
 describe('security advisories of ingress-nginx', () => {
-  const rows: readonly (readonly [string, string, ShopOptions, Fate])[] = [
+  const rows: readonly (readonly [string, string, ShopOptions, AttackOutcome])[] = [
     ['CVE-2021-25742', 'a snippet of a tenant', annotated({ 'server-snippet': 'return 299;' }), 'refused'],
     ['CVE-2021-25745', 'a path that points at the token file', { path: '/var/run/secrets/x' }, 'refused'],
     ['CVE-2021-25746', 'a directive in an annotation', annotated({ 'proxy-body-size': '1m; return 299' }), 'harmless'],
@@ -86,8 +86,8 @@ describe('security advisories of ingress-nginx', () => {
     ['CVE-2026-3288', 'the same path as a rewrite pattern', regexPath('/a" /x break; return 299; #'), 'harmless'],
     ['CVE-2026-4342', 'a path that ends a comment', { path: '/x\n}return 299;#' }, 'refused'],
   ]
-  it.each(rows)('%s: %s injects nothing into nginx.conf', (_, __, test, fate) => {
-    expect(fateOf(test)).toBe(fate)
+  it.each(rows)('%s: %s injects nothing into nginx.conf', (_, __, test, outcome) => {
+    expect(outcomeOf(test)).toBe(outcome)
   })
 
   it('CVE-2020-8553: password files of two Ingresses never share a name', () => {
