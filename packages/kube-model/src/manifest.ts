@@ -56,13 +56,13 @@ export function parseManifests(text: string, fileName: string): Manifests {
     const { offsetOf } = document
     const items = flattenLists(document.value, [])
     const repeated = groupByItem(document.repeatedKeys?.() ?? [], items)
-    for (const { item, way } of items) {
-      const duplicateKeys = repeated.get(way.join())?.map(({ path, offset, earlierOffset }) => ({
+    for (const { item, way: listPath } of items) {
+      const duplicateKeys = repeated.get(listPath.join())?.map(({ path, offset, earlierOffset }) => ({
         path,
         position: positionAt(offset),
         earlier: positionAt(earlierOffset),
       }))
-      const positionOf = (path: FieldPath): Position => positionAt(offsetOf([...way, ...path]))
+      const positionOf = (path: FieldPath): Position => positionAt(offsetOf([...listPath, ...path]))
       if (isKubeObject(item))
         placed.push({ object: item, position, positionOf, ...(duplicateKeys && { duplicateKeys }) })
       else
@@ -101,16 +101,19 @@ function isKubeObject(value: unknown): value is KubeObject {
   )
 }
 
-function flattenLists(value: unknown, way: FieldPath): readonly { readonly item: unknown; readonly way: FieldPath }[] {
+function flattenLists(
+  value: unknown,
+  listPath: FieldPath,
+): readonly { readonly item: unknown; readonly way: FieldPath }[] {
   const { apiVersion, kind, items } = (value ?? {}) as { readonly [key: string]: unknown }
-  if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, way }]
-  if (!Array.isArray(items)) return items === null ? [] : [{ item: value, way }]
+  if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, way: listPath }]
+  if (!Array.isArray(items)) return items === null ? [] : [{ item: value, way: listPath }]
   // In a typed list from the API, such as a ServiceList, the items have no `kind` or `apiVersion`.
   const typed = (item: unknown): unknown =>
     kind !== 'List' && typeof item === 'object' && item !== null && !('kind' in item)
       ? { apiVersion, kind: kind.slice(0, -'List'.length), ...item }
       : item
-  return items.flatMap((item, at) => flattenLists(typed(item), [...way, 'items', at]))
+  return items.flatMap((item, at) => flattenLists(typed(item), [...listPath, 'items', at]))
 }
 
 /**
@@ -122,7 +125,7 @@ function groupByItem(
   items: readonly { readonly way: FieldPath }[],
 ): ReadonlyMap<string, readonly RepeatedKey[]> {
   const groups = new Map<string, RepeatedKey[]>()
-  const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ way }) => way.join()))
+  const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ way: listPath }) => listPath.join()))
   for (const key of keys) {
     const depth = key.path.findIndex((_, at) => itemPaths.has(key.path.slice(0, at).join()))
     const itemPath = (depth < 0 ? (items[0]?.way ?? []) : key.path.slice(0, depth)).join()

@@ -45,9 +45,10 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
   }
   const openMissing = async (sites: ReadonlyMap<string, HttpSite>): Promise<void> => {
     // Open the sockets that conflict with no open one first, so that a failure is found before anything is closed.
-    const displaces = (site: HttpSite): number => Number([...open.values()].some((one) => isInTheWay(one.site, site)))
+    const displaces = (site: HttpSite): number =>
+      Number([...open.values()].some((one) => conflictsWith(one.site, site)))
     for (const [key, site] of [...sites].sort(([, a], [, b]) => displaces(a) - displaces(b))) {
-      await closeWhere((other) => isInTheWay(other, site))
+      await closeWhere((other) => conflictsWith(other, site))
       if (!open.has(key)) open.set(key, await openSite(site, routes, log))
     }
   }
@@ -78,7 +79,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
 }
 
 /** Reports whether the socket of `open` must be closed before `wanted` can listen. */
-function isInTheWay(open: HttpSite, wanted: HttpSite): boolean {
+function conflictsWith(open: HttpSite, wanted: HttpSite): boolean {
   if (open.port !== wanted.port) return false
   if (open.address === wanted.address) return open.tlsConfig !== wanted.tlsConfig
   return open.address === '' || wanted.address === ''

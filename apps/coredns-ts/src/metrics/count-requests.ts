@@ -42,7 +42,7 @@ export interface CountRequest {
   hot(
     group: HotGroup,
     isDnssecOk: boolean,
-    way: Way,
+    queryTransport: Way,
     requestBytes: number,
     replyBytes: number,
     durationMs: number,
@@ -50,11 +50,11 @@ export interface CountRequest {
 }
 
 /** Returns the shared descriptor for a transport and IP family. TLS and HTTPS count as TCP. */
-export function wayOf(transport: Transport, family: 4 | 6): Way {
-  return ways[transport === 'udp' ? (family === 4 ? 0 : 1) : family === 4 ? 2 : 3] as Way
+export function queryTransportOf(transport: Transport, family: 4 | 6): Way {
+  return queryTransports[transport === 'udp' ? (family === 4 ? 0 : 1) : family === 4 ? 2 : 3] as Way
 }
 
-const ways: readonly Way[] = [
+const queryTransports: readonly Way[] = [
   { transport: 'udp', isDatagram: true, family: 4, index: 0 },
   { transport: 'udp', isDatagram: true, family: 6, index: 1 },
   { transport: 'tcp', isDatagram: false, family: 4, index: 2 },
@@ -83,16 +83,16 @@ export function createRequestCounter(store: MetricStore): CountRequest {
   const finished: CountRequest['finished'] = (request) => {
     const { query, facts, replyBytes, seconds } = request
     if (!facts.isMeasured) return
-    const way = wayOf(query.transport, query.client.address.includes(':') ? 6 : 4)
+    const queryTransport = queryTransportOf(query.transport, query.client.address.includes(':') ? 6 : 4)
     // COMPAT: a dropped query is counted as a response of zero bytes.
-    hot(groupOf(request), query.edns?.dnssecOk === true, way, query.sizeBytes, replyBytes, seconds * 1000)
+    hot(groupOf(request), query.edns?.dnssecOk === true, queryTransport, query.sizeBytes, replyBytes, seconds * 1000)
   }
-  const hot: CountRequest['hot'] = (group, isDnssecOk, way, requestBytes, replyBytes, durationMs) => {
+  const hot: CountRequest['hot'] = (group, isDnssecOk, queryTransport, requestBytes, replyBytes, durationMs) => {
     if (!group.facts.isMeasured) return
     group.counters ??= []
     const kept = group.counters as HotSlots[]
-    const slots = kept[way.index] ?? hotSlots(group, way, slotOf)
-    kept[way.index] = slots
+    const slots = kept[queryTransport.index] ?? hotSlots(group, queryTransport, slotOf)
+    kept[queryTransport.index] = slots
     slots.requests.value++
     if (isDnssecOk) {
       const { server, zone, view } = group.facts

@@ -20,17 +20,18 @@ export function answerHot(
   answering: Answering,
   bytes: Uint8Array,
   requestBytes: number,
-  way: Way,
+  queryTransport: Way,
   out: Uint8Array,
   isFollowing: boolean,
   sender: { client(): PeerAddress },
 ): number {
   const startMs = isFollowing ? lastMs : performance.now()
   const { hot, count } = answering
-  const replyBytes = hot.answer(bytes, requestBytes, way, out, sender)
+  const replyBytes = hot.answer(bytes, requestBytes, queryTransport, out, sender)
   // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   lastMs = performance.now()
-  if (replyBytes > 0) count.hot(hot.answered, hot.isDnssecOk, way, requestBytes, replyBytes, lastMs - startMs)
+  if (replyBytes > 0)
+    count.hot(hot.answered, hot.isDnssecOk, queryTransport, requestBytes, replyBytes, lastMs - startMs)
   return replyBytes
 }
 

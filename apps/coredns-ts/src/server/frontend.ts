@@ -42,9 +42,14 @@ export function createFrontend(first: Instance, parts: ProcessParts, { group, is
     metricsText: group === undefined ? parts.metricsText : async () => sumExpositions(await group.gather('metrics')),
     ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
   }
-  const ways = { backend: parts.udpBackend(), checksPorts: group === undefined || group.isFirst }
+  const socketOptions = { backend: parts.udpBackend(), checksPorts: group === undefined || group.isFirst }
   const inFlight = new InFlight(parts.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
-  const listeners = createOpenListeners({ ...parts, ways, inFlight, count: createRequestCounter(metrics) })
+  const listeners = createOpenListeners({
+    ...parts,
+    ways: socketOptions,
+    inFlight,
+    count: createRequestCounter(metrics),
+  })
   const http = createHttpServers(state, log, metrics)
 
   const answerWith = async (next: Instance): Promise<void> => {

@@ -21,7 +21,7 @@ import { boundsOf, listenBounded, plainAddress } from '../streams/listen-bounded
 import { acceptHttps } from '../streams/listen-https.ts'
 import { acceptTcp, type StreamOptions } from '../streams/listen-tcp.ts'
 import { admissionOf } from '../streams/server-tls.ts'
-import { type ListeningWays, listenUdp } from '../udp/listen-udp.ts'
+import { type ListenSocketOptions, listenUdp } from '../udp/listen-udp.ts'
 import type { Answering } from './answer-bytes.ts'
 import { type Endpoint, endpointsOf, type OpenEndpoint, type Site } from './endpoint.ts'
 import type { InFlight } from './in-flight.ts'
@@ -38,7 +38,7 @@ export interface OpenListeners {
 
 /** The process-wide services that all listeners share. */
 interface Shared {
-  readonly ways: ListeningWays
+  readonly ways: ListenSocketOptions
   readonly count: CountRequest
   readonly metrics: MetricStore
   readonly log: Log
@@ -60,17 +60,19 @@ export function createOpenListeners(shared: Shared): OpenListeners {
   }
   const moveTo = async (wanted: Map<string, Endpoint>, before: Map<string, Endpoint>): Promise<void> => {
     const unwanted = [...before].filter(([key]) => !wanted.has(key))
-    const inTheWay = (endpoint: Endpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
+    const conflictingEndpoints = (endpoint: Endpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
     // Open the sockets that conflict with no old one first, so that a failure is found before anything is closed.
     const missing = [...wanted].filter(([key]) => !open.has(key))
-    for (const [key, endpoint] of missing.sort(([, a], [, b]) => inTheWay(a).length - inTheWay(b).length)) {
+    for (const [key, endpoint] of missing.sort(
+      ([, a], [, b]) => conflictingEndpoints(a).length - conflictingEndpoints(b).length,
+    )) {
       const listen = () =>
         endpoint.network === 'udp' ? listenUdp(shared.ways, endpoint) : listenStreams(endpoint, shared)
       // With SO_REUSEPORT, a specific address and the wildcard can share a port. Close the old socket only if the bind
       // fails.
       const opened = await listen().catch(async (error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EADDRINUSE' || inTheWay(endpoint).length === 0) throw error
-        for (const [other] of inTheWay(endpoint)) await closeOne(other)
+        if (error.code !== 'EADDRINUSE' || conflictingEndpoints(endpoint).length === 0) throw error
+        for (const [other] of conflictingEndpoints(endpoint)) await closeOne(other)
         return listen()
       })
       open.set(key, opened)
@@ -155,13 +157,16 @@ function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'],
 }
 
 /** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
-async function listenStreams(first: Endpoint, { metrics, log, boundary, ways }: Shared): Promise<OpenEndpoint> {
+async function listenStreams(
+  first: Endpoint,
+  { metrics, log, boundary, ways: socketOptions }: Shared,
+): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)
   const siteFor = (socket: StreamSocket, of: Endpoint): Site => of.siteAt(plainAddress(socket.localAddress ?? ''))
   const accept = boundary.guard(name(), (socket: StreamSocket) => siteFor(socket, endpoint).accept(socket))
   const server = await listenBounded(
-    { ...first, listenStreams: ways.backend.listenStreams },
+    { ...first, listenStreams: socketOptions.backend.listenStreams },
     first.siteAt('').bounds,
     accept,
     {

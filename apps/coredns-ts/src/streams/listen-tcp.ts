@@ -3,7 +3,7 @@
 
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
-import { type Way, wayOf } from '../metrics/count-requests.ts'
+import { queryTransportOf, type Way } from '../metrics/count-requests.ts'
 import { type Answering, answerBytes, type ReplyTarget } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
@@ -90,7 +90,7 @@ class ClientConnection implements ReplyTarget {
     this.socket = socket
     this.options = options
     this.arrival = { transport, client, local }
-    this.way = wayOf(transport, client.address.includes(':') ? 6 : 4)
+    this.way = queryTransportOf(transport, client.address.includes(':') ? 6 : 4)
     this.queriesLeft = options.timeouts.maxQueries ?? Number.POSITIVE_INFINITY
     this.advance = options.answering.boundary.guard(
       `${transport} ${local.address}`,

@@ -8,7 +8,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import type { Arrival } from '@kubewire/dns-core'
-import { wayOf } from '../metrics/count-requests.ts'
+import { queryTransportOf } from '../metrics/count-requests.ts'
 import { answerBytes } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
 import type { Endpoint, OpenEndpoint } from '../server/endpoint.ts'
@@ -17,7 +17,7 @@ import { hasReusePort } from '../sockets/reuse-port.ts'
 import type { DatagramEnds, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
 
 /** The process-wide settings for opening sockets. */
-export interface ListeningWays {
+export interface ListenSocketOptions {
   readonly backend: UdpBackend
   /** Whether this process checks that no other program uses the port. With `-workers`, only the first worker does. */
   readonly checksPorts: boolean
@@ -28,7 +28,7 @@ const scanIntervalMs = 1000
 const maxMachineAddresses = 256
 
 /** Opens the UDP sockets of an endpoint. Rejects if a required address cannot be bound. */
-export async function listenUdp({ backend, checksPorts }: ListeningWays, first: Endpoint): Promise<OpenEndpoint> {
+export async function listenUdp({ backend, checksPorts }: ListenSocketOptions, first: Endpoint): Promise<OpenEndpoint> {
   let endpoint = first
   const { port } = first
   const isShared = first.address === ''
@@ -92,7 +92,7 @@ export async function listenUdp({ backend, checksPorts }: ListeningWays, first: 
 
 /** Returns the handler for the datagrams of one socket. `current` gives the endpoint of the running configuration. */
 function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
-  const way = wayOf('udp', family)
+  const queryTransport = queryTransportOf('udp', family)
   /**
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
    */
@@ -112,7 +112,7 @@ function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): D
     answerNow(message, length, out, isFollowing, ends) {
       const bound = boundOf(ends)
       const { answering } = current().siteAt(bound)
-      const written = answerHot(answering, message, length, way, out, isFollowing, ends)
+      const written = answerHot(answering, message, length, queryTransport, out, isFollowing, ends)
       if (written > 0 && answering.hot.logger !== undefined)
         logHot(answering, message.subarray(0, length), arrivalOf(ends, bound))
       return written
