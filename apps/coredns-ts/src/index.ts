@@ -3,7 +3,7 @@
 
 import { createDaemonLog } from './process/daemon-log.ts'
 import { type Serving, serve } from './serve.ts'
-import type { ServeOptions } from './serve-options.ts'
+import type { DnsServeOptions } from './serve-options.ts'
 import { freePort } from './server/free-port.ts'
 
 /**
@@ -45,7 +45,7 @@ export async function startDnsServer(options: {
   const started: Promise<Serving> = serve({
     conf: { text: corefile, fileName: 'Corefile' },
     defaultPort: port === 0 ? await freePort() : port,
-    plugins: plugins as NonNullable<ServeOptions['plugins']>,
+    plugins: plugins as NonNullable<DnsServeOptions['plugins']>,
     ...(cluster && { cluster: accessOf(cluster) }),
     extension: '',
     udpBackend: 'auto',
@@ -69,7 +69,7 @@ export async function startDnsServer(options: {
 
 function accessOf(
   cluster: NonNullable<Parameters<typeof startDnsServer>[0]['cluster']>,
-): NonNullable<ServeOptions['cluster']> {
+): NonNullable<DnsServeOptions['cluster']> {
   const { server, kubeconfig, context } = cluster as Partial<Record<'server' | 'kubeconfig' | 'context', string>>
   if (typeof server === 'string') return { endpoint: server }
   if (typeof kubeconfig !== 'string') throw new Error('expected { kubeconfig: PATH } or { server: URL } as cluster')

@@ -5,7 +5,7 @@ import type { CorefileText } from './config/corefile-files.ts'
 import type { DaemonLog } from './process/daemon-log.ts'
 import type { Group } from './workers/join-group.ts'
 
-export interface ServeOptions {
+export interface DnsServeOptions {
   /** The path of the Corefile, or its text. */
   readonly conf: string | CorefileText
   /** Plugins to register in addition to those of the extension file. */

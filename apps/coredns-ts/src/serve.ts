@@ -7,7 +7,7 @@ import { Subject } from 'rxjs'
 import { readCorefile } from './config/corefile-files.ts'
 import { createCorefileWatch } from './config/watch-corefile.ts'
 import { createProcessParts } from './process/process-parts.ts'
-import type { ServeOptions } from './serve-options.ts'
+import type { DnsServeOptions } from './serve-options.ts'
 import { createFrontend } from './server/frontend.ts'
 import { type Instance, startInstance } from './server/instance.ts'
 import { createReload } from './server/reload.ts'
@@ -36,7 +36,7 @@ const changed = 'plugin/reload: Corefile changed but reload failed'
 /**
  * Starts the server and resolves once it is listening. If the startup fails, rejects with a message for the operator.
  */
-export async function serve(options: ServeOptions): Promise<Serving> {
+export async function serve(options: DnsServeOptions): Promise<Serving> {
   const { defaultPort, group, log } = options
   // Fix the path now. Otherwise a reload would fall back to the default configuration if the Corefile disappeared.
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf

@@ -17,7 +17,7 @@ import { createEventWriter, type EventWriter } from './report/events.ts'
 import { version } from './version.ts'
 
 /** The flags and shared services of the daemon. */
-export interface Base {
+export interface DaemonContext {
   readonly flags: IngressFlags
   readonly log: Log
   readonly shutdown: Shutdown
@@ -32,7 +32,7 @@ export interface Base {
 }
 
 /** Connects to the API server and creates the shared services. */
-export async function createBase(flags: IngressFlags, pod: Base['pod'], log: Log): Promise<Base> {
+export async function createBase(flags: IngressFlags, pod: DaemonContext['pod'], log: Log): Promise<DaemonContext> {
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()
   const trackContact = createContactMetric(metrics)

@@ -8,7 +8,7 @@ import { wallMs } from '@kubewire/daemon-kit/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { type Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
-import { type Base, createBase } from './base.ts'
+import { createBase, type DaemonContext } from './base.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { wantedTempDirectory } from './config/controller-options.ts'
 import { serveDbg } from './dbg.ts'
@@ -25,7 +25,7 @@ import { firstExtension, useExtension } from './startup/start-extension.ts'
 import { startPipeline } from './startup/start-pipeline.ts'
 import { startReporting } from './startup/start-reporting.ts'
 import { type Sessions, startSessions } from './startup/start-sessions.ts'
-import { startWatching, type Watched } from './startup/start-watching.ts'
+import { startWatching, type WatchedInputs } from './startup/start-watching.ts'
 
 /** Runs the controller until a signal stops it, and returns the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
@@ -63,7 +63,7 @@ interface Beginning {
   readonly fallbackCertificate: Promise<string>
 }
 
-async function run(base: Base, { found, foundStreams, fallbackCertificate }: Beginning): Promise<void> {
+async function run(base: DaemonContext, { found, foundStreams, fallbackCertificate }: Beginning): Promise<void> {
   const { flags, log, shutdown } = base
   const extension = flags.extension === '' ? undefined : await firstExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
@@ -117,7 +117,7 @@ async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | und
 }
 
 /** Creates the run directory, and logs which features will not work in this environment. */
-async function prepareRunDirectory({ flags, log }: Base, isTakeover: boolean): Promise<NginxFiles> {
+async function prepareRunDirectory({ flags, log }: DaemonContext, isTakeover: boolean): Promise<NginxFiles> {
   const tempDir = wantedTempDirectory(flags, isTakeover)
   const user = flags['nginx-user']
   const files = await createNginxFiles(flags['run-directory'], user, tempDir)
@@ -141,7 +141,7 @@ interface Inspected extends Applying {
 }
 
 /** Starts the socket for `/dbg`, and the health and metrics server. */
-async function serveInspection({ flags, log, metrics, shutdown }: Base, parts: Inspected): Promise<void> {
+async function serveInspection({ flags, log, metrics, shutdown }: DaemonContext, parts: Inspected): Promise<void> {
   const { pipeline, controller } = parts
   const { synchronizer } = controller
   await serveDbg(parts.files.runDir, {
@@ -164,13 +164,13 @@ async function serveInspection({ flags, log, metrics, shutdown }: Base, parts: I
   shutdown.defer('health endpoint', () => endpoints.close())
 }
 
-type Following = Watched & Applying & { readonly pipeline: Pipeline; readonly feedback: Feedback }
+type Following = WatchedInputs & Applying & { readonly pipeline: Pipeline; readonly feedback: Feedback }
 
 /**
  * Waits for the informer caches to sync, then triggers the first sync and forwards all later changes to the controller.
  * Also starts the admission webhook.
  */
-async function followCluster(base: Base, { state, controller, pipeline, feedback }: Following): Promise<void> {
+async function followCluster(base: DaemonContext, { state, controller, pipeline, feedback }: Following): Promise<void> {
   const { flags, log, shutdown } = base
   log.info('waiting for informer caches to sync')
   try {

@@ -12,14 +12,14 @@ import { initialHealth } from './health/proxy-health.ts'
 import { familyName, setOomScore } from './kernel/platform.ts'
 import { createProxyMetrics } from './metrics/metrics.ts'
 import { createRestClientMetrics } from './metrics/rest-client-metrics.ts'
-import { clusterOptions, type ServeOptions, type Shared } from './shared.ts'
+import { clusterOptions, type ProxyServeOptions, type Shared } from './shared.ts'
 import { prepareNode } from './startup/prepare-node.ts'
 import { startProxying } from './startup/start-proxying.ts'
 import { startServers } from './startup/start-servers.ts'
 import { version } from './version.ts'
 
 /** Starts the proxy, and resolves after the first sync attempt. Rejects if the proxy cannot run on this node. */
-export async function serve(options: ServeOptions): Promise<void> {
+export async function serve(options: ProxyServeOptions): Promise<void> {
   const { configuration, log, shutdown, master } = options
   const clock = systemClock
   const registry = createMetrics()

@@ -11,7 +11,7 @@ import type { ProcessInfo } from './health/zpages.ts'
 import type { ProxyMetrics } from './metrics/metrics.ts'
 
 /** The settings that main.ts derives from the flags and the configuration file. */
-export interface ServeOptions {
+export interface ProxyServeOptions {
   readonly configuration: ProxyConfiguration
   /** Undefined without `--config`. */
   readonly configFile: ConfigFile | undefined
@@ -29,7 +29,7 @@ export interface ServeOptions {
 
 /** The services and state that both IP families and the HTTP servers share. */
 export interface Shared {
-  readonly options: ServeOptions
+  readonly options: ProxyServeOptions
   readonly cluster: Cluster
   readonly clock: Clock
   readonly nodeName: string

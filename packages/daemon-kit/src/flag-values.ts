@@ -18,14 +18,14 @@ export interface FlagValue {
 }
 
 /** The parsed value, or an error message worded as in Go's `strconv` and `time` packages. */
-export interface ParsedText {
+export interface ParsedFlagValue {
   readonly value?: unknown
   readonly error?: string
 }
 
 /** The parser for each kind of flag. `before` is the value from an earlier use of the same flag, if any. */
 export const flagParsers: {
-  readonly [K in keyof FlagValue]: (text: string, before: unknown) => ParsedText
+  readonly [K in keyof FlagValue]: (text: string, before: unknown) => ParsedFlagValue
 } = {
   string: (text) => ({ value: text }),
   bool: (text) => {

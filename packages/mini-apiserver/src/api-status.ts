@@ -1,9 +1,9 @@
 // The API errors that request handlers throw. Each has a `Status` document, which the server sends as the response.
 // Messages and key order match kube-apiserver 1.37 (apimachinery `pkg/api/errors` and `field.Error`).
 
-import type { Cause, JsonObject } from '@kubewire/kube-model/internal/api'
+import type { FieldError, JsonObject } from '@kubewire/kube-model/internal/api'
 
-export type { Cause }
+export type { FieldError }
 
 /** An API failure, with the `Status` document and headers of its response. */
 export class ApiStatusError extends Error {
@@ -12,7 +12,7 @@ export class ApiStatusError extends Error {
   readonly status: JsonObject
   readonly headers: { readonly [name: string]: string }
 
-  constructor(parts: StatusParts, headers: { readonly [name: string]: string } = {}) {
+  constructor(parts: StatusFields, headers: { readonly [name: string]: string } = {}) {
     super(parts.message)
     this.code = parts.code
     this.status = statusDocument(parts)
@@ -21,7 +21,7 @@ export class ApiStatusError extends Error {
 }
 
 /** The fields of a failure's `Status` document. */
-export interface StatusParts {
+export interface StatusFields {
   readonly code: number
   readonly reason?: string
   readonly message: string
@@ -38,7 +38,7 @@ export interface ResourceName {
 }
 
 /** Builds the `Status` document of a failure, with keys in the same order as kube-apiserver. */
-function statusDocument({ code, reason, message, details, continueToken }: StatusParts): JsonObject {
+function statusDocument({ code, reason, message, details, continueToken }: StatusFields): JsonObject {
   return {
     kind: 'Status',
     apiVersion: 'v1',
@@ -112,7 +112,7 @@ export function forbidden(
   resource: ResourceName,
   name: string,
   why: string,
-  causes: readonly Cause[] = [],
+  causes: readonly FieldError[] = [],
 ): ApiStatusError {
   const named = name === '' ? qualifiedResource(resource) : `${qualifiedResource(resource)} "${name}"`
   const details = resourceDetails(resource, name)
@@ -131,7 +131,7 @@ export function forbidden(
 export function invalid(
   resource: Pick<ResourceName, 'group' | 'kind'>,
   name: string,
-  causes: readonly Cause[],
+  causes: readonly FieldError[],
 ): ApiStatusError {
   const messages = causes.map(({ field, message }) => `${field}: ${message}`)
   const list = messages.length === 1 ? messages[0] : `[${messages.join(', ')}]`

@@ -1,7 +1,7 @@
 // Prints the administrator's kubeconfig, for `server.kubeconfig()` and `--write-kubeconfig`.
 
 /** The server URL and the credentials to put in the kubeconfig. */
-export interface KubeconfigOptions {
+export interface PrintKubeconfigOptions {
   readonly url: string
   readonly token: string
   /** The server's certificate as PEM. Omitted for plain HTTP. */
@@ -9,7 +9,7 @@ export interface KubeconfigOptions {
 }
 
 /** Prints a kubeconfig with one cluster, one user and one context, all called `mini`. */
-export function printKubeconfig({ url, token, certificate }: KubeconfigOptions): string {
+export function printKubeconfig({ url, token, certificate }: PrintKubeconfigOptions): string {
   const trust =
     certificate === undefined ? [] : [`    certificate-authority-data: ${Buffer.from(certificate).toString('base64')}`]
   return [

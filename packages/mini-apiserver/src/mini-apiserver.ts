@@ -11,7 +11,7 @@ import { createState } from './create-state.ts'
 import { applyDirectly, kindNamed, putUnchecked } from './direct-access.ts'
 import { createFaultRules, type FaultRule, type FaultRules } from './faults/faults.ts'
 import { makeCertificate, type ServerCertificate } from './http/certificate.ts'
-import { type Listener, listen } from './http/listen.ts'
+import { type HttpListener, listen } from './http/listen.ts'
 import { type RecordedRequest, serveRequest } from './http/serve-request.ts'
 import { printKubeconfig } from './kubeconfig.ts'
 import { type FollowedDirectory, type FollowOptions, followDirectory } from './manifests/follow-directory.ts'
@@ -120,7 +120,7 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   if (address !== '0.0.0.0' && address !== '::' && !hosts.includes(address)) hosts.push(address)
   const certificate = isPlain ? undefined : (options.certificate ?? (await makeCertificate(hosts)))
   const faults = createFaultRules((rule) => runServerFault(state, () => listener, rule))
-  const listener: Listener = await listen(
+  const listener: HttpListener = await listen(
     { address, port, ...(certificate ? { certificate } : {}) },
     (message, response) =>
       serveRequest(
@@ -140,7 +140,7 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   return serverOf(state, listener, address, adminToken, certificate, faults, stops)
 }
 
-function runServerFault(state: ServerState, listener: () => Listener, rule: FaultRule): void {
+function runServerFault(state: ServerState, listener: () => HttpListener, rule: FaultRule): void {
   const act = (): void => {
     if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.version() - (rule.by ?? 1)))
     if (rule.kind === 'restart' || rule.kind === 'compact') state.storage.compact()
@@ -153,7 +153,7 @@ function runServerFault(state: ServerState, listener: () => Listener, rule: Faul
 
 function serverOf(
   state: ServerState,
-  listener: Listener,
+  listener: HttpListener,
   address: string,
   adminToken: string,
   certificate: ServerCertificate | undefined,

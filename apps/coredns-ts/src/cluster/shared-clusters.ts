@@ -5,13 +5,13 @@
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type ClusterAccess, createZoneIndex, type Ports, type WatchRequest, type ZoneIndex } from '@kubewire/dns-core'
-import type { ObjectSink, ObjectWatch, WatchedResource } from './watch-objects.ts'
+import type { ObjectWatch, PluginObjectSink, PluginResource } from './watch-objects.ts'
 
 /** Factories for connections and watches. `C` is the type of a connection. */
 export interface ClusterMakers<C> {
   connect(access: ClusterAccess): Promise<C>
   watch(cluster: C, request: WatchRequest, index: ZoneIndex): { close(): void }
-  watchObjects(cluster: C, resource: WatchedResource): ObjectWatch
+  watchObjects(cluster: C, resource: PluginResource): ObjectWatch
 }
 
 /**
@@ -24,7 +24,7 @@ export interface ClusterLease extends Required<Pick<Ports, 'sharedIndex'>> {
    * settings.
    */
   connect(access: ClusterAccess): Promise<void>
-  watchObjects(access: ClusterAccess, resource: WatchedResource, sink: ObjectSink): { close(): void }
+  watchObjects(access: ClusterAccess, resource: PluginResource, sink: PluginObjectSink): { close(): void }
   close(): Promise<void>
 }
 
@@ -117,8 +117,8 @@ function useIndex<C>(
  */
 function useObjects<C>(
   { cluster, objectWatches }: Connection<C>,
-  resource: WatchedResource,
-  sink: ObjectSink,
+  resource: PluginResource,
+  sink: PluginObjectSink,
   makers: ClusterMakers<C>,
 ): { close(): void } {
   const key = JSON.stringify(resource)

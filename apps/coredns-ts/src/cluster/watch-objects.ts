@@ -9,14 +9,14 @@ import { type Cluster, type ResourceSource, WatchError, watchResource } from '@k
 import { type KubeObject, keyOf } from '@kubewire/kube-model'
 
 type WatchArguments = Parameters<NonNullable<Ports['watchObjects']>>
-export type WatchedResource = WatchArguments[0]
-export type ObjectSink = WatchArguments[1]
+export type PluginResource = WatchArguments[0]
+export type PluginObjectSink = WatchArguments[1]
 
 /** A running watch, with the sinks (the plugins' event handlers) that are subscribed to it. */
 export interface ObjectWatch {
-  readonly sinks: ReadonlySet<ObjectSink>
+  readonly sinks: ReadonlySet<PluginObjectSink>
   /** Sends the sink the current objects, and then every change. Returns a function that unsubscribes it. */
-  subscribe(sink: ObjectSink): () => void
+  subscribe(sink: PluginObjectSink): () => void
   close(): void
 }
 
@@ -24,13 +24,9 @@ export interface ObjectWatch {
  * Starts the watch. A resource that the API server does not serve, such as a missing CRD, is treated as empty until it
  * is installed.
  */
-export function watchObjects(
-  cluster: Cluster,
-  resource: WatchedResource,
-  log: Pick<Log, 'info' | 'warn'>,
-): ObjectWatch {
+export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pick<Log, 'info' | 'warn'>): ObjectWatch {
   const objects = new Map<string, KubeObject>()
-  const sinks = new Set<ObjectSink>()
+  const sinks = new Set<PluginObjectSink>()
   let listed = new Set<string>()
   let hasSynced = false
   let hasFailed = false
@@ -87,7 +83,7 @@ export function watchObjects(
  * Returns a source that tries the resource's API versions in order on every request, and uses the first that does not
  * return 404.
  */
-function sourceOf(cluster: Cluster, resource: WatchedResource): ResourceSource<KubeObject> {
+function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<KubeObject> {
   const { kind, group, plural, namespace, labelSelector, trim } = resource
   const scope = { ...(namespace && { namespace }), ...(labelSelector && { labelSelector }) }
   const sources = resource.versions.map((version) =>

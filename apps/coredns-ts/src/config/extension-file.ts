@@ -8,7 +8,7 @@ import { createPlugins, type PluginDefinition } from '@kubewire/dns-core'
 import { type EvaluatedModule, evaluateModule } from './evaluate-module.ts'
 
 /** The plugins from one version of the extension file, held by one loaded configuration. */
-export interface Extension {
+export interface LoadedExtension {
   readonly plugins: readonly PluginDefinition<unknown>[]
   /** The SHA-256 of the file's contents, or an empty string without a file. */
   readonly hash: string
@@ -28,7 +28,7 @@ export function extensionHash(file: string): string {
 }
 
 /** Loads the plugins of `file`, or none if `file` is empty. Rejects with a message that names the file. */
-export async function loadExtension(file: string, deadlineMs = 10_000): Promise<Extension> {
+export async function loadExtension(file: string, deadlineMs = 10_000): Promise<LoadedExtension> {
   let close = (): void => {}
   if (file === '') return { plugins: [], hash: '', close }
   try {

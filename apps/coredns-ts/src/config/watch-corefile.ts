@@ -7,7 +7,7 @@ import type { ReloadConfig } from '@kubewire/dns-core'
 import { configsOf, hashPlans, type Instance, planCorefile } from '../server/instance.ts'
 import type { Group } from '../workers/join-group.ts'
 import { type CorefileText, readCorefile } from './corefile-files.ts'
-import { type Extension, extensionHash } from './extension-file.ts'
+import { extensionHash, type LoadedExtension } from './extension-file.ts'
 
 export interface CorefileWatchOptions {
   readonly conf: string | CorefileText
@@ -44,7 +44,7 @@ export function createCorefileWatch(
   let timer: NodeJS.Timeout | undefined
   let everyMs: number | undefined
   let seen = ''
-  let loaded: Extension | undefined
+  let loaded: LoadedExtension | undefined
   let served = ''
   let sinceFailureMs: number | undefined
   const isFirst = group?.isFirst !== false

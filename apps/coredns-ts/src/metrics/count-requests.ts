@@ -27,7 +27,7 @@ export interface FinishedRequest {
 /**
  * The transport and IP family over which a query arrived. `index` selects the cached time series for this combination.
  */
-export interface Way extends HotArrival {
+export interface QueryTransport extends HotArrival {
   readonly transport: Transport
   readonly index: 0 | 1 | 2 | 3
 }
@@ -42,7 +42,7 @@ export interface CountRequest {
   hot(
     group: HotGroup,
     isDnssecOk: boolean,
-    queryTransport: Way,
+    queryTransport: QueryTransport,
     requestBytes: number,
     replyBytes: number,
     durationMs: number,
@@ -50,11 +50,11 @@ export interface CountRequest {
 }
 
 /** Returns the shared descriptor for a transport and IP family. TLS and HTTPS count as TCP. */
-export function queryTransportOf(transport: Transport, family: 4 | 6): Way {
-  return queryTransports[transport === 'udp' ? (family === 4 ? 0 : 1) : family === 4 ? 2 : 3] as Way
+export function queryTransportOf(transport: Transport, family: 4 | 6): QueryTransport {
+  return queryTransports[transport === 'udp' ? (family === 4 ? 0 : 1) : family === 4 ? 2 : 3] as QueryTransport
 }
 
-const queryTransports: readonly Way[] = [
+const queryTransports: readonly QueryTransport[] = [
   { transport: 'udp', isDatagram: true, family: 4, index: 0 },
   { transport: 'udp', isDatagram: true, family: 6, index: 1 },
   { transport: 'tcp', isDatagram: false, family: 4, index: 2 },
@@ -119,7 +119,7 @@ interface HotSlots {
 
 function hotSlots(
   { facts, type, rcode, plugin }: HotGroup,
-  { transport, family }: Way,
+  { transport, family }: QueryTransport,
   slotOf: (name: string, labels: readonly string[]) => MetricSlot,
 ): HotSlots {
   const { server, zone, view } = facts

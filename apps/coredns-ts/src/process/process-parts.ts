@@ -9,7 +9,7 @@ import { shareClusters } from '../cluster/shared-clusters.ts'
 import { watchCluster } from '../cluster/watch-cluster.ts'
 import { watchObjects } from '../cluster/watch-objects.ts'
 import { createMetricStore, type MetricStore } from '../metrics/metric-store.ts'
-import type { ServeOptions } from '../serve-options.ts'
+import type { DnsServeOptions } from '../serve-options.ts'
 import type { InstanceOptions } from '../server/instance.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
@@ -24,7 +24,7 @@ export interface ProcessParts extends InstanceOptions {
 }
 
 /** Creates the services. No socket or connection is opened until a configuration needs it. */
-export function createProcessParts(options: ServeOptions): ProcessParts {
+export function createProcessParts(options: DnsServeOptions): ProcessParts {
   const { log, defaultPort, extension, plugins = [], fatal } = options
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()
@@ -59,7 +59,7 @@ export function createProcessParts(options: ServeOptions): ProcessParts {
 }
 
 function watchClusters(
-  { log, cluster: defaultAccess }: ServeOptions,
+  { log, cluster: defaultAccess }: DnsServeOptions,
   metrics: MetricStore,
   boundary: ErrorBoundary,
   trackContact: TrackContact,

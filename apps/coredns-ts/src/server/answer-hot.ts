@@ -3,7 +3,7 @@
 
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
-import type { Way } from '../metrics/count-requests.ts'
+import type { QueryTransport } from '../metrics/count-requests.ts'
 import type { Answering } from './answer-bytes.ts'
 
 /** The value of `performance.now()` at the end of the previous lookup. */
@@ -20,7 +20,7 @@ export function answerHot(
   answering: Answering,
   bytes: Uint8Array,
   requestBytes: number,
-  queryTransport: Way,
+  queryTransport: QueryTransport,
   out: Uint8Array,
   isFollowing: boolean,
   sender: { client(): PeerAddress },

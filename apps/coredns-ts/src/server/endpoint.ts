@@ -21,7 +21,7 @@ export interface Site {
 }
 
 /** A protocol, address and port to listen on, with the sites that it serves. */
-export interface Endpoint {
+export interface ListenEndpoint {
   readonly network: 'udp' | 'tcp'
   /** The IP address, or an empty string for the wildcard. */
   readonly address: string
@@ -34,7 +34,7 @@ export interface Endpoint {
 /** The open sockets of an endpoint. */
 export interface OpenEndpoint {
   /** Switches the open sockets to a reloaded configuration. */
-  update(endpoint: Endpoint): void
+  update(endpoint: ListenEndpoint): void
   close(): Promise<void>
 }
 
@@ -42,8 +42,8 @@ export interface OpenEndpoint {
  * Groups sites into endpoints, keyed by protocol, port and address, so that keys are stable across reloads. Throws if
  * two sites need the same socket.
  */
-export function endpointsOf(all: readonly Site[]): Map<string, Endpoint> {
-  const endpoints = new Map<string, Endpoint>()
+export function endpointsOf(all: readonly Site[]): Map<string, ListenEndpoint> {
+  const endpoints = new Map<string, ListenEndpoint>()
   const wildcardsFirst = all.toSorted((a, b) => a.answering.listener.bind.length - b.answering.listener.bind.length)
   for (const site of wildcardsFirst) {
     const { scheme, port, bind } = site.answering.listener

@@ -8,7 +8,7 @@ import { createRequestCounter } from '../metrics/count-requests.ts'
 import { recordInstance } from '../metrics/record-instance.ts'
 import { sumExpositions } from '../metrics/sum-expositions.ts'
 import type { ProcessParts } from '../process/process-parts.ts'
-import type { ServeOptions } from '../serve-options.ts'
+import type { DnsServeOptions } from '../serve-options.ts'
 import { onUnusedPorts } from './free-port.ts'
 import { InFlight } from './in-flight.ts'
 import { configsOf, type Instance } from './instance.ts'
@@ -32,7 +32,11 @@ export interface Frontend {
 }
 
 /** Creates the frontend for the initial configuration. No port is opened until `open` is called. */
-export function createFrontend(first: Instance, parts: ProcessParts, { group, isExclusive }: ServeOptions): Frontend {
+export function createFrontend(
+  first: Instance,
+  parts: ProcessParts,
+  { group, isExclusive }: DnsServeOptions,
+): Frontend {
   const { log, metrics } = parts
   let running = first
   const state: HttpState = {

@@ -19,7 +19,7 @@ import { printCorefileProblem, type ServerPlan, serverPlans } from '@kubewire/dn
 import { connectPlugins } from '../cluster/connect-plugins.ts'
 import type { ClusterLease } from '../cluster/shared-clusters.ts'
 import { type CorefileText, processSurroundings } from '../config/corefile-files.ts'
-import { type Extension, loadExtension } from '../config/extension-file.ts'
+import { type LoadedExtension, loadExtension } from '../config/extension-file.ts'
 import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
 import { monotonicMs } from '../process/clock.ts'
@@ -36,7 +36,7 @@ export interface Instance {
   /** The SHA-512 of the parsed configuration, which ignores comments and whitespace. */
   readonly hash: string
   readonly files: PluginFiles
-  readonly extension: Extension
+  readonly extension: LoadedExtension
   /** Resolves when the clusters have synced or `startup_timeout` has passed. */
   waitForClusters(): Promise<void>
   /** Reports whether every plugin that reads the cluster has received its initial lists. */
@@ -52,7 +52,7 @@ export interface InstanceOptions extends UpstreamOptions {
   readonly metrics: MetricStore
   readonly defaultPort: number
   readonly extension: string
-  readonly plugins: Extension['plugins']
+  readonly plugins: LoadedExtension['plugins']
   leaseClusters(): ClusterLease
   fatal(message: string): void
 }
@@ -74,7 +74,11 @@ export async function startInstance(corefile: CorefileText, options: InstanceOpt
   }
 }
 
-function validPlans(corefile: CorefileText, extension: Extension, options: InstanceOptions): readonly ServerPlan[] {
+function validPlans(
+  corefile: CorefileText,
+  extension: LoadedExtension,
+  options: InstanceOptions,
+): readonly ServerPlan[] {
   const { value: plans, problems } = planCorefile(corefile, options.defaultPort, extension)
   const errors = problems.filter((problem) => problem.severity === 'error')
   const mayBeOwn = options.extension === '' && errors.some(({ reason }) => reason === 'NoSuchPlugin')
@@ -85,7 +89,7 @@ function validPlans(corefile: CorefileText, extension: Extension, options: Insta
 
 async function startPlans(
   plans: readonly ServerPlan[],
-  extension: Extension,
+  extension: LoadedExtension,
   clusters: ClusterLease,
   options: InstanceOptions,
 ): Promise<Instance> {
@@ -183,7 +187,7 @@ function notAnAddress(text: string): string {
 export function planCorefile(
   { text, fileName }: CorefileText,
   defaultPort: number,
-  extension?: Extension,
+  extension?: LoadedExtension,
 ): ReturnType<typeof serverPlans> {
   return serverPlans(text, {
     fileName,

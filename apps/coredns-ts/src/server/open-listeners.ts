@@ -23,7 +23,7 @@ import { acceptTcp, type StreamOptions } from '../streams/listen-tcp.ts'
 import { admissionOf } from '../streams/server-tls.ts'
 import { type ListenSocketOptions, listenUdp } from '../udp/listen-udp.ts'
 import type { Answering } from './answer-bytes.ts'
-import { type Endpoint, endpointsOf, type OpenEndpoint, type Site } from './endpoint.ts'
+import { endpointsOf, type ListenEndpoint, type OpenEndpoint, type Site } from './endpoint.ts'
 import type { InFlight } from './in-flight.ts'
 
 /** The set of open DNS sockets. */
@@ -53,14 +53,14 @@ const defaultHttpsConnections = 200
 /** Creates the set of sockets, which is empty until the first `switchTo`. */
 export function createOpenListeners(shared: Shared): OpenListeners {
   const open = new Map<string, OpenEndpoint>()
-  let active = new Map<string, Endpoint>()
+  let active = new Map<string, ListenEndpoint>()
   const closeOne = async (key: string): Promise<void> => {
     await open.get(key)?.close()
     open.delete(key)
   }
-  const moveTo = async (wanted: Map<string, Endpoint>, before: Map<string, Endpoint>): Promise<void> => {
+  const moveTo = async (wanted: Map<string, ListenEndpoint>, before: Map<string, ListenEndpoint>): Promise<void> => {
     const unwanted = [...before].filter(([key]) => !wanted.has(key))
-    const conflictingEndpoints = (endpoint: Endpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
+    const conflictingEndpoints = (endpoint: ListenEndpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
     // Open the sockets that conflict with no old one first, so that a failure is found before anything is closed.
     const missing = [...wanted].filter(([key]) => !open.has(key))
     for (const [key, endpoint] of missing.sort(
@@ -120,7 +120,7 @@ export async function checkAddresses({ listeners }: DnsServer): Promise<void> {
     }
 }
 
-function conflicts(a: Endpoint, b: Endpoint): boolean {
+function conflicts(a: ListenEndpoint, b: ListenEndpoint): boolean {
   return a.network === b.network && a.port === b.port && (a.address === '' || b.address === '')
 }
 
@@ -158,12 +158,12 @@ function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'],
 
 /** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
 async function listenStreams(
-  first: Endpoint,
+  first: ListenEndpoint,
   { metrics, log, boundary, ways: socketOptions }: Shared,
 ): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)
-  const siteFor = (socket: StreamSocket, of: Endpoint): Site => of.siteAt(plainAddress(socket.localAddress ?? ''))
+  const siteFor = (socket: StreamSocket, of: ListenEndpoint): Site => of.siteAt(plainAddress(socket.localAddress ?? ''))
   const accept = boundary.guard(name(), (socket: StreamSocket) => siteFor(socket, endpoint).accept(socket))
   const server = await listenBounded(
     { ...first, listenStreams: socketOptions.backend.listenStreams },

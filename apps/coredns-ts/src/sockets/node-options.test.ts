@@ -11,7 +11,7 @@ import { checkAddresses } from '../server/open-listeners.ts'
 import { boundsOf, listenBounded } from '../streams/listen-bounded.ts'
 import { dgramBackend } from '../udp/dgram-backend.ts'
 import { dialStream } from '../upstream/dial-stream.ts'
-import { UpstreamTls } from '../upstream/upstream-tls.ts'
+import { UpstreamTlsCache } from '../upstream/upstream-tls.ts'
 import { hasReusePort } from './reuse-port.ts'
 
 afterEach(() => {
@@ -113,7 +113,7 @@ it.each([
 
 it('TLS to an upstream trusts a listed intermediate CA, offers no ALPN, and resumes its session until a handshake fails', () => {
   const [context, socket] = [stub(tls, 'createSecureContext'), stub(tls, 'connect')]
-  const [state, upstream] = [new UpstreamTls(), { transport: 'tls', address: '127.0.0.1', port: 0 }]
+  const [state, upstream] = [new UpstreamTlsCache(), { transport: 'tls', address: '127.0.0.1', port: 0 }]
   const dial = () => dialStream(state, upstream, {}, { onError() {} }) && socket.create.mock.lastCall[0]
   expect(dial()).not.toHaveProperty('ALPNProtocols')
   expect([context.create.mock.lastCall[0].allowPartialTrustChain, socket.setNoDelay.mock.calls]).toEqual([true, [[]]])

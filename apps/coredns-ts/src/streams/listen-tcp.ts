@@ -3,7 +3,7 @@
 
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
-import { queryTransportOf, type Way } from '../metrics/count-requests.ts'
+import { type QueryTransport, queryTransportOf } from '../metrics/count-requests.ts'
 import { type Answering, answerBytes, type ReplyTarget } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
@@ -72,7 +72,7 @@ class ClientConnection implements ReplyTarget {
   private readonly socket: StreamSocket
   private readonly options: StreamOptions
   private readonly arrival: Arrival
-  private readonly way: Way
+  private readonly way: QueryTransport
   /** Processes the buffered input. If that throws, the exception is reported and the connection is destroyed. */
   private readonly advance: () => void
   private readonly waitingWriters: (() => void)[] = []

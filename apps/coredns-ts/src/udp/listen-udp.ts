@@ -11,7 +11,7 @@ import type { Arrival } from '@kubewire/dns-core'
 import { queryTransportOf } from '../metrics/count-requests.ts'
 import { answerBytes } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
-import type { Endpoint, OpenEndpoint } from '../server/endpoint.ts'
+import type { ListenEndpoint, OpenEndpoint } from '../server/endpoint.ts'
 import { machineAddresses } from '../server/machine-addresses.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import type { DatagramEnds, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
@@ -28,7 +28,10 @@ const scanIntervalMs = 1000
 const maxMachineAddresses = 256
 
 /** Opens the UDP sockets of an endpoint. Rejects if a required address cannot be bound. */
-export async function listenUdp({ backend, checksPorts }: ListenSocketOptions, first: Endpoint): Promise<OpenEndpoint> {
+export async function listenUdp(
+  { backend, checksPorts }: ListenSocketOptions,
+  first: ListenEndpoint,
+): Promise<OpenEndpoint> {
   let endpoint = first
   const { port } = first
   const isShared = first.address === ''
@@ -91,7 +94,7 @@ export async function listenUdp({ backend, checksPorts }: ListenSocketOptions, f
 }
 
 /** Returns the handler for the datagrams of one socket. `current` gives the endpoint of the running configuration. */
-function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
+function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
   const queryTransport = queryTransportOf('udp', family)
   /**
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.

@@ -2,14 +2,14 @@
 
 import { connect as connectTcp } from 'node:net'
 import type { ExchangeOptions, Upstream, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
-import type { UpstreamTls } from './upstream-tls.ts'
+import type { UpstreamTlsCache } from './upstream-tls.ts'
 
 /**
  * Connects to an upstream, and adds and removes the two-byte length prefix of DNS messages. A closed connection is
  * reported as the error `EOF`.
  */
 export function dialStream(
-  tls: UpstreamTls,
+  tls: UpstreamTlsCache,
   upstream: Upstream,
   options: ExchangeOptions,
   { onMessage, onError, onConnected }: UpstreamEvents,

@@ -13,7 +13,7 @@ import {
   readResponse,
   type Upstream,
 } from '@kubewire/dns-core'
-import type { UpstreamTls } from './upstream-tls.ts'
+import type { UpstreamTlsCache } from './upstream-tls.ts'
 
 /** Sends queries to HTTPS upstreams. `close` closes the HTTP/2 connections. */
 export interface HttpsExchange {
@@ -27,7 +27,7 @@ const contentType = 'application/dns-message'
 const path = '/dns-query'
 
 /** Creates a client that connects on first use. `maxSockets` limits the HTTP/1.1 connections to each upstream. */
-export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): HttpsExchange {
+export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): HttpsExchange {
   // Each upstream gets its own agent, because an agent does not separate connections or TLS sessions by TLS context.
   const agents = new Map<Upstream, Agent>()
   const agentOf = (upstream: Upstream, options: ExchangeOptions): Agent => {
@@ -84,7 +84,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): Https
  * session can no longer be used.
  */
 async function openSession(
-  tls: UpstreamTls,
+  tls: UpstreamTlsCache,
   upstream: Upstream,
   options: ExchangeOptions,
   forget: () => void,
@@ -108,7 +108,7 @@ async function openSession(
   }
 }
 
-function openTls(tls: UpstreamTls, upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {
+function openTls(tls: UpstreamTlsCache, upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const socket = tls.connect(upstream, options, ['h2', 'http/1.1'])
     const limitMs = Math.max(options.timeoutMs, options.handshakeTimeoutMs ?? 0)

@@ -12,7 +12,7 @@ import { checkName } from '@kubewire/informer/internal'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
 import { createUpstreamClient } from './upstream.ts'
-import { UpstreamTls } from './upstream-tls.ts'
+import { UpstreamTlsCache } from './upstream-tls.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
@@ -108,7 +108,7 @@ it.each([
 })
 
 it('creates separate TLS contexts for directives with the same CA but different client certificates', () => {
-  const tls = new UpstreamTls()
+  const tls = new UpstreamTlsCache()
   const contextOf = (pair) => tls.contextOf(paths({ ca: 'ca', ...pair }))
   expect(new Set([{}, { cert: 'leaf', key: 'leaf.key' }, {}].map(contextOf)).size).toBe(2)
 })

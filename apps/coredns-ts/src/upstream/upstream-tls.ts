@@ -10,7 +10,7 @@ import { fileErrorOf } from '../config/file-error.ts'
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
 
 /** Caches the TLS contexts and sessions of one loaded configuration. */
-export class UpstreamTls {
+export class UpstreamTlsCache {
   private readonly contexts = new Map<string, SecureContext>()
   private readonly sessions = new WeakMap<Upstream, Buffer>()
 

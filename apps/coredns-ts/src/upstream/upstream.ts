@@ -17,7 +17,7 @@ import { monotonicMs } from '../process/clock.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
 import { dialStream } from './dial-stream.ts'
 import { createHttpsExchange } from './exchange-https.ts'
-import { UpstreamTls } from './upstream-tls.ts'
+import { UpstreamTlsCache } from './upstream-tls.ts'
 
 /** Sends queries to upstreams. After `close`, queries in flight finish and no connection is kept. */
 export interface UpstreamClient extends Required<Pick<Ports, 'exchange' | 'abandonExchange'>> {
@@ -48,7 +48,7 @@ const maxUdpSockets = 14_000
  */
 export function createUpstreamClient(shared: UpstreamOptions, metrics?: MetricsPort): UpstreamClient {
   const pools = { udp: new Map<Upstream, ConnectionPool>(), tcp: new Map<Upstream, ConnectionPool>() }
-  const tls = new UpstreamTls()
+  const tls = new UpstreamTlsCache()
   const https = createHttpsExchange(shared.limits.upstreamConnections, tls)
   return {
     loadTls({ tls: files, to }) {
@@ -84,7 +84,7 @@ function createPool(
   network: 'udp' | 'tcp',
   options: ExchangeOptions,
   { boundary, limits, schedule, udpBackend }: UpstreamOptions,
-  tls: UpstreamTls,
+  tls: UpstreamTlsCache,
   metrics: MetricsPort | undefined,
 ): ConnectionPool {
   const remote = joinHostPort(upstream.address, upstream.port)

@@ -5,7 +5,7 @@
 import type { Metrics } from '@kubewire/daemon-kit'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerLabels } from './metrics.ts'
-import { type Column, createSeriesTable, type SeriesLabels } from './series-table.ts'
+import { createSeriesTable, type MetricColumn, type SeriesLabels } from './series-table.ts'
 
 /** The settings of the request metrics. `requestMetricsOf` fills them from the flags. */
 export interface RequestMetricsOptions {
@@ -60,7 +60,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
-  const histogram = (name: string, at: number, buckets: readonly number[], help: string): Column => ({
+  const histogram = (name: string, at: number, buckets: readonly number[], help: string): MetricColumn => ({
     name,
     help,
     histogram: { buckets, at },

@@ -9,7 +9,7 @@ export type SeriesLabels = { readonly [label: string]: string }
  * One metric: a counter of rows, or with `histogram` a histogram of the value at index `at` of each row. Negative
  * values mean "absent" and are skipped.
  */
-export interface Column {
+export interface MetricColumn {
   readonly name: string
   readonly help: string
   readonly histogram?: { readonly buckets: readonly number[]; readonly at: number }
@@ -27,7 +27,7 @@ export interface SeriesTable {
 export function createSeriesTable(
   { registry }: Metrics,
   labelNames: readonly string[],
-  columns: readonly Column[],
+  columns: readonly MetricColumn[],
 ): SeriesTable {
   /**
    * `cells` has a section for each column: a non-cumulative count for each bucket, one for `+Inf`, and the sum. A

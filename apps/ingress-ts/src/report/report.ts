@@ -17,7 +17,7 @@ import { certificateDetails, servedCertificates } from './model-facts.ts'
 import { createProblemReporter } from './problem-reporter.ts'
 import { deniedPaths } from './rejections.ts'
 
-interface Base {
+interface ReporterContext {
   readonly flags: IngressFlags
   readonly log: Log
   readonly pod: { readonly name: string; readonly namespace: string }
@@ -36,7 +36,11 @@ export interface Reporter {
   poll(): void
 }
 
-export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: RequestMetrics | undefined): Reporter {
+export function createReporter(
+  base: ReporterContext,
+  pipeline: Pipeline,
+  requestMetrics: RequestMetrics | undefined,
+): Reporter {
   const { log, events, controllerMetrics: metrics, flags } = base
   const expiries = createExpiryReport(log)
   const problemReporter = createProblemReporter(base, pipeline, systemClock.nowMs)
@@ -131,7 +135,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
   return { report, refresh, poll: problemReporter.poll }
 }
 
-function reportQuarantine({ log, events, flags }: Base, pipeline: Pipeline, entry: Quarantined): void {
+function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pipeline, entry: Quarantined): void {
   const { key, reason: message } = entry
   const recordEvent = (object: KubeObject, why: string): void =>
     events.tell({
@@ -157,7 +161,7 @@ function reportQuarantine({ log, events, flags }: Base, pipeline: Pipeline, entr
 
 /** Warns that an object's new or changed access rule is not active, because nginx fails to reload. */
 function reportPendingAccess(
-  { log, events }: Base,
+  { log, events }: ReporterContext,
   pipeline: Pipeline,
   { object, isDenied }: Extract<SyncReport, { kind: 'access-pending' }>,
 ): void {

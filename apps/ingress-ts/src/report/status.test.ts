@@ -2,7 +2,7 @@ import { createLog } from '@kubewire/daemon-kit'
 import { type Cluster, WatchError } from '@kubewire/informer'
 import type { Ingress } from '@kubewire/kube-model'
 import { describe, expect, it, vi } from 'vitest'
-import { createStatusWriter, type StatusParts } from './status.ts'
+import { createStatusWriter, type StatusWriterParts } from './status.ts'
 
 /** API responses by path. A missing path gives 404, and an Error is thrown. */
 type Answers = { readonly [path: string]: object }
@@ -16,7 +16,7 @@ const front: Ingress = {
 }
 
 /** Returns the bodies that the leader writes in its first iteration and at shutdown. */
-async function written(answers: Answers, parts: Partial<StatusParts>): Promise<readonly unknown[]> {
+async function written(answers: Answers, parts: Partial<StatusWriterParts>): Promise<readonly unknown[]> {
   const bodies: unknown[] = []
   const cluster = {
     request: async ({ method, path, body }: { method: string; path: string; body?: unknown }) => {
@@ -50,7 +50,7 @@ describe('the status of Ingresses', () => {
   const service = '/api/v1/namespaces/ingress/services/front'
   const pod = '/api/v1/namespaces/ingress/pods/controller-0'
   const balancer = { spec: { type: 'LoadBalancer' }, status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } } }
-  const rows: readonly (readonly [string, Answers, Partial<StatusParts>, readonly unknown[]])[] = [
+  const rows: readonly (readonly [string, Answers, Partial<StatusWriterParts>, readonly unknown[]])[] = [
     ['gets the address of --publish-status-address', {}, { published: '192.0.2.8' }, [[{ ip: '192.0.2.8' }]]],
     [
       'gets the address of the --publish-service',

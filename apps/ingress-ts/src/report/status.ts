@@ -21,7 +21,7 @@ import { limitParallel } from '../cluster/limit-parallel.ts'
 import { createWriteQueue, type Write } from './write-queue.ts'
 
 /** The settings and callbacks of the status writer. */
-export interface StatusParts {
+export interface StatusWriterParts {
   readonly cluster: Cluster
   readonly pod: { readonly name: string; readonly namespace: string }
   /** Returns the Ingresses that are currently served, limited to `keys` if given. */
@@ -50,7 +50,7 @@ export interface StatusWriter {
 }
 
 /** Starts the leader election. If that is disabled, this replica acts as the leader at once. */
-export function createStatusWriter(parts: StatusParts): StatusWriter {
+export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   const closing = new AbortController()
   let isLeader = false
   let waker = new AbortController()
@@ -122,7 +122,7 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
 }
 
 async function runElection(
-  parts: StatusParts,
+  parts: StatusWriterParts,
   signal: AbortSignal,
   lead: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
@@ -159,7 +159,7 @@ async function runElection(
   )
 }
 
-async function currentAddresses(parts: StatusParts): Promise<readonly LoadBalancerIngress[]> {
+async function currentAddresses(parts: StatusWriterParts): Promise<readonly LoadBalancerIngress[]> {
   const needsPods = parts.published === '' && parts.publishService === ''
   const [namespace = '', name = ''] = parts.publishService.split('/')
   const service =
@@ -178,7 +178,7 @@ async function currentAddresses(parts: StatusParts): Promise<readonly LoadBalanc
 }
 
 // Returns the controller's replicas: the Pods with the same labels as its own.
-async function controllerPods({ cluster, pod }: StatusParts): Promise<readonly Pod[]> {
+async function controllerPods({ cluster, pod }: StatusWriterParts): Promise<readonly Pod[]> {
   const own = await read<Pod>(cluster, resourcePath(Pods, pod))
   if (own === undefined) {
     const fix = 'correct POD_NAME and POD_NAMESPACE, or outside a Pod set --publish-status-address'
@@ -194,7 +194,7 @@ async function controllerPods({ cluster, pod }: StatusParts): Promise<readonly P
  * sent.
  */
 function dueWrites(
-  parts: StatusParts,
+  parts: StatusWriterParts,
   addresses: readonly LoadBalancerIngress[],
   written: Map<string, string>,
   keys?: ReadonlySet<string>,
@@ -217,7 +217,7 @@ function dueWrites(
 const replacing = new WeakSet<Cluster>()
 
 async function writeOne(
-  parts: StatusParts,
+  parts: StatusWriterParts,
   ingress: Ingress,
   addresses: readonly LoadBalancerIngress[],
 ): Promise<void> {
@@ -248,14 +248,14 @@ async function writeOne(
 
 // COMPAT: statuses are cleared only if there is exactly one address and no other replica (ingress-nginx 1.15
 // status.go).
-async function clearIfAlone(parts: StatusParts): Promise<void> {
+async function clearIfAlone(parts: StatusWriterParts): Promise<void> {
   const addresses = await currentAddresses(parts)
   if (addresses.length !== 1 || !(await isAlone(parts))) return
   const limit = limitParallel(10)
   await Promise.allSettled(dueWrites(parts, [], new Map()).map(({ send }) => limit(send)))
 }
 
-async function isAlone(parts: StatusParts): Promise<boolean> {
+async function isAlone(parts: StatusWriterParts): Promise<boolean> {
   return isLastReplica(parts.pod.name, await controllerPods(parts))
 }
 

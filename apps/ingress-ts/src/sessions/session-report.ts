@@ -2,7 +2,7 @@
 // controller's Pod. Such a session ends after a grace period, unless the change is undone.
 
 import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 
 /** Observes the requests and responses of serve-sessions.ts. */
 export interface SessionReport {
@@ -27,7 +27,7 @@ export function createSessionReport({
   labels,
   events,
   pod,
-}: Pick<Base, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReport {
+}: Pick<DaemonContext, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReport {
   const refusedByWorker = new Map<number, number>()
   const ended = metrics.counter({
     name: 'nginx_ingress_controller_sessions_ended_total',

@@ -3,7 +3,7 @@
 
 import { type Pipeline, type SyncReport, shutdownLimitMs } from '@kubewire/nginx-gen/internal'
 import { type Observable, Subject } from 'rxjs'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import type { Feedback } from '../feedback.ts'
 import { createDataPush, type DataPush } from '../nginx/data-push.ts'
 import { luaFolder } from '../nginx/link-lua.ts'
@@ -13,15 +13,15 @@ import { restoreLinks } from '../nginx/restore-links.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
 import { createStaticPush } from '../nginx/static-push.ts'
 import { trackPushFailures } from '../report/push-failures.ts'
-import { type Controller, createController } from '../sync/controller.ts'
+import { createController, type SyncController } from '../sync/controller.ts'
 import { type Streams, startStreams } from './start-streams.ts'
-import type { Watched } from './start-watching.ts'
+import type { WatchedInputs } from './start-watching.ts'
 
 /**
  * The inputs of `startApplying`. `found` and `foundStreams` are the HTTP and TCP/UDP nginx that a previous controller
  * left running, if any.
  */
-export interface ApplyingParts extends Watched {
+export interface ApplyingParts extends WatchedInputs {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
   readonly feedback: Feedback
@@ -34,7 +34,7 @@ export interface Applying {
   readonly nginx: NginxProcess
   readonly push: DataPush
   readonly streams: Streams
-  readonly controller: Controller
+  readonly controller: SyncController
   /** Emits the results of each sync. */
   readonly reports$: Observable<SyncReport>
   /** Emits when the set of ports of the TCP/UDP nginx has changed. */
@@ -42,7 +42,7 @@ export interface Applying {
 }
 
 /** Creates the components. nginx is not started until the controller receives its first change. */
-export function startApplying(base: Base, parts: ApplyingParts): Applying {
+export function startApplying(base: DaemonContext, parts: ApplyingParts): Applying {
   const { flags, log } = base
   const { files, feedback } = parts
   const [reports$, streamPorts$] = [new Subject<SyncReport>(), new Subject<void>()]

@@ -3,9 +3,9 @@
 
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import { followExtension, loadExtension } from '../config/extension-file.ts'
-import type { Controller } from '../sync/controller.ts'
+import type { SyncController } from '../sync/controller.ts'
 import { StartError } from './start-checks.ts'
 
 /** Loads the extension at startup, and throws `StartError` if that fails. */
@@ -22,9 +22,9 @@ export async function firstExtension(file: string): Promise<NamedExtension> {
  * version that fails to load is reported as a failed reload.
  */
 export function useExtension(
-  { log, shutdown, events, pod, controllerMetrics }: Base,
+  { log, shutdown, events, pod, controllerMetrics }: DaemonContext,
   extension: NamedExtension,
-  { pipeline, controller }: { readonly pipeline: Pipeline; readonly controller: Controller },
+  { pipeline, controller }: { readonly pipeline: Pipeline; readonly controller: SyncController },
 ): void {
   pipeline.configure({}, { extension })
   const extendAnew = (changed: NamedExtension): void => {

@@ -3,7 +3,7 @@
 
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import { configPaths, controllerOptions } from '../config/controller-options.ts'
 import { serveNames } from '../names/serve-names.ts'
 import { linkLua, luaFolder } from '../nginx/link-lua.ts'
@@ -11,7 +11,7 @@ import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { reportNginxPackage } from '../nginx/report-package.ts'
 import { zoneOfPod } from './start-checks.ts'
 import { streamNginxOptions } from './start-streams.ts'
-import type { Watched } from './start-watching.ts'
+import type { WatchedInputs } from './start-watching.ts'
 
 /**
  * The inputs that `serve` prepares early. The slow ones are promises, so that they overlap with the start of the
@@ -26,7 +26,11 @@ export interface Prepared {
 /**
  * Creates the pipeline, and starts the DNS server for nginx. The pipeline computes nothing until its first `update`.
  */
-export async function startPipeline(base: Base, watched: Watched, prepared: Prepared): Promise<Pipeline> {
+export async function startPipeline(
+  base: DaemonContext,
+  watched: WatchedInputs,
+  prepared: Prepared,
+): Promise<Pipeline> {
   const { flags, log, pod } = base
   const { files, fallbackCertificate } = prepared
   const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, pod, log) : undefined

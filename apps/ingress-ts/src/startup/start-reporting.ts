@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import { keyOf } from '@kubewire/kube-model'
 import type { Pipeline, SyncReport } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { requestMetricsOf } from '../config/controller-options.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
@@ -21,7 +21,7 @@ const sweepMs = 300_000
 
 /** Starts the reporter and the writers. The caller must close `status` before it stops the sync controller. */
 export async function startReporting(
-  base: Base,
+  base: DaemonContext,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
 ): Promise<Omit<Reporter, 'poll'> & { readonly status: StatusWriter | undefined; readonly onStreamPorts: () => void }> {
   const { flags, cluster, log, shutdown } = base
@@ -61,7 +61,7 @@ export async function startReporting(
   return { report, refresh: reporter.refresh, status, onStreamPorts }
 }
 
-async function startRequestMetrics(base: Base, socket: string): Promise<RequestMetrics | undefined> {
+async function startRequestMetrics(base: DaemonContext, socket: string): Promise<RequestMetrics | undefined> {
   const requestMetrics = requestMetricsOf(base.flags, base.metrics, base.labels)
   if (requestMetrics === undefined) return undefined
   const batches = await serveBatches(socket, requestMetrics, base.log)
@@ -70,7 +70,7 @@ async function startRequestMetrics(base: Base, socket: string): Promise<RequestM
 }
 
 function startStatus(
-  base: Base,
+  base: DaemonContext,
   { quarantine, view }: Pipeline,
   gateways: GatewayWriter | undefined,
   owners: OwnerWriter,

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerOrders } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import { createLeakCorrection } from '../metrics/leaked-connections.ts'
 import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
@@ -29,7 +29,7 @@ const endStuckForMs = 5000
 
 /** Starts the periodic check of the workers, and the socket on which they re-authorize their sessions. */
 export async function startSessions(
-  base: Base,
+  base: DaemonContext,
   { nginx, push, streams, reports$ }: Applying,
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
 ): Promise<Sessions> {

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Pipeline, WantedStreams } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import type { BusyPorts } from '../nginx/busy-ports.ts'
 import type { DataPush } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
@@ -38,14 +38,14 @@ interface StreamParts {
  * without a reload, is used only if its module is installed and the workers can enter the run directory to read its
  * tables.
  */
-export function streamNginxOptions({ flags }: Base, files: NginxFiles): Pipeline['options']['streamNginx'] {
+export function streamNginxOptions({ flags }: DaemonContext, files: NginxFiles): Pipeline['options']['streamNginx'] {
   const isInstalled = existsSync(join(flags['nginx-modules-directory'], 'ngx_stream_js_module.so'))
   const script = isInstalled && files.closedFolder === undefined ? streamScript : undefined
   return { directory: streamDirectoryOf(files.runDir), script }
 }
 
 /** Creates the handle and the sync loops. nginx itself starts when the first TCP or UDP port is configured. */
-export function startStreams(base: Base, parts: StreamParts): Streams {
+export function startStreams(base: DaemonContext, parts: StreamParts): Streams {
   const { flags, log, events, controllerMetrics: metrics } = base
   const { pipeline } = parts
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }

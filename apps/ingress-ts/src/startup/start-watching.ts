@@ -2,7 +2,7 @@
 // and busy ports.
 
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
 import { watchGatewayObjects } from '../cluster/gateway-objects.ts'
 import type { Feedback } from '../feedback.ts'
@@ -11,7 +11,7 @@ import { createNameResolver, type NameResolver } from '../names/name-resolver.ts
 import { type BusyPorts, createBusyPorts } from '../nginx/busy-ports.ts'
 
 /** The changing inputs from which the configuration is generated. */
-export interface Watched {
+export interface WatchedInputs {
   readonly state: ClusterState
   /** Resolves ExternalName Services and the other host names that tenants supply. */
   readonly resolver: NameResolver
@@ -21,7 +21,10 @@ export interface Watched {
 }
 
 /** Starts the informers, without waiting for their caches to sync. */
-export async function startWatching({ flags, cluster, log, shutdown }: Base, feedback: Feedback): Promise<Watched> {
+export async function startWatching(
+  { flags, cluster, log, shutdown }: DaemonContext,
+  feedback: Feedback,
+): Promise<WatchedInputs> {
   const namespace = flags['watch-namespace'] || undefined
   const state = await createClusterState({
     onIngressClasses: () => feedback.ingressClasses$.next(),

@@ -4,7 +4,13 @@
 
 import { availableParallelism } from 'node:os'
 import { systemClock } from '@kubewire/daemon-kit'
-import { type Change, type Pipeline, Synchronizer, type SyncPort, type SyncReport } from '@kubewire/nginx-gen/internal'
+import {
+  type ClusterChange,
+  type Pipeline,
+  Synchronizer,
+  type SyncPort,
+  type SyncReport,
+} from '@kubewire/nginx-gen/internal'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { NameResolver } from '../names/name-resolver.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
@@ -22,10 +28,10 @@ export interface ControllerParts extends NginxParts {
   readonly streams: StreamSync & { progress(): object }
 }
 
-export interface Controller {
+export interface SyncController {
   readonly synchronizer: Synchronizer
   /** Records a changed object, and starts a sync if the configuration depends on it. */
-  note(change: Change): void
+  note(change: ClusterChange): void
   /** Returns the body of `/syncz`. */
   progress(): object
   /** Stops syncing, after the operation in progress has finished. */
@@ -33,7 +39,7 @@ export interface Controller {
 }
 
 /** Creates the controller. It does nothing until the first change is noted. */
-export function createController(parts: ControllerParts): Controller {
+export function createController(parts: ControllerParts): SyncController {
   const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   let renderedVersions = {}

@@ -3,7 +3,7 @@
 // queue.
 
 import type { Settings } from '@kubewire/nginx-gen'
-import type { Base } from '../base.ts'
+import type { DaemonContext } from '../base.ts'
 import type { BatchReader } from '../nginx/serve-batches.ts'
 import type { SpanExport, SpanRow } from './spans.ts'
 
@@ -14,7 +14,7 @@ export interface SpanQueue extends BatchReader<SpanRow> {
 
 /** Creates the queue. `settingsOf` returns `undefined` before the first sync, and spans are dropped until then. */
 export function createSpanQueue(
-  { log, metrics, labels }: Pick<Base, 'log' | 'metrics' | 'labels'>,
+  { log, metrics, labels }: Pick<DaemonContext, 'log' | 'metrics' | 'labels'>,
   settingsOf: () => Settings | undefined,
 ): SpanQueue {
   const counter = metrics.counter({

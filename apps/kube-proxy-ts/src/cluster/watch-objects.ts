@@ -11,14 +11,14 @@ import {
 } from '@kubewire/informer'
 import { EndpointSlices, ServiceCidrs } from '@kubewire/informer/resources'
 import type { EndpointSlice, KubeObject, Service, ServiceCidr } from '@kubewire/kube-model'
-import type { ServeOptions } from '../shared.ts'
+import type { ProxyServeOptions } from '../shared.ts'
 import type { WatchedObjects } from '../startup/start-family.ts'
 import { serviceSource } from './service-source.ts'
 
 /**
  * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.
  */
-export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ServeOptions): WatchedObjects {
+export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ProxyServeOptions): WatchedObjects {
   const options = { ...compressedList, resyncPeriodMs: configuration.configSyncPeriodMs }
   const services = createLoggingInformer<Service>('Service', serviceSource(cluster), log, options)
   const slices = createLoggingInformer<EndpointSlice>(

@@ -6,9 +6,9 @@ import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { checkStart, untriedChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { type Node, printProblem } from '@kubewire/kube-model'
 import { usableFamilies } from '../kernel/platform.ts'
-import { clusterOptions, type ServeOptions } from '../shared.ts'
+import { clusterOptions, type ProxyServeOptions } from '../shared.ts'
 
-type Running = Pick<ServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
+type Running = Pick<ProxyServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 
 /**
  * Returns the reasons why a restart with `text` as the configuration file might fail, or an empty list if it would

@@ -7,7 +7,7 @@ import type { Node } from '@kubewire/kube-model'
 import { hasIpvsInterface } from '../kernel/ipvs-cleanup.ts'
 import { type UsableFamily, usableFamilies, writeSysctls } from '../kernel/platform.ts'
 import { readSysctl, routeLocalnet, writeSysctl } from '../kernel/sysctls.ts'
-import type { ServeOptions } from '../shared.ts'
+import type { ProxyServeOptions } from '../shared.ts'
 
 /** The properties of the node that the rules depend on. `isTcpLiberal` is the sysctl `nf_conntrack_tcp_be_liberal`. */
 export interface PreparedNode {
@@ -17,7 +17,7 @@ export interface PreparedNode {
 }
 
 /** Prepares the node and logs configuration warnings. Rejects if the proxy cannot run on it. */
-export async function prepareNode(node: Node | undefined, options: ServeOptions): Promise<PreparedNode> {
+export async function prepareNode(node: Node | undefined, options: ProxyServeOptions): Promise<PreparedNode> {
   const { configuration, log } = options
   const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)
   await writeSysctls(configuration, log)

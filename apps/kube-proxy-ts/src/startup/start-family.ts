@@ -22,7 +22,7 @@ import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { Shared } from '../shared.ts'
 import { createFamilyProxier, type FamilyProxier } from '../sync/family-proxier.ts'
-import { createRunner, type Runner } from '../sync/runner.ts'
+import { createRunner, type SyncRunner } from '../sync/runner.ts'
 import { createBackend } from './create-backend.ts'
 import { startHealthPorts } from './start-health-ports.ts'
 
@@ -38,7 +38,7 @@ export interface WatchedObjects {
 }
 
 /** The informers, plus the kernel features that affect the rules. */
-export interface Watched extends WatchedObjects {
+export interface FamilyInputs extends WatchedObjects {
   readonly isTcpLiberal: boolean
   readonly hasNfacct: boolean
 }
@@ -47,7 +47,7 @@ export interface Watched extends WatchedObjects {
 export interface RunningFamily {
   readonly family: IpFamily
   readonly proxier: FamilyProxier
-  readonly runner: Runner
+  readonly runner: SyncRunner
   /** Syncs immediately, bypassing the runner's rate limit. If the sync fails, the runner retries it. */
   readonly syncNow: () => Promise<void>
   /** Resolves after the first successful sync, or after a failed one if the family has no Services. */
@@ -65,7 +65,7 @@ export interface RunningFamily {
 }
 
 /** Creates the components of one IP family. No sync is started until `syncNow` or `request` is called. */
-export function startFamily(shared: Shared, usable: UsableFamily, watched: Watched): RunningFamily {
+export function startFamily(shared: Shared, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
   const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = shared
   const { configuration, log, shutdown } = options
   const { family } = usable

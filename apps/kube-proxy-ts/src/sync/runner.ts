@@ -13,7 +13,7 @@ export interface RunnerLimits {
 }
 
 /** A handle on the scheduling loop. */
-export interface Runner {
+export interface SyncRunner {
   /** Requests a run and returns immediately. Requests that arrive before the run starts are coalesced. */
   request(): void
   /** Waits for the current run to finish, and starts no more. */
@@ -21,7 +21,7 @@ export interface Runner {
 }
 
 /** Starts the loop. `run` must resolve to whether it succeeded, and must not reject. */
-export function createRunner(run: () => Promise<boolean>, limits: RunnerLimits, clock: Clock): Runner {
+export function createRunner(run: () => Promise<boolean>, limits: RunnerLimits, clock: Clock): SyncRunner {
   const retryMs = Math.min(limits.retryMs, limits.maxIntervalMs)
   const loop = createSyncLoop({
     ...limits,

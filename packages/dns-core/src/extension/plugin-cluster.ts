@@ -25,7 +25,7 @@ export class NotSyncedError extends Error {}
 type StartWatch = (resource: WatchedResource, sink: ObjectSink) => { close(): void }
 
 /** The `PluginCluster` that a plugin sees, and the methods with which the server controls it. */
-export interface ClusterReader extends ClusterInputs {
+export interface PluginClusterReader extends ClusterInputs {
   readonly cluster: PluginCluster
   /** Starts the watches. Until then, indexes can be declared but nothing can be read. */
   start(watch: StartWatch): void
@@ -60,7 +60,7 @@ interface Index {
 export function createClusterReader(
   resources: readonly WatchedResource[],
   onError: (where: string, cause: unknown) => void,
-): ClusterReader {
+): PluginClusterReader {
   const kinds = resources.map(
     (resource): Kind => ({
       resource,

@@ -13,7 +13,7 @@ import { recordFamily } from './go-ip.ts'
 export const noPort = -1
 
 /** A port of a Service or EndpointSlice. `name` is empty if the port has none. */
-export interface NamedPort {
+export interface ClusterPort {
   readonly name: string
   readonly port: number
   readonly protocol: string
@@ -27,7 +27,7 @@ export interface ClusterService {
   readonly addresses: readonly string[]
   readonly externalAddresses: readonly string[]
   readonly externalName: string
-  readonly ports: readonly NamedPort[]
+  readonly ports: readonly ClusterPort[]
   readonly version: string
 }
 
@@ -48,7 +48,7 @@ export interface ClusterSlice {
   /** The source cluster of an imported slice. Empty for a local slice. */
   readonly cluster: string
   readonly addresses: readonly EndpointAddress[]
-  readonly ports: readonly NamedPort[]
+  readonly ports: readonly ClusterPort[]
   readonly version: string
 }
 
@@ -66,7 +66,7 @@ export interface ClusterPod {
 export const importedServiceLabel = 'multicluster.kubernetes.io/service-name'
 const sourceClusterLabel = 'multicluster.kubernetes.io/source-cluster'
 
-const placeholder: readonly NamedPort[] = [{ name: '', port: noPort, protocol: '' }]
+const placeholder: readonly ClusterPort[] = [{ name: '', port: noPort, protocol: '' }]
 
 /** Extracts the DNS-relevant fields of a Service. */
 export function clusterService(service: Service): ClusterService {
@@ -168,7 +168,7 @@ export function clusterPod(pod: Pod): ClusterPod {
 
 function namedPorts(
   ports: readonly { readonly name?: string; readonly port: number; readonly protocol?: string }[] | undefined,
-): readonly NamedPort[] {
+): readonly ClusterPort[] {
   if (ports === undefined || ports.length === 0) return placeholder
   return ports.map((p) => ({ name: p.name ?? '', port: p.port, protocol: p.protocol ?? 'TCP' }))
 }

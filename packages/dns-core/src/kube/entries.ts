@@ -5,7 +5,7 @@ import type { Name } from '../message/name.ts'
 import type { RecordFamily } from './go-ip.ts'
 
 /** One host and port that a name resolves to. */
-export interface Entry {
+export interface HostEntry {
   /** An IP address, or a host name such as a Service's `externalName`. */
   readonly host: string
   readonly family: RecordFamily
@@ -15,15 +15,17 @@ export interface Entry {
 }
 
 /** The entries of a name. `missing` means NXDOMAIN, and an empty `entries` list means NODATA. */
-export type Found = { readonly kind: 'entries'; readonly entries: readonly Entry[] } | { readonly kind: 'missing' }
+export type EntryLookup =
+  | { readonly kind: 'entries'; readonly entries: readonly HostEntry[] }
+  | { readonly kind: 'missing' }
 
 /** The name does not exist. */
-export const missing: Found = { kind: 'missing' }
+export const missing: EntryLookup = { kind: 'missing' }
 
 /** The name exists but has no records. */
-export const nothing: Found = { kind: 'entries', entries: [] }
+export const nothing: EntryLookup = { kind: 'entries', entries: [] }
 
 /** Wraps the entries, or returns `missing` if there are none. */
-export function foundOrMissing(entries: readonly Entry[]): Found {
+export function foundOrMissing(entries: readonly HostEntry[]): EntryLookup {
   return entries.length === 0 ? missing : { kind: 'entries', entries }
 }

@@ -4,7 +4,7 @@
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
-import { type ClusterService, type NamedPort, noPort } from './cluster-objects.ts'
+import { type ClusterPort, type ClusterService, noPort } from './cluster-objects.ts'
 import { endpointName } from './endpoint-name.ts'
 import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
@@ -42,7 +42,7 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   if (service === undefined || tooLong !== undefined) return undefined
   const plain = (label: string | undefined): string => (label ?? '').replace(/^_/, '')
   const [endpoint, protocol, port] = second === undefined ? [plain(first), '', ''] : ['', plain(first), plain(second)]
-  const fits = (one: NamedPort): boolean =>
+  const fits = (one: ClusterPort): boolean =>
     (port === '' || port === one.name.toLowerCase()) && (protocol === '' || protocol === one.protocol.toLowerCase())
   const isOfEndpoints = service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
   const entries =
@@ -56,7 +56,7 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
 export function addressEntries(
   service: ClusterService,
   zone: Name,
-): readonly (ExternalEntry & { readonly named: NamedPort })[] {
+): readonly (ExternalEntry & { readonly named: ClusterPort })[] {
   const target = joinName(`${service.name}.${service.namespace}`, zone)
   return service.externalAddresses.flatMap((host) =>
     service.ports.map((named) => ({ host, port: named.port, target, named })),
@@ -71,8 +71,8 @@ export function endpointEntries(
   { index, options }: ExternalSource,
   service: ClusterService,
   zone: Name,
-  fits: (port: NamedPort) => boolean,
-): readonly (ExternalEntry & { readonly label: string; readonly named: NamedPort })[] {
+  fits: (port: ClusterPort) => boolean,
+): readonly (ExternalEntry & { readonly label: string; readonly named: ClusterPort })[] {
   const base = joinName(`${service.name}.${service.namespace}`, zone)
   return [...index.slices(service.namespace, service.name)].flatMap((slice) =>
     slice.addresses.flatMap((address) => {

@@ -9,7 +9,7 @@ import { addressRecord, type DnsRecord, nameRecord, srvRecord, textRecord } from
 import { rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { noPort } from './cluster-objects.ts'
-import { type Entry, type Found, missing, nothing } from './entries.ts'
+import { type EntryLookup, type HostEntry, missing, nothing } from './entries.ts'
 import { nameServers } from './name-servers.ts'
 import { podEntries } from './pod-records.ts'
 import { parseRequestName } from './request-name.ts'
@@ -89,10 +89,10 @@ export function lookupZone(at: ZoneLookup, query: Query): Eventually<LookupResul
 }
 
 /** Returns the hosts and ports of a lower-case name in the zone, regardless of the query type. */
-function find(at: ZoneLookup, name: Name): Found {
+function find(at: ZoneLookup, name: Name): EntryLookup {
   const { index, options, zone, queryZone } = at
   if (isDefaultNameServer(at, name)) {
-    const entries = nameServers(index, options, queryZone, at.localAddresses).map(({ address }): Entry => {
+    const entries = nameServers(index, options, queryZone, at.localAddresses).map(({ address }): HostEntry => {
       return { host: address, family: address.includes(':') ? 'AAAA' : 'A', port: noPort, target: name }
     })
     return { kind: 'entries', entries }
@@ -142,7 +142,7 @@ function chainResult({ records, truncated }: Followed): LookupResult {
 function addressesOf(
   at: ZoneLookup,
   query: Query,
-  entries: readonly Entry[],
+  entries: readonly HostEntry[],
   previous: readonly DnsRecord[],
 ): Eventually<Followed> {
   const wanted = query.type === rrType.A ? 'A' : 'AAAA'

@@ -3,7 +3,7 @@
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
-import { type Found, missing } from './entries.ts'
+import { type EntryLookup, missing } from './entries.ts'
 import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
@@ -14,12 +14,12 @@ export function podEntries(
   options: ZoneOptions,
   request: { readonly namespace: string; readonly pod: string },
   queryZone: Name,
-): Found {
+): EntryLookup {
   const address = podAddress(request.pod)
   const target = joinName(`${request.pod}.${request.namespace}.pod`, queryZone)
   const family = recordFamily(address)
   // COMPAT: the SRV record of a Pod name has port 0, and the name itself as its target.
-  const found: Found = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }
+  const found: EntryLookup = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }
   switch (options.podMode) {
     case 'disabled':
       return missing

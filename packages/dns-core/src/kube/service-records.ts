@@ -3,9 +3,9 @@
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
-import type { ClusterService, ClusterSlice, EndpointAddress, NamedPort } from './cluster-objects.ts'
+import type { ClusterPort, ClusterService, ClusterSlice, EndpointAddress } from './cluster-objects.ts'
 import { endpointName } from './endpoint-name.ts'
-import { type Entry, type Found, foundOrMissing, missing } from './entries.ts'
+import { type EntryLookup, foundOrMissing, type HostEntry, missing } from './entries.ts'
 import { recordFamily } from './go-ip.ts'
 import type { ServiceRequest, ZonalRequest } from './request-name.ts'
 import type { ZoneIndex } from './zone-index.ts'
@@ -21,7 +21,7 @@ export function serviceEntries(
   request: ServiceRequest,
   zone: Name,
   queryZone: Name,
-): Found {
+): EntryLookup {
   const { namespace, service: name } = request
   const isMulticluster = isMulticlusterZone(options, zone)
   const service = isMulticluster ? index.imported(namespace, name) : index.service(namespace, name)
@@ -43,13 +43,13 @@ export function serviceTarget(service: Pick<ClusterService, 'name' | 'namespace'
   return joinName(`${service.name}.${service.namespace}.svc`, zone)
 }
 
-function clusterIpEntries(service: ClusterService, request: ServiceRequest, target: Name): Entry[] {
+function clusterIpEntries(service: ClusterService, request: ServiceRequest, target: Name): HostEntry[] {
   return service.ports
     .filter((port) => matchesPort(request, port))
     .flatMap(({ port }) => service.addresses.map((host) => ({ host, family: recordFamily(host), port, target })))
 }
 
-function externalEntries(service: ClusterService, request: ServiceRequest, target: Name): Found {
+function externalEntries(service: ClusterService, request: ServiceRequest, target: Name): EntryLookup {
   const hasLabels = request.endpoint !== '' || request.port !== '' || request.protocol !== ''
   // COMPAT: a Service whose `externalName` is an IP address gets NXDOMAIN.
   if (hasLabels || recordFamily(service.externalName) !== 'name') return missing
@@ -62,13 +62,13 @@ interface Naming {
   readonly isMulticluster: boolean
 }
 
-function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: Naming): Entry[] {
+function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: Naming): HostEntry[] {
   const { options, target, isMulticluster } = naming
   // In a multi-cluster zone, the name of an endpoint must include the label of its cluster.
   const wantedCluster = request.cluster.toLowerCase()
   if (isMulticluster && request.endpoint !== '' && slice.cluster.toLowerCase() !== wantedCluster) return []
   const ports = slice.ports.filter((port) => matchesPort(request, port))
-  const entries: Entry[] = []
+  const entries: HostEntry[] = []
   for (const address of slice.addresses) {
     const label = endpointName(address, options.usesPodNames)
     if (request.endpoint !== '' && label.toLowerCase() !== request.endpoint) continue
@@ -88,7 +88,7 @@ function zonalEntries(
   zonal: ZonalRequest,
   options: ZoneOptions,
   target: Name,
-): Found {
+): EntryLookup {
   if (service.kind !== 'headless') return missing
   const all = slices.flatMap((slice) =>
     slice.addresses.flatMap((address) =>
@@ -103,11 +103,11 @@ function zonalEntries(
   return { kind: 'entries', entries: chosen.map(({ entry }) => entry) }
 }
 
-function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): Entry {
+function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): HostEntry {
   return { host: address, family, port, target }
 }
 
-function matchesPort(request: ServiceRequest, port: NamedPort): boolean {
+function matchesPort(request: ServiceRequest, port: ClusterPort): boolean {
   return (
     (request.port === '' || request.port === port.name.toLowerCase()) &&
     (request.protocol === '' || request.protocol === port.protocol.toLowerCase())

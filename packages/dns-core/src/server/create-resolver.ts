@@ -20,7 +20,7 @@ import { encodeReply } from '../wire/writer.ts'
 import { KeptIndexes } from './kept-indexes.ts'
 import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
 import { type PlainWorld, portsOfWorld } from './plain-ports.ts'
-import { type Suspects, suspectsIn, unansweredServices } from './unanswered.ts'
+import { type RecordlessCandidates, suspectsIn, unansweredServices } from './unanswered.ts'
 
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
@@ -101,7 +101,7 @@ interface Memory {
   readonly snapshot: ClusterSnapshot
   readonly indexes: KeptIndexes
   readonly assumed: readonly KubeObject[]
-  readonly suspects: Suspects
+  readonly suspects: RecordlessCandidates
 }
 
 const memories = new WeakMap<Resolver, Memory>()

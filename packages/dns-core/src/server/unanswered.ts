@@ -21,7 +21,7 @@ import { recordFamily } from '../kube/go-ip.ts'
  * The objects with a missing or invalid address. Only these can lack records if their Namespace exists, so only these
  * need a full check.
  */
-export interface Suspects {
+export interface RecordlessCandidates {
   readonly snapshot: ClusterSnapshot
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
@@ -31,7 +31,7 @@ export interface Suspects {
  * Finds the objects with a missing or invalid address. Given an earlier result, it examines only the objects that have
  * changed.
  */
-export function suspectsIn(snapshot: ClusterSnapshot, before?: Suspects): Suspects {
+export function suspectsIn(snapshot: ClusterSnapshot, before?: RecordlessCandidates): RecordlessCandidates {
   const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
   const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
   const gone = new Set([...services.gone, ...slices.gone])
@@ -53,7 +53,7 @@ export function suspectsIn(snapshot: ClusterSnapshot, before?: Suspects): Suspec
  */
 export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
-  suspects?: Suspects,
+  suspects?: RecordlessCandidates,
 ): readonly Problem[] {
   const open = [...(suspects?.services ?? services)].sort(compareObjects)
   const headless = new Set(open.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name))

@@ -21,7 +21,7 @@ import {
 } from './watch-state.ts'
 
 /** Receives the output of a running watch. */
-export interface WatchSink<T> {
+export interface WatchOutput<T> {
   event(event: ResourceEvent<T>): void
   error(error: WatchError): void
   /** Called after each step that changed the state. */
@@ -38,7 +38,7 @@ export interface RunningWatch {
 export function runWatch<T extends KubeObject>(
   source: ResourceSource<T>,
   options: WatchResourceOptions,
-  sink: WatchSink<T>,
+  sink: WatchOutput<T>,
 ): RunningWatch {
   return new WatchRun(source, options, sink)
 }
@@ -54,7 +54,7 @@ const sliceMs = 5
 
 class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #source: ResourceSource<T>
-  readonly #sink: WatchSink<T>
+  readonly #sink: WatchOutput<T>
   readonly #settings: WatchSettings
   readonly #clock: Clock
   readonly #random: () => number
@@ -72,7 +72,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #lastDelayMs = 0
   #hasResponse = false
 
-  constructor(source: ResourceSource<T>, options: WatchResourceOptions, sink: WatchSink<T>) {
+  constructor(source: ResourceSource<T>, options: WatchResourceOptions, sink: WatchOutput<T>) {
     const { clock = systemClock, random = Math.random } = options
     this.#source = source
     this.#sink = sink

@@ -9,7 +9,7 @@ export type FieldKind = 'string' | 'bool' | 'int' | 'float' | 'duration' | 'stri
 export type FieldValue = string | boolean | number | readonly string[] | { readonly [name: string]: unknown } | null
 
 /** The definition of one KubeProxyConfiguration field. */
-export interface Field {
+export interface ConfigField {
   /** The dotted path in the configuration file, such as `iptables.syncPeriod`. */
   readonly path: string
   readonly kind: FieldKind
@@ -29,7 +29,7 @@ export interface Field {
 const hour = 3_600_000
 
 /** All fields, sorted by path. */
-export const fields: readonly Field[] = [
+export const fields: readonly ConfigField[] = [
   {
     path: 'bindAddress',
     kind: 'string',
@@ -351,7 +351,7 @@ export const fields: readonly Field[] = [
 const byPath = new Map(fields.map((field) => [field.path, field]))
 
 /** Looks up a field by its dotted path. */
-export function fieldAt(path: string): Field | undefined {
+export function fieldAt(path: string): ConfigField | undefined {
   return byPath.get(path)
 }
 

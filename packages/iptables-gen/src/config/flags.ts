@@ -4,7 +4,7 @@
 
 import { type Problem, parseIpSloppy } from '@kubewire/kube-model'
 import { type NftLayout, nftLayouts } from '../nftables/nft-options.ts'
-import { type Field, type FieldValue, fields } from './fields.ts'
+import { type ConfigField, type FieldValue, fields } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
 /** The interpreted command line, which is the input of `loadConfiguration`. */
@@ -118,7 +118,7 @@ export const flagTable: FlagTable = {
   ...ownFlags,
 }
 
-function flagOf(field: Field): FlagTable[string] {
+function flagOf(field: ConfigField): FlagTable[string] {
   const { help = '', flagDefault: initial = field.default } = field
   switch (field.kind) {
     case 'bool':

@@ -5,7 +5,7 @@
 import { type Problem, parseGoDuration, quoteFound } from '@kubewire/kube-model'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { isMap, isSeq, parseDocument } from 'yaml'
-import { type Field, type FieldValue, fieldAt, isSection } from './fields.ts'
+import { type ConfigField, type FieldValue, fieldAt, isSection } from './fields.ts'
 
 /** Configuration values by dotted field path, such as `iptables.syncPeriod`. */
 export type GivenValues = ReadonlyMap<string, FieldValue>
@@ -112,7 +112,7 @@ function readSection(
   }
 }
 
-const kindDescriptions: { readonly [kind in Field['kind']]: string } = {
+const kindDescriptions: { readonly [kind in ConfigField['kind']]: string } = {
   string: 'a string',
   bool: 'true or false',
   int: 'a 32-bit integer',
@@ -123,7 +123,7 @@ const kindDescriptions: { readonly [kind in Field['kind']]: string } = {
   any: 'a value',
 }
 
-function readValue(field: Field, value: unknown): FieldValue | undefined {
+function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
   switch (field.kind) {
     case 'string':
       return typeof value === 'string' ? value : undefined

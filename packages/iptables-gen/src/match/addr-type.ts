@@ -3,7 +3,7 @@
 
 import { isLocalAddress, type PacketState, presuming } from '../packet.ts'
 import { quoteWord } from '../words.ts'
-import { defineMatch, type MatchDefinition, type MatchResult, not } from './define.ts'
+import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
 
 /** `-m addrtype [!] --src-type TYPE [!] --dst-type TYPE`. */
 export interface AddrTypeMatch {
@@ -46,7 +46,7 @@ export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatc
       .join(', '),
 })
 
-function typeHolds(side: AddrTypeMatch['source'], packet: PacketState, end: 'source' | 'destination'): MatchResult {
+function typeHolds(side: AddrTypeMatch['source'], packet: PacketState, end: 'source' | 'destination'): MatchEvaluation {
   if (side === undefined) return true
   const holds = hasAddressType(packet, end, side.type)
   return holds === undefined ? 'unknown' : holds !== (side.negated === true)

@@ -24,7 +24,7 @@ export interface RuleOption {
  * Whether a packet matches: true, false, a probability between 0 and 1, or `unknown` if the simulator cannot determine
  * it.
  */
-export type MatchResult = boolean | number | 'unknown'
+export type MatchEvaluation = boolean | number | 'unknown'
 
 /** The printer, parser and evaluator of one kind of match. */
 export interface MatchDefinition<M extends { readonly kind: string }> {
@@ -39,7 +39,7 @@ export interface MatchDefinition<M extends { readonly kind: string }> {
   print(match: M, style: PrintStyle): string
   /** Builds the match from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], module: string): M | undefined
-  holds(match: M, packet: PacketState): MatchResult
+  holds(match: M, packet: PacketState): MatchEvaluation
   /** Describes the condition in English, for traces. */
   describe(match: M): string
 }

@@ -6,7 +6,7 @@ import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { hasSourcePortIn, isInState, type PacketState, presuming } from '../packet.ts'
 import { valueAfter } from '../words.ts'
 import { hasAddressType } from './addr-type.ts'
-import type { MatchResult } from './define.ts'
+import type { MatchEvaluation } from './define.ts'
 
 /** Evaluates match arguments against a packet. Returns `undefined` if the result cannot be determined. */
 type Test = (args: readonly string[], packet: PacketState) => boolean | undefined
@@ -61,7 +61,7 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 ])
 
 /** Evaluates all options of a match against the packet. Returns `unknown` if they are not modelled. */
-export function foreignMatchHolds(module: string, args: readonly string[], packet: PacketState): MatchResult {
+export function foreignMatchHolds(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   if (packet.connection !== 'NEW') return 'unknown'
   const whole = moduleTests.get(module)
   if (whole !== undefined) return whole(args, packet) ?? 'unknown'

@@ -1,7 +1,7 @@
 // Prints, parses and simulates the iptables matches `-i` and `-o`, which test the input and output interface. A
 // trailing `+` in the name is a wildcard.
 
-import { defineMatch, type MatchDefinition, type MatchResult, not, type RuleOption } from './define.ts'
+import { defineMatch, type MatchDefinition, type MatchEvaluation, not, type RuleOption } from './define.ts'
 
 /** `[!] -i NAME`. */
 export interface InInterfaceMatch {
@@ -49,7 +49,7 @@ export const outInterface: MatchDefinition<OutInterfaceMatch> = defineMatch<OutI
   describe: (match) => `${match.negated ? 'not ' : ''}to interface ${match.name}`,
 })
 
-function interfaceHolds(match: InInterfaceMatch | OutInterfaceMatch, name: string | undefined): MatchResult {
+function interfaceHolds(match: InInterfaceMatch | OutInterfaceMatch, name: string | undefined): MatchEvaluation {
   if (name === undefined) return 'unknown'
   const isPrefix = match.name.endsWith('+')
   const matches = isPrefix ? name.startsWith(match.name.slice(0, -1)) : name === match.name

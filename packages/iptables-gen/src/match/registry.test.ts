@@ -8,7 +8,7 @@ import type { Rule } from '../ruleset/rule.ts'
 import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
-import type { MatchResult } from './define.ts'
+import type { MatchEvaluation } from './define.ts'
 import { type Match, matchDefinition, matches } from './registry.ts'
 
 const state: PacketState = {
@@ -29,7 +29,7 @@ const state: PacketState = {
 }
 
 /** The match's source file, restore form, save form, and result for the packet above. */
-const rows: readonly (readonly [string, string, string, MatchResult])[] = [
+const rows: readonly (readonly [string, string, string, MatchEvaluation])[] = [
   ['address', '-s 10.244.0.0/16', '-s 10.244.0.0/16', true],
   ['address', '! -s 10.244.1.9', '! -s 10.244.1.9/32', false],
   ['address', '-d 192.0.2.11', '-d 192.0.2.11/32', true],

@@ -4,7 +4,7 @@
 import { contains } from '@kubewire/kube-model'
 import type { PacketState } from '../packet.ts'
 import { quoteWord } from '../words.ts'
-import { defineMatch, type MatchDefinition, type MatchResult, not } from './define.ts'
+import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
 
 /** `-m set [!] --match-set NAME DIRECTIONS`. */
 export interface SetMatch {
@@ -33,7 +33,7 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
  * The packet matches a member if it matches every dimension of that member. `undefined` marks a dimension that cannot
  * be evaluated.
  */
-function setHolds(match: SetMatch, packet: PacketState): MatchResult {
+function setHolds(match: SetMatch, packet: PacketState): MatchEvaluation {
   const directions = match.directions.split(',')
   const members = packet.machine.ipSets?.get(match.name)?.map((member) =>
     member.map((part, i) => {

@@ -14,7 +14,7 @@ import type { AnyElement, ElementChange, NewParts, NftChanges, NftContainer } fr
 import { diffElements } from './diff-tables.ts'
 import { flatLayout } from './flat-layout.ts'
 import { kubeProxyLayout } from './kube-proxy-layout.ts'
-import type { ElementGroup, Entry, Layout } from './layout.ts'
+import type { ContainerEntry, ElementGroup, TableLayout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { printNftElement } from './print-rule.ts'
 import { sharedMembers } from './service-chains.ts'
@@ -85,7 +85,7 @@ export function buildNftTable(ports: readonly PortView[], options: ProxyOptions 
  */
 export function keepingNftTables(options: NftOptions): (ports: readonly PortView[]) => NftTable {
   const usual = layoutOf(options)
-  const layout: Layout = {
+  const layout: TableLayout = {
     ...usual,
     ownParts: oncePer((port: PortView) => usual.ownParts(port, options)),
     claims: oncePer((port: PortView) => usual.claims(port, options)),
@@ -143,7 +143,7 @@ function remembered<T extends object>(make: () => T): () => T {
   }
 }
 
-function layoutOf({ layout }: NftOptions): Layout {
+function layoutOf({ layout }: NftOptions): TableLayout {
   return layout === 'flat' ? flatLayout : kubeProxyLayout
 }
 
@@ -172,7 +172,10 @@ function foldShared(
   }
 }
 
-function byContainer(entries: readonly Entry[], content = new Map<string, AnyElement[]>()): Map<string, AnyElement[]> {
+function byContainer(
+  entries: readonly ContainerEntry[],
+  content = new Map<string, AnyElement[]>(),
+): Map<string, AnyElement[]> {
   for (const [name, element] of entries) {
     const elements = content.get(name)
     if (elements === undefined) content.set(name, [element])
@@ -182,7 +185,7 @@ function byContainer(entries: readonly Entry[], content = new Map<string, AnyEle
 }
 
 /** Adds each port's own chains and affinity sets to the shared part of the table. */
-function withOwn(frame: NftTable, ports: readonly PortView[], options: NftOptions, layout?: Layout): NftTable {
+function withOwn(frame: NftTable, ports: readonly PortView[], options: NftOptions, layout?: TableLayout): NftTable {
   const { chains, sets } = lotOf(ports, options, layout)()
   return {
     ...frame,

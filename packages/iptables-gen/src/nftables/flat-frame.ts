@@ -10,7 +10,7 @@ import { bitsBelow, classLadder, sizeBits, sizeClasses, smallLadder } from './fl
 import type { NftOptions } from './nft-options.ts'
 import { clusterPolicyRules, gotoRule, localPolicyRules } from './service-chains.ts'
 import { frontEnd, jump, nodePort, staticChains } from './static-chains.ts'
-import type { Condition, Field, NftChain, NftRule, NftSet } from './table.ts'
+import type { NftChain, NftCondition, NftRule, NftSet, PacketField } from './table.ts'
 
 /** How a packet addresses a Service: by IP and port, or by NodePort. */
 export type Addressing = 'ips' | 'nodeports'
@@ -60,7 +60,7 @@ export function sourceRangeSet(protocol: string): string {
 
 /** Returns the sets and maps that the flat layout adds to kube-proxy's. */
 export function flatContainers(): readonly NftContainer[] {
-  const set = (name: string, fields: readonly Field[]): NftSet => ({ kind: 'set', name, fields, elements: [] })
+  const set = (name: string, fields: readonly PacketField[]): NftSet => ({ kind: 'set', name, fields, elements: [] })
   const maps = (pool: Pool, addressing: Addressing): readonly NftContainer[] =>
     protocols.map((protocol) => ({
       kind: 'map',
@@ -141,7 +141,7 @@ function setLookups({ when, action }: NftRule): readonly NftRule[] {
   }
 }
 
-function has(trait: (typeof traits)[number], addressing: Addressing): Condition {
+function has(trait: (typeof traits)[number], addressing: Addressing): NftCondition {
   return { kind: 'in-set', fields: keyFields[addressing], set: traitSet(trait, addressing) }
 }
 
@@ -154,7 +154,7 @@ function pickChain(pool: Pool, addressing: Addressing): string {
  */
 function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
   const name = pickChain(pool, addressing)
-  const hasSize = (bit?: number): Condition => ({
+  const hasSize = (bit?: number): NftCondition => ({
     kind: 'in-set',
     fields: keyFields[addressing],
     set: sizeSet(pool, addressing, bit),

@@ -21,7 +21,7 @@ import {
 import { sizeBits, sizeClassOf } from './flat-ladder.ts'
 import { inSlotOrder } from './flat-slots.ts'
 import { elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
-import type { ElementGroup, Entry, Layout } from './layout.ts'
+import type { ContainerEntry, ElementGroup, TableLayout } from './layout.ts'
 import { listDisjointPrefixes } from './list-ranges.ts'
 import type { NftOptions } from './nft-options.ts'
 import { allowedSources, natParts, served, unserved } from './service-chains.ts'
@@ -30,7 +30,7 @@ import { allowedSources, natParts, served, unserved } from './service-chains.ts'
  * The groups of elements (`ElementGroup`) have the same IDs as in kube-proxy's layout, so if two Services use one address and
  * port, the same Service wins in both layouts.
  */
-export const flatLayout: Layout = {
+export const flatLayout: TableLayout = {
   chains: flatChains,
   containers: (options) => [...kubeProxyLayout.containers(options), ...flatContainers()],
   hasOwnParts: hasAffinity,
@@ -99,15 +99,15 @@ function slotEntries(
   to: Destination,
   endpoints: readonly EndpointFacts[],
   local: readonly EndpointFacts[],
-): readonly Entry[] {
+): readonly ContainerEntry[] {
   return [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
 }
 
 /** Returns one map element for each endpoint, and the set elements that encode the destination's size class. */
-function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[]): readonly Entry[] {
+function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[]): readonly ContainerEntry[] {
   const map = endpointMap(pool, to.addressing, to.protocol)
   const entries = inSlotOrder(endpoints).map(
-    ({ ip, port }, slot): Entry => [map, { key: `${to.shortKey} . ${slot}`, address: ip.text, port }],
+    ({ ip, port }, slot): ContainerEntry => [map, { key: `${to.shortKey} . ${slot}`, address: ip.text, port }],
   )
   const sizeClass = sizeClassOf(endpoints.length)
   if (sizeClass !== undefined)
@@ -131,7 +131,7 @@ function sourceRangeElements(port: PortView, options: NftOptions): readonly Elem
   if (sources.length === 0) return []
   return port.facts.vips.map((ip) => {
     const { key, shortKey, protocol } = ipDestination(port, ip.text)
-    const entry = (prefix: string): Entry => [sourceRangeSet(protocol), `${shortKey} . ${prefix}`]
+    const entry = (prefix: string): ContainerEntry => [sourceRangeSet(protocol), `${shortKey} . ${prefix}`]
     return {
       id: `firewall-ips ${key}`,
       entries: () => [[restrictedSet, key], ...listDisjointPrefixes(sources).map(entry)],

@@ -2,13 +2,13 @@
 // Service port. Used by build-table.ts, and extended by the flat layout.
 
 import { isLoopback } from '../proxy/node-addresses.ts'
-import type { ElementGroup, Layout } from './layout.ts'
+import type { ElementGroup, TableLayout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from './service-chains.ts'
 import { frontEnd, nodePort, staticChains } from './static-chains.ts'
 import type { NftMap, NftSet } from './table.ts'
 
-export const kubeProxyLayout: Layout = {
+export const kubeProxyLayout: TableLayout = {
   chains: staticChains,
   containers: (options) => [...sharedSets(options), ...sharedMaps],
   hasOwnParts: () => true,

@@ -7,7 +7,7 @@ import type { NftOptions } from './nft-options.ts'
 import type { NftChain } from './table.ts'
 
 /** An element, with the name of the set or map that it goes into. */
-export type Entry = readonly [container: string, element: AnyElement]
+export type ContainerEntry = readonly [container: string, element: AnyElement]
 
 /**
  * The elements that a Service port needs for one address and port, which `id` identifies. If several Services use the
@@ -15,14 +15,14 @@ export type Entry = readonly [container: string, element: AnyElement]
  */
 export interface ElementGroup {
   readonly id: string
-  entries(): readonly Entry[]
+  entries(): readonly ContainerEntry[]
 }
 
 /**
  * Maps Service ports to chains and elements. `ownParts` returns the chains and sets that belong to one port alone, and
  * `claims` returns its elements in the shared sets and maps.
  */
-export interface Layout {
+export interface TableLayout {
   /** Returns the chains that exist without any Service. */
   chains(options: NftOptions): readonly NftChain[]
   /** Returns the sets and maps that exist without any Service. */

@@ -3,8 +3,8 @@
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { oncePer } from '../once-per.ts'
 import { isLocalAddress, type PacketState } from '../packet.ts'
-import type { Field } from './table.ts'
-import type { AddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
+import type { PacketField } from './table.ts'
+import type { NftAddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
 
 /** Reports whether the packet meets one condition. An unknown input interface is treated as matching no name. */
 export function holds(table: TraceableTable, condition: TraceableCondition, packet: PacketState): boolean {
@@ -51,8 +51,8 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
 const membersOf = oncePer((elements: readonly string[]) => new Set(elements))
 
 /** Builds the packet's lookup key for a set or map, such as `10.96.0.1 . tcp . 80`. */
-export function keyOf(fields: readonly Field[], packet: PacketState): string {
-  const values: { readonly [field in Field]: string } = {
+export function keyOf(fields: readonly PacketField[], packet: PacketState): string {
+  const values: { readonly [field in PacketField]: string } = {
     saddr: packet.source.text,
     daddr: packet.destination.text,
     l4proto: packet.protocol,
@@ -62,13 +62,13 @@ export function keyOf(fields: readonly Field[], packet: PacketState): string {
 }
 
 /** Parses an address, a CIDR or `FIRST-LAST`. */
-export function parseRange(text: string): AddressRange | undefined {
+export function parseRange(text: string): NftAddressRange | undefined {
   if (text.includes('/')) return parseCidr(text)
   const ends = text.split('-').map((end) => parseIp(end))
   const [first, last] = [ends[0], ends.at(-1)]
   return first && last && { first: first.value, last: last.value }
 }
 
-function covers(range: AddressRange | undefined, { value }: Ip): boolean {
+function covers(range: NftAddressRange | undefined, { value }: Ip): boolean {
   return range !== undefined && range.first <= value && value <= range.last
 }

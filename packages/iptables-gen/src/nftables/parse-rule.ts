@@ -3,7 +3,7 @@
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseRange } from './match-packet.ts'
-import type { Field, Translation, Verdict } from './table.ts'
+import type { DnatAddress, NftVerdict, PacketField } from './table.ts'
 import type { ParsedRule, TraceableCondition, TraceableStatement, TraceableTable } from './traceable.ts'
 
 /** The sets and maps that were parsed successfully. A rule that looks up any other is treated as unsupported. */
@@ -27,22 +27,22 @@ export function parseNftRule(text: string, containers: Containers): ParsedRule {
 }
 
 /** Parses `drop`, `jump CHAIN` or `goto CHAIN`. */
-export function parseVerdict(text: string): Verdict | undefined {
+export function parseVerdict(text: string): NftVerdict | undefined {
   const [, kind, chain = ''] = /^(goto|jump) "?([^\s"]+)"?$/.exec(text) ?? []
   if (kind === 'goto' || kind === 'jump') return { kind, chain }
   return text === 'drop' ? { kind: 'drop' } : undefined
 }
 
 /** Parses a DNAT target, which is `ADDRESS . PORT` or `ADDRESS:PORT`. */
-export function parseTranslation(text: string): Translation | undefined {
+export function parseTranslation(text: string): DnatAddress | undefined {
   const [, joined, v4, v6, port] = /^(?:(\S+) \. |([\d.]+):|\[(\S+)\]:)(\d+)$/.exec(text) ?? []
   const ip = parseIp(joined ?? v4 ?? v6 ?? '')
   return ip && { address: ip.text, port: Number(port) }
 }
 
 /** Extracts the packet fields from a key expression such as `ip daddr . tcp dport`. */
-export function parseFields(text: string): readonly Field[] {
-  return (text.match(/saddr|daddr|l4proto|dport/g) ?? []) as readonly Field[]
+export function parseFields(text: string): readonly PacketField[] {
+  return (text.match(/saddr|daddr|l4proto|dport/g) ?? []) as readonly PacketField[]
 }
 
 /** Converts a protocol number to its name. nft prints numbers with `-n`, and on hosts without /etc/protocols. */

@@ -5,7 +5,7 @@
 import { type Cidr, joinHostPort } from '@kubewire/kube-model'
 import type { AnyElement, NftContainer } from './changes.ts'
 import { listRanges } from './list-ranges.ts'
-import type { Condition, Field, NftRule, NftTable, Statement, Verdict } from './table.ts'
+import type { NftCondition, NftRule, NftStatement, NftTable, NftVerdict, PacketField } from './table.ts'
 
 /** `list` is the syntax that `nft list` prints, and `load` the syntax for `nft -f`. */
 export type NftForm = 'list' | 'load'
@@ -33,7 +33,7 @@ export function printNftElement(element: AnyElement): string {
 }
 
 /** Prints packet fields as a key expression, such as `ip daddr . meta l4proto . th dport`. */
-function printFields(fields: readonly Field[], family: NftTable['family'], header = 'th'): string {
+function printFields(fields: readonly PacketField[], family: NftTable['family'], header = 'th'): string {
   const ip = family === 4 ? 'ip' : 'ip6'
   const names = { saddr: `${ip} saddr`, daddr: `${ip} daddr`, l4proto: 'meta l4proto', dport: `${header} dport` }
   return fields.map((field) => names[field]).join(' . ')
@@ -49,13 +49,13 @@ export function printContainerType(one: NftContainer, family: NftTable['family']
 }
 
 /** Prints the data types of fields, such as `ipv4_addr . inet_proto . inet_service`. */
-function printTypes(fields: readonly Field[], family: NftTable['family']): string {
+function printTypes(fields: readonly PacketField[], family: NftTable['family']): string {
   const address = family === 4 ? 'ipv4_addr' : 'ipv6_addr'
   const types = { saddr: address, daddr: address, l4proto: 'inet_proto', dport: 'inet_service' }
   return fields.map((field) => types[field]).join(' . ')
 }
 
-function printCondition(condition: Condition, family: NftTable['family'], form: NftForm): string {
+function printCondition(condition: NftCondition, family: NftTable['family'], form: NftForm): string {
   const not = (isNegated: boolean | undefined): string => (isNegated ? '!= ' : '')
   switch (condition.kind) {
     case 'new-connection':
@@ -81,7 +81,7 @@ function printCondition(condition: Condition, family: NftTable['family'], form: 
   }
 }
 
-function printStatement(statement: Statement, family: NftTable['family'], form: NftForm): string {
+function printStatement(statement: NftStatement, family: NftTable['family'], form: NftForm): string {
   switch (statement.kind) {
     case 'verdict':
       return printVerdict(statement.verdict)
@@ -118,7 +118,7 @@ function printDnat(family: NftTable['family'], form: NftForm): string {
   return `dnat ${family === 4 ? 'ip' : 'ip6'} ${form === 'list' ? 'to' : 'addr . port to'}`
 }
 
-function printVerdict(verdict: Verdict): string {
+function printVerdict(verdict: NftVerdict): string {
   return verdict.kind === 'drop' ? 'drop' : `${verdict.kind} ${verdict.chain}`
 }
 

@@ -9,7 +9,7 @@ import type { NewParts } from './changes.ts'
 import { nftEndpointName, nftServiceName } from './names.ts'
 import type { NftOptions } from './nft-options.ts'
 import { localTraffic } from './static-chains.ts'
-import type { Condition, NftChain, NftElement, NftRule, NftSet, Verdict } from './table.ts'
+import type { NftChain, NftCondition, NftElement, NftRule, NftSet, NftVerdict } from './table.ts'
 
 /** An element, with the name of the verdict map that it goes into. */
 export interface VerdictMapEntry {
@@ -49,7 +49,7 @@ function protocolOf({ facts }: PortView): string {
   return facts.protocol.toLowerCase()
 }
 
-function goto(chain: string): Verdict {
+function goto(chain: string): NftVerdict {
   return { kind: 'goto', chain }
 }
 
@@ -115,7 +115,7 @@ export function localPolicyRules(
   localChain: string | undefined,
   { detector, masqueradeBit }: NftOptions,
 ): readonly NftRule[] {
-  const fromNode: Condition = { kind: 'local-address', field: 'saddr' }
+  const fromNode: NftCondition = { kind: 'local-address', field: 'saddr' }
   return [
     ...(detector === undefined
       ? []
@@ -127,7 +127,7 @@ export function localPolicyRules(
 }
 
 /** Builds a `goto` rule, which continues in another chain and does not return. */
-export function gotoRule(chain: string, ...when: readonly Condition[]): NftRule {
+export function gotoRule(chain: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'verdict', verdict: goto(chain) } }
 }
 
@@ -224,7 +224,7 @@ export function served(port: PortView): readonly VerdictMapEntry[] {
 export function unserved(port: PortView): readonly VerdictMapEntry[] {
   const { facts, endpoints } = port
   const protocol = protocolOf(port)
-  const verdict: Verdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')
+  const verdict: NftVerdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')
   const entry = (map: string, key: string): VerdictMapEntry => ({ map, element: { key, verdict, comment: facts.id } })
   const internal = endpoints.hasInternal
     ? []

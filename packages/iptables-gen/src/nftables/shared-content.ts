@@ -4,13 +4,13 @@
 
 import { compareText } from '@kubewire/kube-model'
 import type { PortView } from '../proxy/sections/section.ts'
-import type { ElementGroup, Entry } from './layout.ts'
+import type { ContainerEntry, ElementGroup } from './layout.ts'
 import { sharedMembers } from './service-chains.ts'
 
 /** The elements that a change of ports may have affected, before and after the change. */
 export interface ContentChange {
-  readonly before: readonly Entry[]
-  readonly after: readonly Entry[]
+  readonly before: readonly ContainerEntry[]
+  readonly after: readonly ContainerEntry[]
 }
 
 /**
@@ -34,7 +34,7 @@ export class SharedContent {
     const ports = [...gone, ...come]
     const ids = [...new Set(ports.flatMap((port) => this.#claimsOf(port).map(({ id }) => id)))]
     const members = ports.flatMap(sharedMembers)
-    const entries = (): readonly Entry[] => [
+    const entries = (): readonly ContainerEntry[] => [
       ...ids.flatMap((id) => this.#winner(id)?.entries() ?? []),
       ...members.filter(([set, member]) => this.#counts.has(`${set} ${member}`)),
     ]

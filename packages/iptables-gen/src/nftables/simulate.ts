@@ -5,7 +5,7 @@ import { oncePer } from '../once-per.ts'
 import { enterPacket, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
-import { type Branch, runChain } from './walk-chain.ts'
+import { type NftBranch, runChain } from './walk-chain.ts'
 
 /** The result of one path that the packet can take. */
 export interface NftOutcome {
@@ -17,7 +17,7 @@ export interface NftOutcome {
 }
 
 /** An outcome with the rules and assumptions that led to it. */
-export type NftPath = NftOutcome & Branch
+export type NftPath = NftOutcome & NftBranch
 
 /**
  * Returns the outcome of every path that the first packet of a connection can take. For a readable explanation, use
@@ -36,7 +36,7 @@ export function simulateNftPacket(table: TraceableTable, packet: Packet, machine
 
 /** Like `simulateNftPacket`, but each path also has its steps and assumptions. */
 export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine): readonly NftPath[] {
-  const start: Branch = {
+  const start: NftBranch = {
     packet: enterPacket(packet, machine),
     probability: 1,
     entered: undefined,
@@ -44,9 +44,9 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
     assumptions: [],
   }
   const denied: Ended[] = []
-  const run = (hooks: readonly NftHook['hook'][], branches: readonly Branch[]): readonly Branch[] =>
+  const run = (hooks: readonly NftHook['hook'][], branches: readonly NftBranch[]): readonly NftBranch[] =>
     hooks.reduce((open, hook) => runHook(table, hook, open, denied), branches)
-  const isLocal = (branch: Branch): boolean => isLocalAddress(machine, branch.packet.destination)
+  const isLocal = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
   const isSent = packet.entry === 'local'
   const routed = run(isSent ? ['output', 'postrouting'] : ['prerouting'], [start])
   const leaving = routed.filter((branch) => !isLocal(branch))
@@ -76,9 +76,9 @@ const baseChains = oncePer(({ chains }: TraceableTable) =>
 function runHook(
   table: TraceableTable,
   hook: NftHook['hook'],
-  start: readonly Branch[],
+  start: readonly NftBranch[],
   denied: Ended[],
-): readonly Branch[] {
+): readonly NftBranch[] {
   const bases = baseChains(table).filter((chain) => chain.hook?.hook === hook)
   bases.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
   let open = start.map((branch) => ({ ...branch, packet: { ...branch.packet, hook: hook.toUpperCase() } }))

@@ -6,12 +6,12 @@ import type { Cidr } from '@kubewire/kube-model'
 import { parseCidr } from '@kubewire/kube-model'
 import type { LocalDetector } from '../proxy/local-traffic.ts'
 import type { NftOptions } from './nft-options.ts'
-import type { Condition, Field, NftChain, NftHook, NftRule } from './table.ts'
+import type { NftChain, NftCondition, NftHook, NftRule, PacketField } from './table.ts'
 
 /** The lookup key for a Service IP: `address . protocol . port`. */
-export const frontEnd: readonly Field[] = ['daddr', 'l4proto', 'dport']
+export const frontEnd: readonly PacketField[] = ['daddr', 'l4proto', 'dport']
 /** The lookup key for a NodePort: `protocol . port`. */
-export const nodePort: readonly Field[] = ['l4proto', 'dport']
+export const nodePort: readonly PacketField[] = ['l4proto', 'dport']
 
 /** Returns all chains that do not belong to a Service. */
 export function staticChains(options: NftOptions): readonly NftChain[] {
@@ -23,11 +23,11 @@ function base(name: string, hook: NftHook, ...rules: readonly NftRule[]): NftCha
 }
 
 /** Builds a `jump` rule, which runs another chain and then returns. */
-export function jump(chain: string, ...when: readonly Condition[]): NftRule {
+export function jump(chain: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'verdict', verdict: { kind: 'jump', chain } } }
 }
 
-const isNew: Condition = { kind: 'new-connection' }
+const isNew: NftCondition = { kind: 'new-connection' }
 
 function baseChains(): readonly NftChain[] {
   const filter = (hook: NftHook['hook'], priority = 0): NftHook => ({ type: 'filter', hook, priority })
@@ -48,7 +48,7 @@ function baseChains(): readonly NftChain[] {
 }
 
 function checkChains(options: NftOptions): readonly NftChain[] {
-  const toClusterIp: Condition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
+  const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
   const unallocated = options.serviceCidrs.map(
     (cidr): NftRule => ({
       when: [{ kind: 'address', field: 'daddr', cidr }],
@@ -74,14 +74,14 @@ function checkChains(options: NftOptions): readonly NftChain[] {
 }
 
 function natChains(options: NftOptions, mark: number): readonly NftChain[] {
-  const isLocal: readonly Condition[] =
+  const isLocal: readonly NftCondition[] =
     options.nodePortAddresses.kind === 'all' ? [{ kind: 'local-address', field: 'daddr' }] : []
   const services = [
     ...clusterIpMasquerade(options, mark),
     lookUp(frontEnd, 'service-ips'),
     lookUp(nodePort, 'service-nodeports', ...isLocal, servesNodePorts(options)),
   ]
-  const hairpin: Condition = {
+  const hairpin: NftCondition = {
     kind: 'in-set',
     fields: ['saddr', 'daddr', 'l4proto', 'dport'],
     set: 'hairpin-connections',
@@ -98,7 +98,7 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
 
 function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: number): readonly NftRule[] {
   if (!masqueradeAll && detector === undefined) return []
-  const toClusterIp: Condition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
+  const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
   const notLocal = masqueradeAll || detector === undefined ? [] : [notLocalTraffic(detector)]
   const comment = masqueradeAll
     ? 'masquerade all clusterIP traffic'
@@ -106,26 +106,26 @@ function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: numb
   return [{ when: [toClusterIp, ...notLocal], action: { kind: 'mark', mark }, comment }]
 }
 
-function lookUp(fields: readonly Field[], map: string, ...when: readonly Condition[]): NftRule {
+function lookUp(fields: readonly PacketField[], map: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'vmap', fields, map } }
 }
 
 const loopback = { 4: parseCidr('127.0.0.0/8') as Cidr, 6: parseCidr('::1/128') as Cidr } as const
 
-function servesNodePorts({ nodePortAddresses, family }: NftOptions): Condition {
+function servesNodePorts({ nodePortAddresses, family }: NftOptions): NftCondition {
   return nodePortAddresses.kind === 'all'
     ? { kind: 'address', field: 'daddr', isNegated: true, cidr: loopback[family] }
     : { kind: 'in-set', fields: ['daddr'], set: 'nodeport-ips' }
 }
 
 /** Returns the condition that matches traffic from Pods. */
-export function localTraffic(detector: LocalDetector): Condition {
+export function localTraffic(detector: LocalDetector): NftCondition {
   return detector.kind === 'cidr'
     ? { kind: 'address', field: 'saddr', cidr: detector.cidr }
     : { kind: 'in-interface', name: interfaceName(detector.name) }
 }
 
-function notLocalTraffic(detector: LocalDetector): Condition {
+function notLocalTraffic(detector: LocalDetector): NftCondition {
   return detector.kind === 'cidr'
     ? { kind: 'address', field: 'saddr', isNegated: true, cidr: detector.cidr }
     : { kind: 'in-interface', isNegated: true, name: interfaceName(detector.name) }

@@ -4,21 +4,21 @@
 import type { Cidr, IpFamily } from '@kubewire/kube-model'
 
 /** A packet field that a lookup key or condition reads. */
-export type Field = 'saddr' | 'daddr' | 'l4proto' | 'dport'
+export type PacketField = 'saddr' | 'daddr' | 'l4proto' | 'dport'
 
 /** The verdict of a rule or of a verdict map element. */
-export type Verdict =
+export type NftVerdict =
   | { readonly kind: 'goto'; readonly chain: string }
   | { readonly kind: 'jump'; readonly chain: string }
   | { readonly kind: 'drop' }
 
 /** One condition of a rule. The rule applies if all its conditions are true. */
-export type Condition =
+export type NftCondition =
   | { readonly kind: 'new-connection' }
   | { readonly kind: 'translated' }
   | { readonly kind: 'address'; readonly field: 'saddr' | 'daddr'; readonly isNegated?: boolean; readonly cidr: Cidr }
   | { readonly kind: 'source-not-among'; readonly cidrs: readonly Cidr[] }
-  | { readonly kind: 'in-set'; readonly fields: readonly Field[]; readonly set: string }
+  | { readonly kind: 'in-set'; readonly fields: readonly PacketField[]; readonly set: string }
   | { readonly kind: 'local-address'; readonly field: 'saddr' | 'daddr' }
   | { readonly kind: 'in-interface'; readonly isNegated?: boolean; readonly name: string }
   | { readonly kind: 'marked'; readonly mark: number }
@@ -27,7 +27,7 @@ export type Condition =
   | { readonly kind: 'source-not-in'; readonly protocol: string; readonly set: string }
 
 /** The address and port of an endpoint, as a DNAT target. */
-export interface Translation {
+export interface DnatAddress {
   readonly address: string
   readonly port: number
 }
@@ -36,12 +36,12 @@ export interface Translation {
  * The action of a rule. `pick` goes to a random chain, `translate` DNATs to a random target, and `remember` adds the
  * source address to an affinity set.
  */
-export type Statement =
-  | { readonly kind: 'verdict'; readonly verdict: Verdict }
+export type NftStatement =
+  | { readonly kind: 'verdict'; readonly verdict: NftVerdict }
   | { readonly kind: 'reject' }
-  | { readonly kind: 'vmap'; readonly fields: readonly Field[]; readonly map: string }
+  | { readonly kind: 'vmap'; readonly fields: readonly PacketField[]; readonly map: string }
   | { readonly kind: 'pick'; readonly chains: readonly string[] }
-  | { readonly kind: 'translate'; readonly to: readonly Translation[] }
+  | { readonly kind: 'translate'; readonly to: readonly DnatAddress[] }
   /**
    * Flat layout only: draws a random number below `slots`, and DNATs to the endpoint under that number in `map`. If
    * there is none, the next rule runs.
@@ -49,7 +49,7 @@ export type Statement =
   | {
       readonly kind: 'draw'
       readonly protocol: string
-      readonly fields: readonly Field[]
+      readonly fields: readonly PacketField[]
       readonly slots: number
       readonly map: string
     }
@@ -58,8 +58,8 @@ export type Statement =
   | { readonly kind: 'remember'; readonly set: string }
 
 export interface NftRule {
-  readonly when: readonly Condition[]
-  readonly action: Statement
+  readonly when: readonly NftCondition[]
+  readonly action: NftStatement
   readonly comment?: string
 }
 
@@ -81,7 +81,7 @@ export interface NftChain {
 export interface NftSet {
   readonly kind: 'set'
   readonly name: string
-  readonly fields: readonly Field[]
+  readonly fields: readonly PacketField[]
   readonly elements: readonly string[]
   /** Makes the set dynamic, with elements that expire after this many seconds. */
   readonly timeoutSeconds?: number
@@ -92,7 +92,7 @@ export interface NftSet {
 /** One element of a verdict map. */
 export interface NftElement {
   readonly key: string
-  readonly verdict: Verdict
+  readonly verdict: NftVerdict
   readonly comment?: string
 }
 
@@ -100,12 +100,12 @@ export interface NftElement {
 export interface NftMap {
   readonly kind: 'map'
   readonly name: string
-  readonly fields: readonly Field[]
+  readonly fields: readonly PacketField[]
   readonly elements: readonly NftElement[]
 }
 
 /** One element of an endpoint map. Its key is a destination followed by a slot number. */
-export interface NftSlot extends Translation {
+export interface NftSlot extends DnatAddress {
   readonly key: string
 }
 
@@ -117,7 +117,7 @@ export interface NftEndpointMap {
   readonly kind: 'map'
   readonly name: string
   readonly protocol: string
-  readonly fields: readonly Field[]
+  readonly fields: readonly PacketField[]
   readonly elements: readonly NftSlot[]
 }
 

@@ -1,24 +1,24 @@
 // The table model that the nftables simulator accepts. It extends the model in table.ts with constructs that this
 // package never generates, but that a table parsed from a node may contain.
 
-import type { Condition, NftChain, NftRule, NftTable, Statement } from './table.ts'
+import type { NftChain, NftCondition, NftRule, NftStatement, NftTable } from './table.ts'
 
 /** A rule condition, including those that kube-proxy wrote before 1.37. */
 export type TraceableCondition =
-  | Condition
+  | NftCondition
   | { readonly kind: 'not'; readonly condition: TraceableCondition }
   | { readonly kind: 'port'; readonly protocol: string; readonly port: number }
-  | { readonly kind: 'in-ranges'; readonly field: 'saddr' | 'daddr'; readonly ranges: readonly AddressRange[] }
+  | { readonly kind: 'in-ranges'; readonly field: 'saddr' | 'daddr'; readonly ranges: readonly NftAddressRange[] }
 
 /** An inclusive range of IP addresses. */
-export interface AddressRange {
+export interface NftAddressRange {
   readonly first: bigint
   readonly last: bigint
 }
 
 /** A rule action. `unread` represents the rest of a rule from the first expression that the parser does not support. */
 export type TraceableStatement =
-  | Statement
+  | NftStatement
   | { readonly kind: 'return' | 'accept' | 'continue' | 'unread' }
   | { readonly kind: 'toggle-mark'; readonly mark: number }
 

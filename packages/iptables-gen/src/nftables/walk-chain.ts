@@ -7,11 +7,11 @@ import { oncePer } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
 import { holds, keyOf } from './match-packet.ts'
 import { printNftElement, printNftRule } from './print-rule.ts'
-import type { NftElement, NftSlot, Statement, Translation, Verdict } from './table.ts'
+import type { DnatAddress, NftElement, NftSlot, NftStatement, NftVerdict } from './table.ts'
 import type { TraceableChain, TraceableStatement, TraceableTable } from './traceable.ts'
 
 /** The state of one path through the table. */
-export interface Branch {
+export interface NftBranch {
   readonly packet: PacketState
   readonly probability: number
   readonly entered: EnteredChain | undefined
@@ -32,7 +32,7 @@ interface EnteredChain {
  * last jump.
  */
 export interface Result {
-  readonly branch: Branch
+  readonly branch: NftBranch
   readonly end: 'through' | 'returned' | 'accept' | 'drop' | 'reject'
   /** The endpoint map element that a `draw` statement selected. */
   readonly slot?: NftSlot
@@ -47,7 +47,7 @@ const [maxDepth, maxChainsOnPath, maxPaths] = [500, 100_000, 200_000]
 export function runChain(
   table: TraceableTable,
   chain: TraceableChain,
-  start: Branch,
+  start: NftBranch,
   callers: readonly string[] = [],
 ): readonly Result[] {
   if (callers.length > maxDepth)
@@ -56,7 +56,7 @@ export function runChain(
   if (entered.count > maxChainsOnPath) throw new LimitError(`the packet enters more than ${maxChainsOnPath} chains`)
   const results: Result[] = []
   const walk: Walk = { table, callers: [...callers, chain.name] }
-  let open: readonly Branch[] = [{ ...start, entered }]
+  let open: readonly NftBranch[] = [{ ...start, entered }]
   for (const [i, rule] of chain.rules.entries()) {
     const after = open.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
     if (after.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)
@@ -74,19 +74,24 @@ interface Walk {
   readonly callers: readonly string[]
 }
 
-function through(branch: Branch): Result {
+function through(branch: NftBranch): Result {
   return { branch, end: 'through' }
 }
 
-function withStep(branch: Branch, step: Explanation): Branch {
+function withStep(branch: NftBranch, step: Explanation): NftBranch {
   return { ...branch, steps: [...branch.steps, step] }
 }
 
-function assuming(branch: Branch, assumption: string): Branch {
+function assuming(branch: NftBranch, assumption: string): NftBranch {
   return { ...branch, assumptions: [...branch.assumptions, assumption] }
 }
 
-function runRule(rule: TraceableChain['rules'][number], where: string, start: Branch, walk: Walk): readonly Result[] {
+function runRule(
+  rule: TraceableChain['rules'][number],
+  where: string,
+  start: NftBranch,
+  walk: Walk,
+): readonly Result[] {
   const { table } = walk
   const { packet } = start
   let branch = start
@@ -106,10 +111,10 @@ function runRule(rule: TraceableChain['rules'][number], where: string, start: Br
   )
 }
 
-function act(action: TraceableStatement, step: Explanation, before: Branch, walk: Walk): readonly Result[] {
+function act(action: TraceableStatement, step: Explanation, before: NftBranch, walk: Walk): readonly Result[] {
   const branch = withStep(before, step)
   const { packet } = branch
-  const changed = (changes: Partial<PacketState>): Branch => ({ ...branch, packet: { ...packet, ...changes } })
+  const changed = (changes: Partial<PacketState>): NftBranch => ({ ...branch, packet: { ...packet, ...changes } })
   switch (action.kind) {
     case 'verdict':
       return follow(action.verdict, branch, walk)
@@ -148,7 +153,7 @@ function act(action: TraceableStatement, step: Explanation, before: Branch, walk
 
 const elementsByKey = oncePer((elements: readonly NftElement[]) => groupBy(elements, ({ key }) => key))
 
-function follow(verdict: Verdict, branch: Branch, { table, callers }: Walk): readonly Result[] {
+function follow(verdict: NftVerdict, branch: NftBranch, { table, callers }: Walk): readonly Result[] {
   if (verdict.kind === 'drop') return [{ branch, end: 'drop' }]
   const chain = table.chains.get(verdict.chain)
   const results =
@@ -159,7 +164,7 @@ function follow(verdict: Verdict, branch: Branch, { table, callers }: Walk): rea
   return results.map((result) => (result.end === 'through' ? { ...result, end: 'returned' } : result))
 }
 
-function translate({ address, port }: Translation, choices: number, where: string, before: Branch): Result {
+function translate({ address, port }: DnatAddress, choices: number, where: string, before: NftBranch): Result {
   const branch = withStep(before, { where, what: `dnat to ${joinHostPort(address, port)}` })
   const destination = parseIp(address) ?? branch.packet.destination
   const packet = { ...branch.packet, destination, destinationPort: port, isDnat: true }
@@ -171,8 +176,8 @@ function translate({ address, port }: Translation, choices: number, where: strin
  * empty.
  */
 function draw(
-  { protocol, fields, slots, map }: Extract<Statement, { readonly kind: 'draw' }>,
-  branch: Branch,
+  { protocol, fields, slots, map }: Extract<NftStatement, { readonly kind: 'draw' }>,
+  branch: NftBranch,
   table: TraceableTable,
 ): readonly Result[] {
   if (branch.packet.protocol !== protocol) return [through(branch)]

@@ -11,7 +11,7 @@ import type { EndpointFacts } from './endpoint.ts'
 import { type EndpointsByPort, endpointsKey, mergeSlices } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
 import { endpointSections, ownSections, sharedSections } from './sections/registry.ts'
-import type { NamedPort, PortView, SectionContext, SharedChainRules } from './sections/section.ts'
+import type { PortView, PortWithChainNames, SectionContext, SharedChainRules } from './sections/section.ts'
 import { type ServicePortFacts, servicePorts } from './service-port.ts'
 
 /** A resolved Service, from which its rules can be generated. */
@@ -134,13 +134,13 @@ function sharedRules(
 
 const nothing: readonly SharedChainRules[] = []
 
-function nameChains({ facts, endpoints, all, hash }: PortView, { options }: SectionContext): NamedPort {
+function nameChains({ facts, endpoints, all, hash }: PortView, { options }: SectionContext): PortWithChainNames {
   return { facts, endpoints, all, hash, chainsOf: chainsNamer(facts, options) }
 }
 
 // Caches the names for the last list. The dispatch rules and the endpoint chains usually need the same list, and
 // hashing is slow.
-function chainsNamer({ id, protocol }: ServicePortFacts, { digest }: ProxyOptions): NamedPort['chainsOf'] {
+function chainsNamer({ id, protocol }: ServicePortFacts, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
   const nameOf = endpointNamer(id, protocol, digest)
   let known: readonly EndpointFacts[] | undefined
   let names: readonly string[] = []

@@ -32,13 +32,13 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
 }
 
 /** A UDP Service port that is reachable at some destination, with its serving endpoints as `ip:port`. */
-export interface FrontEnd {
+export interface UdpFrontEnd {
   readonly servicePort: string
   readonly serving: ReadonlySet<string>
 }
 
 /** The UDP Service ports at each destination. The key is `address:port`, or the number of a NodePort. */
-export type FrontEnds = ReadonlyMap<string | number, readonly FrontEnd[]>
+export type FrontEnds = ReadonlyMap<string | number, readonly UdpFrontEnd[]>
 
 /** A predicate on an IP address in canonical form. */
 export type AddressTest = (address: string) => boolean
@@ -72,7 +72,7 @@ export function staleFlows<F extends TrackedFlow>(
 
 /** Indexes the UDP Service ports by the destinations at which they are reachable. */
 export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
-  const frontEnds = new Map<string | number, readonly FrontEnd[]>()
+  const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
   for (const { facts, all } of ports) {
     if (facts.protocol !== 'UDP') continue
     const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
@@ -90,7 +90,7 @@ export function frontEndsAt(
   flow: TrackedFlow,
   frontEnds: FrontEnds,
   isNodePortAddress: AddressTest,
-): readonly FrontEnd[] {
+): readonly UdpFrontEnd[] {
   if (flow.protocol !== 'udp') return []
   const byAddress = frontEnds.get(joinHostPort(flow.destination, flow.destinationPort)) ?? []
   const byNodePort = frontEnds.get(flow.destinationPort)
@@ -98,7 +98,7 @@ export function frontEndsAt(
 }
 
 /** Reports whether the entry's reply source is a serving endpoint of one of the Service ports. */
-export function isServed(flow: TrackedFlow, frontEnds: readonly FrontEnd[]): boolean {
+export function isServed(flow: TrackedFlow, frontEnds: readonly UdpFrontEnd[]): boolean {
   const reply = joinHostPort(flow.replySource, flow.replySourcePort)
   return frontEnds.some(({ serving }) => serving.has(reply))
 }

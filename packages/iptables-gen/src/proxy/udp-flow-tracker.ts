@@ -6,7 +6,14 @@ import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
 import { listedFrontEnds } from './listed-front-ends.ts'
 import type { PortView } from './sections/section.ts'
-import { type AddressTest, type FrontEnd, frontEndsAt, frontEndsOf, isServed, type TrackedFlow } from './stale-flows.ts'
+import {
+  type AddressTest,
+  frontEndsAt,
+  frontEndsOf,
+  isServed,
+  type TrackedFlow,
+  type UdpFrontEnd,
+} from './stale-flows.ts'
 
 /** Tracks the current and recently removed UDP destinations of one IP family. */
 export interface UdpFlowTracker {
@@ -38,9 +45,9 @@ const maxRemoved = 10_000
 /** Creates a tracker that knows no Service port yet. */
 export function createUdpFlowTracker(): UdpFlowTracker {
   // Destinations that earlier rules had. One that the installed rules have again is not treated as removed.
-  const former = new Map<string | number, readonly FrontEnd[]>()
+  const former = new Map<string | number, readonly UdpFrontEnd[]>()
   let last: BuiltRuleset | undefined
-  const remember = (key: string | number, frontEnds: readonly FrontEnd[]): void => {
+  const remember = (key: string | number, frontEnds: readonly UdpFrontEnd[]): void => {
     former.set(key, frontEnds)
     for (const oldest of former.keys()) {
       if (former.size <= maxRemoved) break

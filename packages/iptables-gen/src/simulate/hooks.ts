@@ -4,30 +4,30 @@
 import type { TableName } from '../ruleset/ruleset.ts'
 
 /** One table at one hook. The packet enters the built-in chain that is named after the hook. */
-export interface Stage {
+export interface HookStage {
   readonly hook: 'PREROUTING' | 'INPUT' | 'FORWARD' | 'OUTPUT' | 'POSTROUTING'
   readonly table: TableName
 }
 
-function stages(hook: Stage['hook'], ...tables: readonly TableName[]): readonly Stage[] {
+function stages(hook: HookStage['hook'], ...tables: readonly TableName[]): readonly HookStage[] {
   return tables.map((table) => ({ hook, table }))
 }
 
 /** For an incoming packet, before the routing decision. */
-export const prerouting: readonly Stage[] = stages('PREROUTING', 'raw', 'mangle', 'nat')
+export const prerouting: readonly HookStage[] = stages('PREROUTING', 'raw', 'mangle', 'nat')
 /**
  * For a packet that the host sent to itself, as it comes back in. It skips the nat table, which it traversed on the way
  * out.
  */
-export const loopback: readonly Stage[] = [
+export const loopback: readonly HookStage[] = [
   ...stages('PREROUTING', 'raw', 'mangle'),
   ...stages('INPUT', 'mangle', 'filter', 'security'),
 ]
 /** For a packet delivered to a local process. Here the nat table, which does SNAT, follows the filter table. */
-export const input: readonly Stage[] = stages('INPUT', 'mangle', 'filter', 'security', 'nat')
+export const input: readonly HookStage[] = stages('INPUT', 'mangle', 'filter', 'security', 'nat')
 /** For a packet routed through the host. */
-export const forward: readonly Stage[] = stages('FORWARD', 'mangle', 'filter', 'security')
+export const forward: readonly HookStage[] = stages('FORWARD', 'mangle', 'filter', 'security')
 /** For a packet sent by a local process. */
-export const output: readonly Stage[] = stages('OUTPUT', 'raw', 'mangle', 'nat', 'filter', 'security')
+export const output: readonly HookStage[] = stages('OUTPUT', 'raw', 'mangle', 'nat', 'filter', 'security')
 /** For a packet that is leaving the host. */
-export const postrouting: readonly Stage[] = stages('POSTROUTING', 'mangle', 'nat')
+export const postrouting: readonly HookStage[] = stages('POSTROUTING', 'mangle', 'nat')

@@ -6,9 +6,9 @@ import { parseIp } from '@kubewire/kube-model'
 import { enterPacket, isForThisMachine, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { nothingAssumed } from './assumptions.ts'
-import { forward, input, loopback, output, postrouting, prerouting, type Stage } from './hooks.ts'
+import { forward, type HookStage, input, loopback, output, postrouting, prerouting } from './hooks.ts'
 import type { Outcome, Trace, TraceStep } from './trace.ts'
-import { type Branch, type ChainResult, type StepList, type WalkLimits, walkChain } from './walk-chain.ts'
+import { type ChainResult, type PacketBranch, type StepList, type WalkLimits, walkChain } from './walk-chain.ts'
 
 const maxUndecided = 2000
 
@@ -27,7 +27,7 @@ const maxUndecided = 2000
 export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machine): Trace {
   const limits: WalkLimits = { branchesLeft: maxUndecided, isCut: false, matches: 0 }
   const run: Run = { ruleset, limits, outcomes: [] }
-  const start: Branch = {
+  const start: PacketBranch = {
     packet: enterPacket(packet, machine),
     probability: 1,
     steps: undefined,
@@ -44,7 +44,7 @@ interface Run {
   readonly outcomes: Outcome[]
 }
 
-function runArriving(run: Run, start: Branch): void {
+function runArriving(run: Run, start: PacketBranch): void {
   for (const branch of runStages(run, prerouting, [start], 'forward')) {
     if (isForThisMachine(branch.packet)) {
       for (const end of runStages(run, input, [branch], 'input')) finish(run, end, 'input')
@@ -54,7 +54,7 @@ function runArriving(run: Run, start: Branch): void {
   }
 }
 
-function runOutgoing(run: Run, start: Branch): void {
+function runOutgoing(run: Run, start: PacketBranch): void {
   const routed = runStages(run, output, [leaving(start, start)], 'output').map((branch) => leaving(branch, start))
   for (const branch of runStages(run, postrouting, routed, 'output')) {
     if (!isForThisMachine(branch.packet)) {
@@ -69,7 +69,7 @@ function runOutgoing(run: Run, start: Branch): void {
 
 // Sets the output interface, which is `lo` for a local destination. It is called again after OUTPUT, because DNAT there
 // reroutes the packet.
-function leaving(branch: Branch, start: Branch): Branch {
+function leaving(branch: PacketBranch, start: PacketBranch): PacketBranch {
   const outInterface = isForThisMachine(branch.packet) ? 'lo' : start.packet.outInterface
   return { ...branch, packet: { ...branch.packet, outInterface } }
 }
@@ -77,13 +77,13 @@ function leaving(branch: Branch, start: Branch): Branch {
 /** Runs the stages in order. Records dropped and rejected paths as outcomes, and returns the paths that continue. */
 function runStages(
   run: Run,
-  stages: readonly Stage[],
-  start: readonly Branch[],
+  stages: readonly HookStage[],
+  start: readonly PacketBranch[],
   path: Outcome['path'],
-): readonly Branch[] {
+): readonly PacketBranch[] {
   let open = start
   for (const stage of stages) {
-    const next: Branch[] = []
+    const next: PacketBranch[] = []
     for (const branch of open) {
       for (const result of runStage(run, stage, branch)) {
         if (result.end === 'drop' || result.end === 'reject') refuse(run, result, path)
@@ -95,7 +95,7 @@ function runStages(
   return open
 }
 
-function runStage(run: Run, stage: Stage, branch: Branch): readonly ChainResult[] {
+function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly ChainResult[] {
   const table = run.ruleset.tables[stage.table]
   const chain = table?.get(stage.hook)
   // The nat table sees only the first packet of a connection.
@@ -122,11 +122,11 @@ function refuse(run: Run, { branch, end, rejectsWith }: ChainResult, path: Outco
   run.outcomes.push({ ...outcome(branch, path, verdict), ...(rejectsWith === undefined ? {} : { rejectsWith }) })
 }
 
-function finish(run: Run, branch: Branch, path: Outcome['path']): void {
+function finish(run: Run, branch: PacketBranch, path: Outcome['path']): void {
   run.outcomes.push(outcome(branch, path, 'accept'))
 }
 
-function outcome(branch: Branch, path: Outcome['path'], verdict: Outcome['verdict']): Outcome {
+function outcome(branch: PacketBranch, path: Outcome['path'], verdict: Outcome['verdict']): Outcome {
   const steps = toArray(branch.steps)
   const assumptions = steps.flatMap((step) => step.assumes ?? [])
   return { verdict, probability: branch.probability, packet: branch.packet, path, steps, assumptions }

@@ -7,11 +7,11 @@ import type { PacketState } from '../packet.ts'
 import type { Chain } from '../ruleset/chain.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import type { Table } from '../ruleset/ruleset.ts'
-import type { Effect } from '../target/define.ts'
+import type { TargetEffect } from '../target/define.ts'
 import { targetDefinition } from '../target/registry.ts'
 import { type Assumed, assumeAll, assumeNotAll, assumptionOf } from './assumptions.ts'
 import { candidateRules } from './candidate-rules.ts'
-import type { Stage } from './hooks.ts'
+import type { HookStage } from './hooks.ts'
 import { type TraceStep, unmodelledTarget } from './trace.ts'
 
 /** A linked list of steps, newest first. Branches share its tail. */
@@ -21,7 +21,7 @@ export interface StepList {
 }
 
 /** The state of one path through the ruleset. */
-export interface Branch {
+export interface PacketBranch {
   readonly packet: PacketState
   readonly probability: number
   readonly steps: StepList | undefined
@@ -30,7 +30,7 @@ export interface Branch {
 
 /** How a path left a rule or chain. */
 export interface ChainResult {
-  readonly branch: Branch
+  readonly branch: PacketBranch
   /**
    * `through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or a finished
    * goto.
@@ -54,18 +54,18 @@ const maxMatches = 500_000
 export function walkChain(
   table: Table,
   chain: Chain,
-  start: Branch,
-  stage: Stage,
+  start: PacketBranch,
+  stage: HookStage,
   limits: WalkLimits,
   depth = 0,
 ): readonly ChainResult[] {
   if (depth > maxDepth)
     throw new LimitError(`chains form a loop or are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
-  let open: Branch[] = [start]
+  let open: PacketBranch[] = [start]
   for (const [i, rule] of candidateRules(chain.rules, start.packet)) {
     if (open.length === 0) break
-    const next: Branch[] = []
+    const next: PacketBranch[] = []
     for (const branch of open) {
       const match = matchRule(rule, branch.packet)
       if (match.probability === 0) {
@@ -100,21 +100,24 @@ interface RuleMatch {
 interface RuleLocation {
   readonly chain: Chain
   readonly position: number
-  readonly stage: Stage
+  readonly stage: HookStage
   readonly match: RuleMatch
 }
 
 interface Walk {
   readonly table: Table
-  readonly stage: Stage
+  readonly stage: HookStage
   readonly limits: WalkLimits
   readonly depth: number
 }
 
 // Returns the paths through a rule that may match. The path on which it does not match comes first.
-function runRule(rule: Rule, branch: Branch, at: RuleLocation, walk: Walk): readonly ChainResult[] {
+function runRule(rule: Rule, branch: PacketBranch, at: RuleLocation, walk: Walk): readonly ChainResult[] {
   const { match, stage } = at
-  const skipped = (changes: Partial<Branch>): ChainResult => ({ branch: { ...branch, ...changes }, end: 'through' })
+  const skipped = (changes: Partial<PacketBranch>): ChainResult => ({
+    branch: { ...branch, ...changes },
+    end: 'through',
+  })
   const enter = (assumed: Assumed): readonly ChainResult[] => [
     ...(match.probability < 1 ? [skipped({ assumed, probability: branch.probability * (1 - match.probability) })] : []),
     ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, at), walk),
@@ -155,7 +158,7 @@ function mayBranch(limits: WalkLimits): boolean {
   return false
 }
 
-function enterRule(branch: Branch, rule: Rule, at: RuleLocation): Branch {
+function enterRule(branch: PacketBranch, rule: Rule, at: RuleLocation): PacketBranch {
   const { chain, position, stage, match } = at
   const step: TraceStep = {
     table: stage.table,
@@ -175,7 +178,7 @@ function enterRule(branch: Branch, rule: Rule, at: RuleLocation): Branch {
   }
 }
 
-function applyTarget(rule: Rule, branch: Branch, context: Walk): readonly ChainResult[] {
+function applyTarget(rule: Rule, branch: PacketBranch, context: Walk): readonly ChainResult[] {
   if (rule.target === undefined) return [{ branch, end: 'through' }]
   const effect = targetDefinition(rule.target).act(rule.target, branch.packet)
   switch (effect.kind) {
@@ -196,7 +199,7 @@ function applyTarget(rule: Rule, branch: Branch, context: Walk): readonly ChainR
   }
 }
 
-function pastUnknownTarget(entered: Branch, name: string): readonly ChainResult[] {
+function pastUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
   const branch = assuming(entered, `${unmodelledTarget} ${name} neither changes nor drops the packet`)
   return [
     { branch, end: 'through' },
@@ -205,8 +208,8 @@ function pastUnknownTarget(entered: Branch, name: string): readonly ChainResult[
 }
 
 function jumpTo(
-  effect: Extract<Effect, { readonly kind: 'jump' }>,
-  branch: Branch,
+  effect: Extract<TargetEffect, { readonly kind: 'jump' }>,
+  branch: PacketBranch,
   context: Walk,
 ): readonly ChainResult[] {
   const chain = context.table.get(effect.chain)
@@ -217,7 +220,7 @@ function jumpTo(
   return results.map((result) => (result.end === 'through' ? { ...result, end: 'returned' as const } : result))
 }
 
-function assuming(branch: Branch, text: string | undefined): Branch {
+function assuming(branch: PacketBranch, text: string | undefined): PacketBranch {
   const { steps } = branch
   if (text === undefined || steps === undefined) return branch
   return { ...branch, steps: { ...steps, step: { ...steps.step, assumes: [...(steps.step.assumes ?? []), text] } } }
@@ -232,7 +235,7 @@ function remembered(packet: PacketState, rule: Rule): PacketState {
 }
 
 /** Replaces the branch's packet, and records the change in the last step. */
-function changed(branch: Branch, after: PacketState): Branch {
+function changed(branch: PacketBranch, after: PacketState): PacketBranch {
   const { destination, destinationPort, isDnat } = branch.packet
   const packet = after.isDnat && !isDnat ? { ...after, original: { destination, destinationPort } } : after
   if (packet === branch.packet || branch.steps === undefined) return { ...branch, packet }

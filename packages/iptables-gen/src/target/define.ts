@@ -5,7 +5,7 @@ import type { PrintStyle, RuleOption } from '../match/define.ts'
 import type { PacketState } from '../packet.ts'
 
 /** The effect of a target on a simulated packet. */
-export type Effect =
+export type TargetEffect =
   | { readonly kind: 'continue'; readonly packet: PacketState }
   | { readonly kind: 'jump'; readonly chain: string; readonly returns: boolean }
   | { readonly kind: 'return' }
@@ -27,7 +27,7 @@ export interface TargetDefinition<T extends { readonly kind: string }> {
   print(target: T, style: PrintStyle): string
   /** Builds the target from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], name: string): T | undefined
-  act(target: T, packet: PacketState): Effect
+  act(target: T, packet: PacketState): TargetEffect
   /** Describes what happens to the packet, such as "is dropped", for traces. */
   describe(target: T): string
 }

@@ -5,10 +5,10 @@ import { contains, type Ip, ipOf, parseCidr, parseIp } from '@kubewire/kube-mode
 import { parseMark } from '../match/mark.ts'
 import type { PacketState } from '../packet.ts'
 import { valueAfter } from '../words.ts'
-import type { Effect } from './define.ts'
+import type { TargetEffect } from './define.ts'
 import { markTarget } from './mark.ts'
 
-type Act = (args: readonly string[], packet: PacketState) => Effect
+type Act = (args: readonly string[], packet: PacketState) => TargetEffect
 
 /** Targets that change nothing that the simulator tracks. */
 const passive = [
@@ -33,13 +33,13 @@ export const foreignTargets: ReadonlyMap<string, Act> = new Map<string, Act>([
 ])
 
 // The first NOTRACK or CT rule decides. A packet that comes back over loopback is already tracked (xt_CT.c).
-function decideTracking(packet: PacketState, tracks: boolean): Effect {
+function decideTracking(packet: PacketState, tracks: boolean): TargetEffect {
   if (!packet.isBeforeTracking) return { kind: 'continue', packet }
   return { kind: 'continue', packet: { ...packet, isBeforeTracking: false, ...(tracks ? {} : { isUntracked: true }) } }
 }
 
 /** Simulates SET by treating the modified ipset's contents as unknown from then on. */
-function forgetSet(args: readonly string[], packet: PacketState): Effect {
+function forgetSet(args: readonly string[], packet: PacketState): TargetEffect {
   const ipSets = new Map(packet.machine.ipSets)
   const wasKnown = ipSets.delete(valueAfter(args, '--add-set') ?? valueAfter(args, '--del-set') ?? '')
   return { kind: 'continue', packet: wasKnown ? { ...packet, machine: { ...packet.machine, ipSets } } : packet }
@@ -49,7 +49,7 @@ function forgetSet(args: readonly string[], packet: PacketState): Effect {
  * Simulates DNAT with `--persistent`, `--random`, only a port, or a port range. A range is supported only if it
  * contains the packet's port, which is then kept.
  */
-function dnatWithOptions(args: readonly string[], packet: PacketState): Effect {
+function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEffect {
   const to = valueAfter(args, '--to-destination') ?? valueAfter(args, '--to') ?? ''
   const [, v6, v4, first, last = first] = /^(?:\[(.+)\]|([\d.]*))(?::(\d+)(?:-(\d+))?)?$/.exec(to) ?? []
   const destination = v4 === '' ? packet.destination : parseIp(v6 ?? v4 ?? to)
@@ -60,7 +60,7 @@ function dnatWithOptions(args: readonly string[], packet: PacketState): Effect {
   return { kind: 'accept', packet: { ...packet, destination, destinationPort, isDnat: true } }
 }
 
-function netmap(args: readonly string[], packet: PacketState): Effect {
+function netmap(args: readonly string[], packet: PacketState): TargetEffect {
   const network = parseCidr(valueAfter(args, '--to') ?? '')
   if (network === undefined) return { kind: 'unknown' }
   const mapped = (ip: Ip): Ip => ipOf(ip.family, network.first | (ip.value & (network.last - network.first)))
@@ -69,7 +69,7 @@ function netmap(args: readonly string[], packet: PacketState): Effect {
     : { kind: 'accept', packet: { ...packet, snatSource: mapped(packet.source).text, isSnat: true } }
 }
 
-function tproxy(args: readonly string[], packet: PacketState): Effect {
+function tproxy(args: readonly string[], packet: PacketState): TargetEffect {
   const proxyPort = Number(valueAfter(args, '--on-port')) || packet.destinationPort
   const bits = parseMark(valueAfter(args, '--tproxy-mark') ?? '0/0')
   if (proxyPort === undefined || bits === undefined) return { kind: 'unknown' }
@@ -80,7 +80,7 @@ function tproxy(args: readonly string[], packet: PacketState): Effect {
   }
 }
 
-function snat(args: readonly string[], packet: PacketState): Effect {
+function snat(args: readonly string[], packet: PacketState): TargetEffect {
   const snatSource = valueAfter(args, '--to-source') ?? valueAfter(args, '--to')
   return snatSource === undefined
     ? { kind: 'unknown' }
@@ -89,7 +89,7 @@ function snat(args: readonly string[], packet: PacketState): Effect {
 
 // An incoming packet is redirected to the address of its interface, which is known only if the host has exactly one
 // non-loopback address.
-function redirect(args: readonly string[], packet: PacketState): Effect {
+function redirect(args: readonly string[], packet: PacketState): TargetEffect {
   const ports = valueAfter(args, '--to-ports') ?? valueAfter(args, '--to-port') ?? valueAfter(args, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)
   if (Number.isNaN(destinationPort)) return { kind: 'unknown' }
@@ -100,11 +100,11 @@ function redirect(args: readonly string[], packet: PacketState): Effect {
   return { kind: 'accept', packet: { ...packet, ...address, destinationPort, isDnat: true, isRedirected: true } }
 }
 
-function connmark(args: readonly string[], packet: PacketState): Effect {
+function connmark(args: readonly string[], packet: PacketState): TargetEffect {
   if (packet.isUntracked || packet.isBeforeTracking) return { kind: 'continue', packet }
   const { mark, connectionMark = 0 } = packet
   const maskOf = (option: string): number => Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? -1)
-  const set = (field: 'mark' | 'connectionMark', cleared: number, bits: number): Effect => {
+  const set = (field: 'mark' | 'connectionMark', cleared: number, bits: number): TargetEffect => {
     const old = packet[field] ?? 0
     const value = ((old & ~cleared) ^ bits) >>> 0
     return { kind: 'continue', packet: value === old ? packet : { ...packet, [field]: value } }

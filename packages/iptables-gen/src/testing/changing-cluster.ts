@@ -9,7 +9,7 @@ import type { ProxySnapshot } from '../proxy/build-ruleset.ts'
 export const serviceCount = 6
 
 /** A change that replaces one Service, replaces its endpoints, or deletes it. */
-export interface Change {
+export interface ServiceMutation {
   readonly index: number
   readonly kind: 'service' | 'endpoints' | 'gone'
   readonly type: 'ClusterIP' | 'NodePort' | 'LoadBalancer'
@@ -23,7 +23,7 @@ export interface Change {
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 
 /** Decodes an integer into a change, so that a test can generate changes from random numbers. */
-export function changeOf(number: number): Change {
+export function changeOf(number: number): ServiceMutation {
   let rest = number
   const take = (choices: number): number => {
     const choice = rest % choices
@@ -50,7 +50,7 @@ export class ChangingCluster {
   readonly services: Map<string, Service> = new Map()
   readonly slices: Map<string, EndpointSlice> = new Map()
 
-  apply({ index, kind, ...shape }: Change): string {
+  apply({ index, kind, ...shape }: ServiceMutation): string {
     const key = `shop/s${index}`
     if (kind === 'gone') this.services.delete(key)
     if (kind === 'service') this.services.set(key, randomService(key, index, shape))
@@ -76,7 +76,7 @@ export class ChangingCluster {
   }
 }
 
-function randomService(key: string, index: number, shape: Omit<Change, 'index' | 'kind'>): Service {
+function randomService(key: string, index: number, shape: Omit<ServiceMutation, 'index' | 'kind'>): Service {
   const nodePort = shape.type === 'ClusterIP' ? {} : { nodePort: 30_000 + index }
   return service(
     key,

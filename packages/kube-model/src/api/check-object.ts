@@ -3,7 +3,7 @@
 
 import type { KubeObject } from '../objects/meta.ts'
 import type { ApiObject } from './api-object.ts'
-import type { Cause } from './field-error.ts'
+import type { FieldError } from './field-error.ts'
 import { forbiddenField, invalidValue } from './field-error.ts'
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { validateIngress } from './validate-ingress.ts'
@@ -25,7 +25,7 @@ export function checkObject(object: KubeObject): readonly ObjectFault[] {
   return causesOf(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
 }
 
-function causesOf(object: ApiObject): readonly Cause[] {
+function causesOf(object: ApiObject): readonly FieldError[] {
   switch (object.kind) {
     case 'EndpointSlice': {
       const ports = objectsAt(object, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
@@ -44,7 +44,7 @@ function causesOf(object: ApiObject): readonly Cause[] {
   }
 }
 
-function serviceCauses(given: ApiObject): readonly Cause[] {
+function serviceCauses(given: ApiObject): readonly FieldError[] {
   // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread.
   const spec = Object.assign({}, objectAt(given, 'spec'))
   spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
@@ -70,7 +70,7 @@ export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObje
   return causes.map(({ field, message }) => ({ field, message }))
 }
 
-function nodePortCauses(service: ApiObject): Cause[] {
+function nodePortCauses(service: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const isExposed = ['LoadBalancer', 'NodePort'].includes(textAt(spec, 'type'))
   return objectsAt(spec, 'ports').flatMap((port, i) => {

@@ -4,7 +4,7 @@
 
 import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
-import { type Field, type FieldType, type MessageOf, messagesIn } from './parse-table.ts'
+import { type FieldSchema, type FieldType, type MessageOf, messagesIn } from './parse-table.ts'
 import { coreNetworkTypes } from './tables/core-network.ts'
 import { discoveryTypes } from './tables/discovery.ts'
 import { metaTypes } from './tables/meta.ts'
@@ -26,7 +26,7 @@ export interface StrayField {
   readonly steps: FieldPath
   readonly name: string
   readonly value: Json
-  readonly known: ReadonlyMap<string, Field>
+  readonly known: ReadonlyMap<string, FieldSchema>
 }
 
 /**
@@ -147,7 +147,7 @@ function zeroOf({ kind }: FieldType): Json | undefined {
 }
 
 /** Reports whether Go's `omitempty` would drop the value. */
-function isOmitted(value: Json, { type, isPointer, isAlwaysWritten }: Field): boolean {
+function isOmitted(value: Json, { type, isPointer, isAlwaysWritten }: FieldSchema): boolean {
   if (isPointer || isAlwaysWritten) return false
   return type.kind === 'list' || type.kind === 'map' ? Object.keys(value ?? {}).length === 0 : !value
 }

@@ -4,19 +4,19 @@
 import type { Json } from './json.ts'
 
 /** A validation error for one field, as it appears in a Status object's `details.causes`. */
-export interface Cause {
+export interface FieldError {
   readonly reason?: string
   readonly message: string
   readonly field: string
 }
 
 /** Builds the error for a missing value. */
-export function required(field: string, detail: string = ''): Cause {
+export function required(field: string, detail: string = ''): FieldError {
   return { reason: 'FieldValueRequired', message: `Required value${detail === '' ? '' : `: ${detail}`}`, field }
 }
 
 /** Builds the error for an invalid value. */
-export function invalidValue(field: string, value: Json | undefined, detail: string): Cause {
+export function invalidValue(field: string, value: Json | undefined, detail: string): FieldError {
   return { reason: 'FieldValueInvalid', message: `Invalid value: ${quoteValue(value)}: ${detail}`, field }
 }
 
@@ -24,24 +24,24 @@ export function invalidValue(field: string, value: Json | undefined, detail: str
  * Builds the error for a value outside an enumeration. The allowed values are listed in sorted order, as by the API
  * server.
  */
-export function notSupported(field: string, value: Json | undefined, allowed: readonly string[]): Cause {
+export function notSupported(field: string, value: Json | undefined, allowed: readonly string[]): FieldError {
   const quoted = [...allowed].sort().map((name) => JSON.stringify(name))
   const list = quoted.length === 0 ? '' : `: supported values: ${quoted.join(', ')}`
   return { reason: 'FieldValueNotSupported', message: `Unsupported value: ${quoteValue(value)}${list}`, field }
 }
 
 /** Builds the error for a field that must not be set. */
-export function forbiddenField(field: string, detail: string): Cause {
+export function forbiddenField(field: string, detail: string): FieldError {
   return { reason: 'FieldValueForbidden', message: `Forbidden: ${detail}`, field }
 }
 
 /** Builds the error for a repeated value that must be unique. */
-export function duplicate(field: string, value: Json | undefined): Cause {
+export function duplicate(field: string, value: Json | undefined): FieldError {
   return { reason: 'FieldValueDuplicate', message: `Duplicate value: ${quoteValue(value)}`, field }
 }
 
 /** Builds the error for a value that exceeds a size in bytes. */
-export function tooLong(field: string, maxBytes: number): Cause {
+export function tooLong(field: string, maxBytes: number): FieldError {
   return { reason: 'FieldValueTooLong', message: `Too long: may not be more than ${maxBytes} bytes`, field }
 }
 

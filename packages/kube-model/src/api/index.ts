@@ -5,8 +5,8 @@ export { type ApiObject, keyOfObject, printTime, storageKey, withoutUndefined } 
 export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'
 export { type CheckedShape, checkShape, checkStoredShape, type Misfit, type UnknownField } from './check-shape.ts'
 export {
-  type Cause,
   duplicate,
+  type FieldError,
   forbiddenField,
   invalidValue,
   notSupported,
@@ -27,7 +27,7 @@ export {
   textsAt,
 } from './json.ts'
 export { messageOf } from './message.ts'
-export type { Field, FieldType, Message } from './parse-table.ts'
+export type { FieldSchema, FieldType, MessageSchema } from './parse-table.ts'
 export { validateConfigMap, validateSecret } from './validate-data.ts'
 export { classAnnotation, validateIngress, validateIngressClass } from './validate-ingress.ts'
 export {

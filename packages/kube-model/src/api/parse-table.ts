@@ -22,7 +22,7 @@ export type FieldType =
 export type ScalarKind = (typeof scalarKinds)[number]
 
 /** The schema of one field of an API type. */
-export interface Field {
+export interface FieldSchema {
   readonly name: string
   /** The protobuf field number, or 0 if the table gives none. */
   readonly number: number
@@ -61,20 +61,20 @@ const scalarKinds = [
 ] as const
 
 /** The schema of an API type, with its fields in serialization order. */
-export interface Message {
+export interface MessageSchema {
   /** The table's group and the type's name, such as `core.Service`. */
   readonly name: string
-  readonly fields: readonly Field[]
-  readonly byName: ReadonlyMap<string, Field>
+  readonly fields: readonly FieldSchema[]
+  readonly byName: ReadonlyMap<string, FieldSchema>
 }
 
 /** Finds a type by its name, such as `core.Service`. */
-export type MessageOf = (name: string) => Message
+export type MessageOf = (name: string) => MessageSchema
 
 /** Returns a lookup function for the types of the given tables. Each type is parsed on first use. */
 export function messagesIn(tables: { readonly [group: string]: { readonly [type: string]: string } }): MessageOf {
-  const parsed = new Map<string, Message>()
-  return function messageOf(name: string): Message {
+  const parsed = new Map<string, MessageSchema>()
+  return function messageOf(name: string): MessageSchema {
     const known = parsed.get(name)
     if (known) return known
     const dot = name.indexOf('.')
@@ -85,14 +85,14 @@ export function messagesIn(tables: { readonly [group: string]: { readonly [type:
         ? messageOf(entry.spread).fields.map((field) => ({ ...field, inlineNumber: entry.number }))
         : [entry],
     )
-    const message: Message = { name, fields, byName: new Map(fields.map((field) => [field.name, field])) }
+    const message: MessageSchema = { name, fields, byName: new Map(fields.map((field) => [field.name, field])) }
     parsed.set(name, message)
     return message
   }
 }
 
 /** A field, or the name of a type whose fields are inlined at this position. */
-export type TableEntry = Field | { readonly spread: string; readonly number: number }
+export type TableEntry = FieldSchema | { readonly spread: string; readonly number: number }
 
 /**
  * Parses the fields of one type.
@@ -111,7 +111,7 @@ export function parseRow(row: string, group: string): TableEntry[] {
 
 const fieldPattern = /^([\w$-]+)(?::(\d+))? (\*?)((?:\[\]|\{\})*)([\w.]+)(!?)(?:~(\w*))?(#?)(?:@([\w|]*))?(%?)$/
 
-function parseField(text: string, group: string): Field {
+function parseField(text: string, group: string): FieldSchema {
   const match = fieldPattern.exec(text)
   if (!match) throw new Error(`field table: cannot read ${JSON.stringify(text)}`)
   const [, name = '', number = '0', pointer, wraps = '', base = '', always, mergeKey, retain, listKeys, atomic] = match

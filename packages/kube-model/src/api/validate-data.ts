@@ -3,14 +3,14 @@
 
 import { deepEqual } from '../deep-equal.ts'
 import type { ApiObject } from './api-object.ts'
-import { type Cause, forbiddenField, invalidValue, required, tooLong } from './field-error.ts'
+import { type FieldError, forbiddenField, invalidValue, required, tooLong } from './field-error.ts'
 import { type JsonObject, objectAt, textAt } from './json.ts'
 
 /** The size limit for the data of a ConfigMap or Secret. */
 const maxDataBytes: number = 1024 * 1024
 
 /** Returns an error for each data key that is not a valid file name (`[-._a-zA-Z0-9]+`). */
-function dataKeyCauses(data: object, field: string): Cause[] {
+function dataKeyCauses(data: object, field: string): FieldError[] {
   return Object.keys(data).flatMap((key) =>
     /^[-._a-zA-Z0-9]{1,253}$/.test(key) && key !== '.' && !key.startsWith('..')
       ? []
@@ -25,16 +25,16 @@ function dataKeyCauses(data: object, field: string): Cause[] {
 }
 
 /** Returns an error for each forbidden change to an object that has `immutable: true`. */
-function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly string[]): Cause[] {
+function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly string[]): FieldError[] {
   if (old['immutable'] !== true) return []
   const why = 'field is immutable when `immutable` is set'
-  const causes: Cause[] = object['immutable'] === true ? [] : [forbiddenField('immutable', why)]
+  const causes: FieldError[] = object['immutable'] === true ? [] : [forbiddenField('immutable', why)]
   for (const field of fields) if (!deepEqual(object[field], old[field])) causes.push(forbiddenField(field, why))
   return causes
 }
 
 /** Validates a ConfigMap. `old` is the stored version, for an update. */
-export function validateConfigMap(object: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+export function validateConfigMap(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const data = objectAt(object, 'data')
   const binary = objectAt(object, 'binaryData')
   const causes = [...dataKeyCauses(data, 'data'), ...dataKeyCauses(binary, 'binaryData')]
@@ -58,7 +58,7 @@ const requiredKeys: { readonly [type: string]: readonly string[] } = {
 }
 
 /** Validates a Secret whose `stringData` has been merged into `data`. `old` is the stored version, for an update. */
-export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const data = objectAt(secret, 'data')
   const type = textAt(secret, 'type')
   const causes = dataKeyCauses(data, 'data')
@@ -79,7 +79,7 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
 }
 
 // Checks that a Docker configuration is valid JSON. The error redacts the value.
-function dockerCauses(data: JsonObject): Cause[] {
+function dockerCauses(data: JsonObject): FieldError[] {
   return ['.dockerconfigjson', '.dockercfg'].flatMap((key) => {
     const value = data[key]
     if (typeof value !== 'string') return []

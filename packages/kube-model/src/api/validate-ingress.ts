@@ -4,7 +4,7 @@
 import { deepEqual } from '../deep-equal.ts'
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
-import { type Cause, invalidValue, notSupported, required } from './field-error.ts'
+import { type FieldError, invalidValue, notSupported, required } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, subdomainProblem } from './validate-meta.ts'
 import { portNameProblems } from './validate-service.ts'
@@ -14,9 +14,9 @@ export const classAnnotation = 'kubernetes.io/ingress.class'
 const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix']
 
 /** Validates an Ingress. `old` is the stored version, for an update. */
-export function validateIngress(ingress: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+export function validateIngress(ingress: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(ingress, 'spec')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   const className = spec['ingressClassName']
   const annotation = ingress.metadata.annotations?.[classAnnotation]
   if (!old && annotation !== undefined && className !== undefined && annotation !== className) {
@@ -62,9 +62,9 @@ function hostProblem(host: string): string | undefined {
     : "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character (e.g. '*.example.com', regex used for validation is '\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
 }
 
-function ruleCauses(rule: JsonObject, path: string): Cause[] {
+function ruleCauses(rule: JsonObject, path: string): FieldError[] {
   const host = textAt(rule, 'host')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (host !== '') {
     if (parseIp(host)) causes.push(invalidValue(`${path}.host`, host, 'must be a DNS name, not an IP address'))
     else {
@@ -84,10 +84,10 @@ function ruleCauses(rule: JsonObject, path: string): Cause[] {
 const badSequences = ['//', '/./', '/../', '%2f', '%2F']
 const badSuffixes = ['/..', '/.']
 
-function pathCauses(entry: JsonObject, path: string): Cause[] {
+function pathCauses(entry: JsonObject, path: string): FieldError[] {
   const text = textAt(entry, 'path')
   const type = entry['pathType']
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (type === undefined || type === null) causes.push(required(`${path}.pathType`, 'pathType must be specified'))
   else if (type === 'Exact' || type === 'Prefix') {
     if (!text.startsWith('/')) causes.push(invalidValue(`${path}.path`, text, 'must be an absolute path'))
@@ -107,7 +107,7 @@ function pathCauses(entry: JsonObject, path: string): Cause[] {
   return [...causes, ...backendCauses(objectAt(entry, 'backend'), `${path}.backend`)]
 }
 
-function backendCauses(backend: JsonObject, path: string): Cause[] {
+function backendCauses(backend: JsonObject, path: string): FieldError[] {
   const hasResource = backend['resource'] !== undefined
   const hasService = backend['service'] !== undefined
   if (hasResource && hasService) {
@@ -122,7 +122,7 @@ function backendCauses(backend: JsonObject, path: string): Cause[] {
   if (!hasService) return [invalidValue(path, '', 'resource or service backend is required')]
   const service = objectAt(backend, 'service')
   const name = textAt(service, 'name')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (name === '') causes.push(required(`${path}.service.name`))
   else {
     const problem = dnsLabelProblem(name)
@@ -144,10 +144,10 @@ function backendCauses(backend: JsonObject, path: string): Cause[] {
 }
 
 /** Validates an IngressClass. For an update, it checks only that `spec.controller` equals that of `old`. */
-export function validateIngressClass(object: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+export function validateIngressClass(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(object, 'spec')
   const controller = textAt(spec, 'controller')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (old) {
     const before = objectAt(old, 'spec')
     if (controller !== textAt(before, 'controller')) {

@@ -3,7 +3,7 @@
 
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import type { ApiObject } from './api-object.ts'
-import type { Cause } from './field-error.ts'
+import type { FieldError } from './field-error.ts'
 import { forbiddenField, invalidValue, required } from './field-error.ts'
 import { textAt } from './json.ts'
 
@@ -50,9 +50,9 @@ export function pathSegmentProblem(text: string): string | undefined {
 }
 
 /** Validates the metadata of a new object. */
-export function validateMeta(object: ApiObject, kind: NamedKind): Cause[] {
+export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
   const { name = '', generateName = '', labels = {}, annotations = {}, finalizers = [] } = object.metadata
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (name === '') causes.push(required('metadata.name', 'name or generateName is required'))
   else {
     const problem = (kind.rules.validateName ?? subdomainProblem)(name)
@@ -86,7 +86,7 @@ export function validateMeta(object: ApiObject, kind: NamedKind): Cause[] {
 const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
 
 /** Validates label keys and values. `path` is the field to report. */
-export function labelCauses(labels: { readonly [key: string]: string }, path: string): Cause[] {
+export function labelCauses(labels: { readonly [key: string]: string }, path: string): FieldError[] {
   return Object.entries(labels).flatMap(([key, value]) => [
     ...(isLabelKey(key) ? [] : [invalidValue(path, key, keyRule)]),
     ...(value.length > 63 ? [invalidValue(path, value, 'must be no more than 63 bytes')] : []),
@@ -94,7 +94,7 @@ export function labelCauses(labels: { readonly [key: string]: string }, path: st
   ])
 }
 
-function ownerCauses({ metadata }: ApiObject): Cause[] {
+function ownerCauses({ metadata }: ApiObject): FieldError[] {
   return (metadata.ownerReferences ?? []).flatMap((owner, i) => {
     const path = `metadata.ownerReferences[${i}]`
     return ['apiVersion', 'kind', 'name', 'uid']
@@ -107,8 +107,8 @@ function ownerCauses({ metadata }: ApiObject): Cause[] {
  * Validates the metadata of an updated object. In addition to `validateMeta`, it forbids adding finalizers during
  * deletion.
  */
-export function validateMetaUpdate(object: ApiObject, old: ApiObject, kind: NamedKind): Cause[] {
-  const causes: Cause[] = []
+export function validateMetaUpdate(object: ApiObject, old: ApiObject, kind: NamedKind): FieldError[] {
+  const causes: FieldError[] = []
   const before = old.metadata.finalizers ?? []
   const added = (object.metadata.finalizers ?? []).filter((finalizer) => !before.includes(finalizer))
   if (old.metadata.deletionTimestamp !== undefined && added.length > 0) {

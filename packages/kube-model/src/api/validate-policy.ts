@@ -2,12 +2,12 @@
 // mini-apiserver and the manifest checks.
 
 import type { ApiObject } from './api-object.ts'
-import { type Cause, invalidValue } from './field-error.ts'
+import { type FieldError, invalidValue } from './field-error.ts'
 import { type JsonObject, objectAt, objectsAt } from './json.ts'
 import { isPort, portRule } from './validate-service.ts'
 
 /** Validates `port` and `endPort` in all ingress and egress rules. */
-export function validatePolicyPorts(policy: ApiObject): Cause[] {
+export function validatePolicyPorts(policy: ApiObject): FieldError[] {
   return ['ingress', 'egress'].flatMap((direction) =>
     objectsAt(objectAt(policy, 'spec'), direction).flatMap((rule, i) =>
       objectsAt(rule, 'ports').flatMap((port, j) => portCause(port, `spec.${direction}[${i}].ports[${j}]`) ?? []),
@@ -15,10 +15,10 @@ export function validatePolicyPorts(policy: ApiObject): Cause[] {
   )
 }
 
-function portCause({ port, endPort }: JsonObject, path: string): Cause | undefined {
+function portCause({ port, endPort }: JsonObject, path: string): FieldError | undefined {
   if (typeof port === 'number' && !isPort(port)) return invalidValue(`${path}.port`, port, portRule)
   if (typeof endPort !== 'number') return undefined
-  const invalid = (detail: string): Cause => invalidValue(`${path}.endPort`, endPort, detail)
+  const invalid = (detail: string): FieldError => invalidValue(`${path}.endPort`, endPort, detail)
   if (typeof port !== 'number')
     return invalid(`may not be specified when \`port\` is ${port === undefined ? 'not specified' : 'non-numeric'}`)
   if (endPort < port) return invalid('must be greater than or equal to `port`')

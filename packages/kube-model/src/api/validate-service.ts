@@ -4,7 +4,7 @@
 
 import { parseCidr, parseIp, parseIpSloppy } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
-import type { Cause } from './field-error.ts'
+import type { FieldError } from './field-error.ts'
 import { duplicate, forbiddenField, invalidValue, notSupported, required } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, labelCauses, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
@@ -41,12 +41,12 @@ export function setServiceDefaults(service: ApiObject): void {
 }
 
 /** Validates a Service after defaulting. `old` is the stored version, for an update. */
-export function validateService(service: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+export function validateService(service: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const type = textAt(spec, 'type')
   const isHeadless = spec['clusterIP'] === 'None'
   const ports = objectsAt(spec, 'ports')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (ports.length === 0 && !isHeadless && type !== 'ExternalName') causes.push(required('spec.ports'))
   if (isHeadless && (type === 'LoadBalancer' || type === 'NodePort')) {
     causes.push(invalidValue('spec.clusterIPs[0]', 'None', `may not be set to 'None' for ${type} services`))
@@ -63,9 +63,9 @@ export function validateService(service: ApiObject, _context: unknown, old?: Api
   return causes
 }
 
-function externalNameCauses(spec: JsonObject): Cause[] {
+function externalNameCauses(spec: JsonObject): FieldError[] {
   const name = textAt(spec, 'externalName').replace(/\.$/, '')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (textsAt(spec, 'clusterIPs').length > 0) {
     causes.push(forbiddenField('spec.clusterIPs', 'may not be set for ExternalName services'))
   }
@@ -83,7 +83,7 @@ function externalNameCauses(spec: JsonObject): Cause[] {
   return causes
 }
 
-function portsCauses(ports: readonly JsonObject[]): Cause[] {
+function portsCauses(ports: readonly JsonObject[]): FieldError[] {
   const names = new Set<string>()
   const causes = ports.flatMap((port, i) => portCauses(port, `spec.ports[${i}]`, ports.length > 1, names))
   const pairs = new Set<string>()
@@ -97,9 +97,9 @@ function portsCauses(ports: readonly JsonObject[]): Cause[] {
   return causes
 }
 
-function portCauses(port: JsonObject, path: string, needsName: boolean, names: Set<string>): Cause[] {
+function portCauses(port: JsonObject, path: string, needsName: boolean, names: Set<string>): FieldError[] {
   const name = textAt(port, 'name')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (needsName && name === '') causes.push(required(`${path}.name`))
   if (name !== '') {
     const problem = name.includes('.') ? 'must not contain dots' : dnsLabelProblem(name)
@@ -140,7 +140,7 @@ export function portNameProblems(name: string): string[] {
   return problems
 }
 
-function affinityCauses(spec: JsonObject): Cause[] {
+function affinityCauses(spec: JsonObject): FieldError[] {
   const affinity = textAt(spec, 'sessionAffinity')
   if (affinity !== 'None' && affinity !== 'ClientIP') {
     return [notSupported('spec.sessionAffinity', affinity, ['ClientIP', 'None'])]
@@ -157,7 +157,7 @@ function addressProblem(address: string): string | undefined {
   return parseIpSloppy(address) && !address.includes(':') ? 'must not have leading 0s' : ipRule
 }
 
-function externalIpCauses(spec: JsonObject): Cause[] {
+function externalIpCauses(spec: JsonObject): FieldError[] {
   return textsAt(spec, 'externalIPs').flatMap((address, i) => {
     const problem = addressProblem(address) ?? specialAddressProblem(address)
     return problem === undefined ? [] : [invalidValue(`spec.externalIPs[${i}]`, address, problem)]
@@ -166,12 +166,12 @@ function externalIpCauses(spec: JsonObject): Cause[] {
 
 const policies = ['PreferDualStack', 'RequireDualStack', 'SingleStack']
 
-function clusterIpCauses(spec: JsonObject): Cause[] {
+function clusterIpCauses(spec: JsonObject): FieldError[] {
   const addresses = textsAt(spec, 'clusterIPs')
   const families = textsAt(spec, 'ipFamilies')
   const policy = spec['ipFamilyPolicy']
   const first = textAt(spec, 'clusterIP')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   families.forEach((family, i) => {
     if (family !== 'IPv4' && family !== 'IPv6') {
       causes.push(notSupported(`spec.ipFamilies[${i}]`, family, ['IPv4', 'IPv6']))
@@ -204,10 +204,10 @@ function clusterIpCauses(spec: JsonObject): Cause[] {
   return causes
 }
 
-function balancerCauses(spec: JsonObject, type: string): Cause[] {
+function balancerCauses(spec: JsonObject, type: string): FieldError[] {
   const isBalancer = type === 'LoadBalancer'
   const only = "may only be used when `type` is 'LoadBalancer'"
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   const ranges = textsAt(spec, 'loadBalancerSourceRanges')
   if (ranges.length > 0 && !isBalancer) causes.push(forbiddenField('spec.LoadBalancerSourceRanges', only))
   else {
@@ -231,8 +231,8 @@ function balancerCauses(spec: JsonObject, type: string): Cause[] {
 
 const distributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
 
-function policyCauses(spec: JsonObject, type: string): Cause[] {
-  const causes: Cause[] = []
+function policyCauses(spec: JsonObject, type: string): FieldError[] {
+  const causes: FieldError[] = []
   const internal = spec['internalTrafficPolicy']
   if (internal !== undefined && internal !== 'Cluster' && internal !== 'Local') {
     causes.push(notSupported('spec.internalTrafficPolicy', internal, ['Cluster', 'Local']))
@@ -259,7 +259,7 @@ function policyCauses(spec: JsonObject, type: string): Cause[] {
   return causes
 }
 
-function changedAddressCauses(spec: JsonObject, old: JsonObject): Cause[] {
+function changedAddressCauses(spec: JsonObject, old: JsonObject): FieldError[] {
   if (textAt(old, 'type') === 'ExternalName' || textAt(spec, 'type') === 'ExternalName') return []
   const before = textsAt(old, 'clusterIPs')
   const after = textsAt(spec, 'clusterIPs')
@@ -272,7 +272,7 @@ function changedAddressCauses(spec: JsonObject, old: JsonObject): Cause[] {
 }
 
 /** Validates a Service's `status.loadBalancer`. */
-export function validateServiceStatus(service: ApiObject): Cause[] {
+export function validateServiceStatus(service: ApiObject): FieldError[] {
   const ingress = objectsAt(objectAt(objectAt(service, 'status'), 'loadBalancer'), 'ingress')
   const path = 'status.loadBalancer.ingress'
   if (ingress.length === 0) return []
@@ -282,9 +282,9 @@ export function validateServiceStatus(service: ApiObject): Cause[] {
   return ingress.flatMap((entry, i) => ingressCauses(entry, `${path}[${i}]`))
 }
 
-function ingressCauses(entry: JsonObject, path: string): Cause[] {
+function ingressCauses(entry: JsonObject, path: string): FieldError[] {
   const [ip, hostname, mode] = [textAt(entry, 'ip'), textAt(entry, 'hostname'), entry['ipMode']]
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   const problem = ip === '' ? undefined : addressProblem(ip)
   if (problem !== undefined) causes.push(invalidValue(`${path}.ip`, ip, problem))
   if (ip !== '' && mode === undefined) causes.push(required(`${path}.ipMode`, 'must be specified when `ip` is set'))

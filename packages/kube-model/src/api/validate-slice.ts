@@ -3,7 +3,7 @@
 
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
-import { type Cause, duplicate, invalidValue, notSupported, required } from './field-error.ts'
+import { duplicate, type FieldError, invalidValue, notSupported, required } from './field-error.ts'
 import { type JsonObject, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
 
@@ -33,9 +33,9 @@ function inOrder(slice: ApiObject): void {
 }
 
 /** Validates an EndpointSlice after defaulting. `old` is the stored version, for an update. */
-export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const type = textAt(slice, 'addressType')
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (type === '') causes.push(required('addressType'))
   else if (!addressTypes.includes(type)) causes.push(notSupported('addressType', type, addressTypes))
   if (old && textAt(old, 'addressType') !== type) {
@@ -56,12 +56,12 @@ export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObje
   return causes
 }
 
-function portCauses(ports: readonly JsonObject[]): Cause[] {
+function portCauses(ports: readonly JsonObject[]): FieldError[] {
   const names = new Set<string>()
   return ports.flatMap((port, i) => {
     const path = `ports[${i}]`
     const name = textAt(port, 'name')
-    const causes: Cause[] = []
+    const causes: FieldError[] = []
     if (name !== '') {
       const problem = dnsLabelProblem(name)
       if (problem !== undefined) causes.push(invalidValue(`${path}.name`, name, problem))
@@ -80,7 +80,7 @@ function portCauses(ports: readonly JsonObject[]): Cause[] {
   })
 }
 
-function endpointCauses(endpoint: JsonObject, path: string, type: string): Cause[] {
+function endpointCauses(endpoint: JsonObject, path: string, type: string): FieldError[] {
   const addresses = textsAt(endpoint, 'addresses')
   const field = `${path}.addresses`
   if (addresses.length === 0) return [required(field)]
@@ -91,7 +91,7 @@ function endpointCauses(endpoint: JsonObject, path: string, type: string): Cause
   ]
 }
 
-function addressCauses(address: string, field: string, element: string, type: string): Cause[] {
+function addressCauses(address: string, field: string, element: string, type: string): FieldError[] {
   if (type === 'FQDN') {
     const problem = subdomainProblem(address)
     return problem === undefined ? [] : [invalidValue(element, address, problem)]
@@ -122,14 +122,14 @@ export function specialAddressProblem(address: string): string | undefined {
   return undefined
 }
 
-function hostnameCauses(endpoint: JsonObject, path: string): Cause[] {
+function hostnameCauses(endpoint: JsonObject, path: string): FieldError[] {
   const hostname = textAt(endpoint, 'hostname')
   const problem = endpoint['hostname'] == null ? undefined : dnsLabelProblem(hostname)
   return problem === undefined ? [] : [invalidValue(`${path}.hostname`, hostname, problem)]
 }
 
 /** Validates an endpoint's `nodeName` and topology hints. */
-function topologyCauses(endpoint: JsonObject, path: string): Cause[] {
+function topologyCauses(endpoint: JsonObject, path: string): FieldError[] {
   const nodeName = textAt(endpoint, 'nodeName')
   const problem = endpoint['nodeName'] == null ? undefined : subdomainProblem(nodeName)
   const causes = problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]

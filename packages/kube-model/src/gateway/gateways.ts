@@ -7,17 +7,23 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
 import { resolveListeners, type SocketReservations } from './listeners.ts'
-import { allowsNamespace, checkLatestVersion, parentKey, resolveCertificate, type Scope } from './references.ts'
+import {
+  allowsNamespace,
+  checkLatestVersion,
+  parentKey,
+  type ResolveContext,
+  resolveCertificate,
+} from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
 /** Returns the controller's GatewayClasses and their Gateways. The listeners have no routes yet. */
-export function resolveParents(scope: Scope): Pick<GatewayResolution, 'classes' | 'gateways'> {
+export function resolveParents(scope: ResolveContext): Pick<GatewayResolution, 'classes' | 'gateways'> {
   const classes = resolveClasses(scope)
   return { classes, gateways: resolveGatewayObjects(scope, classes) }
 }
 
-function resolveClasses({ snapshot, options }: Scope): readonly Resolved<GatewayClass>[] {
+function resolveClasses({ snapshot, options }: ResolveContext): readonly Resolved<GatewayClass>[] {
   return wellFormed('GatewayClass', snapshot.gatewayClasses)
     .filter(({ spec }) => spec?.controllerName === options.controllerName)
     .map((object) => ({
@@ -31,7 +37,10 @@ function resolveClasses({ snapshot, options }: Scope): readonly Resolved<Gateway
  * Resolves the Gateways of these classes, oldest first. A Gateway of a rejected class is rejected too, unless
  * `checkParameters` accepts it.
  */
-function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayClass>[]): readonly ResolvedGateway[] {
+function resolveGatewayObjects(
+  scope: ResolveContext,
+  classes: readonly Resolved<GatewayClass>[],
+): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
   const names = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
   const rejectionOf = (gateway: Gateway): Fault | undefined => {
@@ -62,7 +71,7 @@ function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayC
 }
 
 function resolveGateway(
-  scope: Scope,
+  scope: ResolveContext,
   object: Gateway,
   sets: readonly ListenerSet[],
   reservations: SocketReservations,

@@ -5,7 +5,7 @@ import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { type Fault, isFault } from './conditions.ts'
-import { checkLatestVersion, resolveCertificate, type Scope } from './references.ts'
+import { checkLatestVersion, type ResolveContext, resolveCertificate } from './references.ts'
 
 /** The result of resolving a listener's `tls.certificateRefs`. */
 export interface ListenerCertificates {
@@ -20,7 +20,11 @@ export interface ListenerCertificates {
 const reason = 'InvalidCertificateRef'
 
 /** Resolves a listener's certificates. Only those of HTTPS listeners are read. */
-export function readCertificates(scope: Scope, owner: ObjectRef, { protocol, tls }: Listener): ListenerCertificates {
+export function readCertificates(
+  scope: ResolveContext,
+  owner: ObjectRef,
+  { protocol, tls }: Listener,
+): ListenerCertificates {
   const references = tls?.certificateRefs ?? []
   if (protocol !== 'HTTPS') return { usable: [], canServe: true, fault: undefined, assumed: undefined }
   if (references.length === 0) {

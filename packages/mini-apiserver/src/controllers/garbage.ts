@@ -6,7 +6,7 @@
 import { type ApiObject, type JsonObject, keyOfObject, storageKey, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ServerState } from '../server-state.ts'
-import type { Change } from '../storage/collection.ts'
+import type { StorageChange } from '../storage/collection.ts'
 import { deleteObject, foregroundFinalizer, orphanFinalizer, removeObject } from '../verbs/delete.ts'
 
 /** The collection and key of a stored object. */
@@ -37,7 +37,7 @@ export function runGarbageCollector(state: ServerState): () => void {
       }
     })
   }
-  const follow = (resource: string, { key, before, after }: Omit<Change, 'version'>): void => {
+  const follow = (resource: string, { key, before, after }: Omit<StorageChange, 'version'>): void => {
     const ref = { resource, key }
     for (const uid of ownersOf(before)) {
       dependents.get(uid)?.delete(`${resource} ${key}`)

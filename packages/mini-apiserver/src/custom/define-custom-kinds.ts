@@ -15,13 +15,13 @@ import {
   type ApiKind,
   ageColumn,
   allVerbs,
-  type Column,
   nameColumn,
   printAge,
   type Subresource,
   statusSubresource,
+  type TableColumn,
 } from '../kinds/define-kind.ts'
-import { type Decoded, decodeJson } from '../schema/decode-json.ts'
+import { type DecodedObject, decodeJson } from '../schema/decode-json.ts'
 import type { ServerState } from '../server-state.ts'
 import { readJsonPath } from './json-path.ts'
 import { fillDefaults, prune, type Schema } from './structural-schema.ts'
@@ -108,7 +108,7 @@ function viewOf(object: ApiObject, apiVersion: string): ApiObject {
   return view
 }
 
-function decodeCustom(raw: JsonObject, schema: Schema): Decoded {
+function decodeCustom(raw: JsonObject, schema: Schema): DecodedObject {
   const { kind: _kind, apiVersion: _version, metadata = {}, ...rest } = raw
   const decoded = decodeJson({ metadata }, 'apiext.CustomResourceDefinition')
   const unknownFields = decoded.unknownFields.filter((path) => path.startsWith('metadata.'))
@@ -131,13 +131,13 @@ function subresourcesOf(given: JsonObject): Subresource[] {
   return [...(isObject(given['status']) ? [statusSubresource] : []), ...(isObject(given['scale']) ? [scale] : [])]
 }
 
-function columnsOf(version: JsonObject): readonly Column[] {
+function columnsOf(version: JsonObject): readonly TableColumn[] {
   const columns = objectsAt(version, 'additionalPrinterColumns')
   if (columns.length === 0) return [nameColumn, ageColumn]
   return [nameColumn, ...columns.map(columnOf)]
 }
 
-function columnOf(column: JsonObject): Column {
+function columnOf(column: JsonObject): TableColumn {
   const type = textAt(column, 'type')
   const path = textAt(column, 'jsonPath')
   return {

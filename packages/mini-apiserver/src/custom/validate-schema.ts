@@ -3,14 +3,14 @@
 
 import { deepEqual } from '@kubewire/kube-model'
 import { invalidValue, isObject, type Json, notSupported, objectAt, required } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import type { Schema } from './structural-schema.ts'
 
 /**
  * Returns the validation errors of `value`, as `Status` causes. `path` is its field path, which is empty for the whole
  * object.
  */
-export function validateSchema(value: Json, schema: Schema, path: string): Cause[] {
+export function validateSchema(value: Json, schema: Schema, path: string): FieldError[] {
   if (value === null) return schema['nullable'] === true ? [] : [typeCause(value, schema, path)]
   if (!hasType(value, schema)) return [typeCause(value, schema, path)]
   return [
@@ -43,7 +43,7 @@ function hasType(value: Json, schema: Schema): boolean {
   }
 }
 
-function typeCause(value: Json, schema: Schema, path: string): Cause {
+function typeCause(value: Json, schema: Schema, path: string): FieldError {
   const found =
     value === null
       ? 'null'
@@ -64,16 +64,16 @@ function typeCause(value: Json, schema: Schema, path: string): Cause {
   }
 }
 
-function enumCauses(value: Json, schema: Schema, path: string): Cause[] {
+function enumCauses(value: Json, schema: Schema, path: string): FieldError[] {
   const allowed = schema['enum']
   if (!Array.isArray(allowed) || allowed.some((item) => deepEqual(item, value))) return []
   return [notSupported(path, value, allowed.map(String))]
 }
 
-function textCauses(value: Json, schema: Schema, path: string): Cause[] {
+function textCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (typeof value !== 'string') return []
   const { pattern, minLength, maxLength, format } = schema
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   const says = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should ${rule}`))
   const length = [...value].length
   if (typeof maxLength === 'number' && length > maxLength) {
@@ -100,10 +100,10 @@ function matchesPattern(pattern: string, value: string): boolean {
   }
 }
 
-function numberCauses(value: Json, schema: Schema, path: string): Cause[] {
+function numberCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (typeof value !== 'number') return []
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf } = schema
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   const says = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should be ${rule}`))
   if (typeof minimum === 'number') {
     if (exclusiveMinimum === true ? value <= minimum : value < minimum) {
@@ -119,10 +119,10 @@ function numberCauses(value: Json, schema: Schema, path: string): Cause[] {
   return causes
 }
 
-function listCauses(value: Json, schema: Schema, path: string): Cause[] {
+function listCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (!Array.isArray(value)) return []
   const { minItems, maxItems } = schema
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (typeof minItems === 'number' && value.length < minItems) {
     causes.push(invalidValue(path, value.length, `${path} in body should have at least ${minItems} items`))
   }
@@ -137,10 +137,10 @@ function listCauses(value: Json, schema: Schema, path: string): Cause[] {
   return [...causes, ...value.flatMap((item, i) => validateSchema(item, items, `${path}[${i}]`))]
 }
 
-function objectCauses(value: Json, schema: Schema, path: string): Cause[] {
+function objectCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (!isObject(value)) return []
   const at = (key: string) => (path === '' ? key : `${path}.${key}`)
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   for (const key of Array.isArray(schema['required']) ? schema['required'] : []) {
     if (value[String(key)] === undefined) causes.push(required(at(String(key))))
   }
@@ -152,7 +152,7 @@ function objectCauses(value: Json, schema: Schema, path: string): Cause[] {
   return causes
 }
 
-function combinedCauses(value: Json, schema: Schema, path: string): Cause[] {
+function combinedCauses(value: Json, schema: Schema, path: string): FieldError[] {
   const fits = (part: Json) => isObject(part) && validateSchema(value, part, path).length === 0
   const listOf = (key: string): Json[] => (Array.isArray(schema[key]) ? schema[key] : [])
   const causes = listOf('allOf').flatMap((part) => (isObject(part) ? validateSchema(value, part, path) : []))

@@ -9,13 +9,13 @@ import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { parseClause } from '../request/negotiate.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { Answer, AnswerHeaders } from '../verbs/answer.ts'
+import type { AnswerHeaders, ApiResponse } from '../verbs/answer.ts'
 
 /**
  * Returns the response for `/api`, `/apis`, a group or a group version. Returns `undefined` for an unknown path or
  * group, and throws 404 for an unknown version.
  */
-export function discoveryAnswer(state: ServerState, request: ApiRequest, path: string): Answer | undefined {
+export function discoveryAnswer(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   const segments = path.split('/').slice(1)
   const [root, ...rest] = segments
   if (root === 'api')
@@ -28,7 +28,7 @@ export function discoveryAnswer(state: ServerState, request: ApiRequest, path: s
   return resourcesOf(state, group, rest[1] ?? '')
 }
 
-function rootAnswer(state: ServerState, request: ApiRequest, isCore: boolean): Answer {
+function rootAnswer(state: ServerState, request: ApiRequest, isCore: boolean): ApiResponse {
   const version = aggregatedVersion(request.accept)
   if (version !== undefined) return aggregatedAnswer(state, request, isCore, version)
   if (isCore) {
@@ -56,7 +56,7 @@ function aggregatedVersion(accept: string | undefined): string | undefined {
   return undefined
 }
 
-function aggregatedAnswer(state: ServerState, request: ApiRequest, isCore: boolean, version: string): Answer {
+function aggregatedAnswer(state: ServerState, request: ApiRequest, isCore: boolean, version: string): ApiResponse {
   const groups = isCore ? [''] : groupNames(state)
   const body: JsonObject = {
     kind: 'APIGroupDiscoveryList',
@@ -105,7 +105,7 @@ function ownKind({ kind }: ApiKind): JsonObject {
   return { group: '', version: '', kind }
 }
 
-function resourcesOf(state: ServerState, group: string, version: string): Answer | undefined {
+function resourcesOf(state: ServerState, group: string, version: string): ApiResponse | undefined {
   const kinds = kindsOf(state, group, version)
   const groupVersion = group === '' ? version : `${group}/${version}`
   if (kinds.length === 0) throw resourceNotFound()
@@ -176,6 +176,6 @@ function compareVersions(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }
 
-function document(body: JsonObject): Answer {
+function document(body: JsonObject): ApiResponse {
   return { kind: 'document', status: 200, document: body }
 }

@@ -3,12 +3,12 @@
 import { methodNotAllowed } from '../api-status.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import { discoveryAnswer } from './discovery.ts'
 import { openApiAnswer } from './openapi.ts'
 
 /** Returns the response for a non-resource path. An unknown path gets kube-apiserver's plain-text 404. */
-export function handlePlain(state: ServerState, request: ApiRequest, path: string): Answer {
+export function handlePlain(state: ServerState, request: ApiRequest, path: string): ApiResponse {
   const answer = findAnswer(state, request, path)
   if (!answer) {
     return { kind: 'text', status: 404, text: '404 page not found\n', headers: { 'x-content-type-options': 'nosniff' } }
@@ -17,7 +17,7 @@ export function handlePlain(state: ServerState, request: ApiRequest, path: strin
   return answer
 }
 
-function findAnswer(state: ServerState, request: ApiRequest, path: string): Answer | undefined {
+function findAnswer(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   const health = /^\/(healthz|livez|readyz)(\/.*)?$/.exec(path)
   if (health) return healthAnswer(health[1] ?? '', request.query.has('verbose'))
   if (path === '/version') return { kind: 'document', status: 200, document: versionDocument() }
@@ -26,7 +26,7 @@ function findAnswer(state: ServerState, request: ApiRequest, path: string): Answ
   return openApiAnswer(state, request, path) ?? discoveryAnswer(state, request, path)
 }
 
-function healthAnswer(name: string, isVerbose: boolean): Answer {
+function healthAnswer(name: string, isVerbose: boolean): ApiResponse {
   const text = isVerbose ? `[+]ping ok\n[+]storage ok\n${name} check passed\n` : 'ok'
   return { kind: 'text', status: 200, text, headers: { 'x-content-type-options': 'nosniff' } }
 }

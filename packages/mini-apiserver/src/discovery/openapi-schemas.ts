@@ -3,10 +3,10 @@
 
 import {
   copyJson,
-  type Field,
+  type FieldSchema,
   type FieldType,
   type JsonObject,
-  type Message,
+  type MessageSchema,
   messageOf,
   objectAt,
 } from '@kubewire/kube-model/internal/api'
@@ -64,7 +64,7 @@ export function schemasOf(kinds: readonly ApiKind[], refPrefix: string): JsonObj
 /** The extension that ties a schema or an operation to a kind. */
 export const gvkKey = 'x-kubernetes-group-version-kind'
 
-function messageSchema({ fields }: Message, refPrefix: string): JsonObject {
+function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
   const properties = Object.fromEntries(fields.map((field) => [field.name, fieldSchema(field, refPrefix)]))
   const always = fields.filter((field) => field.isAlwaysWritten && isPlain(field.type) && !field.isPointer)
   const required = always.map(({ name }) => name)
@@ -81,7 +81,7 @@ function isPlain(type: FieldType): boolean {
   return ['string', 'int', 'long', 'bool', 'list'].includes(type.kind)
 }
 
-function fieldSchema({ type, mergeKey, retainsKeys, listKeys, isAtomic }: Field, refPrefix: string): JsonObject {
+function fieldSchema({ type, mergeKey, retainsKeys, listKeys, isAtomic }: FieldSchema, refPrefix: string): JsonObject {
   const schema = typeSchema(type, refPrefix)
   const strategies = [...(mergeKey === undefined ? [] : ['merge']), ...(retainsKeys ? ['retainKeys'] : [])]
   if (strategies.length > 0) schema['x-kubernetes-patch-strategy'] = strategies.join(',')

@@ -7,12 +7,12 @@ import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import { groupNames, kindsOf, versionsOf } from './discovery.ts'
 import { gvkKey, kindSchemaName, schemasOf } from './openapi-schemas.ts'
 
 /** Returns the response for a known path below `/openapi`, and otherwise `undefined`. */
-export function openApiAnswer(state: ServerState, request: ApiRequest, path: string): Answer | undefined {
+export function openApiAnswer(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   if (path === '/openapi/v2') return { kind: 'document', status: 200, document: swaggerDocument(state) }
   if (path === '/openapi/v3') return indexAnswer(state, request)
   const match = /^\/openapi\/v3\/(?:api\/([^/]+)|apis\/([^/]+)\/([^/]+))$/.exec(path)
@@ -37,7 +37,7 @@ function hashOfGroup(state: ServerState, group: string, version: string): string
   return hash
 }
 
-function indexAnswer(state: ServerState, request: ApiRequest): Answer {
+function indexAnswer(state: ServerState, request: ApiRequest): ApiResponse {
   const paths: JsonObject = {}
   for (const group of ['', ...groupNames(state)]) {
     for (const version of versionsOf(state, group)) {
@@ -55,7 +55,7 @@ function indexAnswer(state: ServerState, request: ApiRequest): Answer {
   return { kind: 'document', status: 200, document: { paths }, headers }
 }
 
-function documentAnswer(kinds: readonly ApiKind[], request: ApiRequest): Answer {
+function documentAnswer(kinds: readonly ApiKind[], request: ApiRequest): ApiResponse {
   const document = openApiDocument(kinds)
   const etag = `"${hashOf(JSON.stringify(document))}"`
   if (request.headers['if-none-match'] === etag) return { kind: 'empty', status: 304, headers: { etag } }

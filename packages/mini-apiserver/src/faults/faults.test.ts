@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { WatchFrame } from '../verbs/watch.ts'
+import type { WatchEvent } from '../verbs/watch.ts'
 import { createFaultRules, type FaultRule } from './faults.ts'
 import { parseFault } from './parse-fault.ts'
 import { type FaultOutput, watchFault } from './watch-faults.ts'
@@ -55,11 +55,11 @@ describe('which requests a rule hits', () => {
 })
 
 describe('faults of a stream of frames', () => {
-  const frame = (name: string, type: WatchFrame['type'] = 'ADDED', version = '1'): WatchFrame => ({
+  const frame = (name: string, type: WatchEvent['type'] = 'ADDED', version = '1'): WatchEvent => ({
     type,
     object: { kind: 'X', metadata: { name, resourceVersion: version } },
   })
-  const run = (rule: FaultRule, frames: readonly WatchFrame[]) => {
+  const run = (rule: FaultRule, frames: readonly WatchEvent[]) => {
     const seen: string[] = []
     const output: FaultOutput = {
       frame: ({ type, object }) =>

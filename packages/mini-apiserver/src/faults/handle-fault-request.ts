@@ -5,7 +5,7 @@ import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, forbidden, methodNotAllowed } from '../api-status.ts'
 import { decodeText } from '../request/decode-body.ts'
 import type { ApiRequest } from '../request/request.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import type { FaultRules } from './faults.ts'
 import { faultOf, parseFault } from './parse-fault.ts'
 
@@ -14,7 +14,7 @@ export function isFaultPath(path: string): boolean {
 }
 
 /** Handles a request to `/__faults`. Only the administrator may use it. */
-export async function handleFaultRequest(request: ApiRequest, faults: FaultRules): Promise<Answer> {
+export async function handleFaultRequest(request: ApiRequest, faults: FaultRules): Promise<ApiResponse> {
   if (!request.user.isAdmin)
     throw forbidden({ group: '', plural: 'faults', kind: '' }, '', 'only the administrator may inject faults')
   if (request.method === 'POST') {

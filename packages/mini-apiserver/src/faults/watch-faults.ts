@@ -4,16 +4,16 @@
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
 import { tooLargeVersion } from '../verbs/list.ts'
-import type { WatchFrame } from '../verbs/watch.ts'
+import type { WatchEvent } from '../verbs/watch.ts'
 import type { FaultRule } from './faults.ts'
 
 /** The operations that a fault can perform on the connection. */
 export interface FaultOutput {
-  frame(frame: WatchFrame): void
+  frame(frame: WatchEvent): void
   /** Writes text without encoding it as a frame. */
   raw(text: string): void
   /** Returns the line that would be sent for a frame. */
-  encode(frame: WatchFrame): string
+  encode(frame: WatchEvent): string
   end(): void
   /** Resets the TCP connection. */
   reset(): void
@@ -22,7 +22,7 @@ export interface FaultOutput {
 }
 
 /** Receives a frame and applies a fault to it. */
-export type FrameFilter = (frame: WatchFrame) => void
+export type FrameFilter = (frame: WatchEvent) => void
 
 /** Creates the filter for a rule. The first `rule.frames` frames pass unchanged. */
 export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
@@ -100,8 +100,8 @@ function endWith(next: FaultOutput, status: JsonObject): void {
 // Returns a filter that applies a fault once, to the first suitable event, and then passes everything on.
 function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
   let isDone = false
-  let held: WatchFrame | undefined
-  let last: WatchFrame | undefined
+  let held: WatchEvent | undefined
+  let last: WatchEvent | undefined
   return (frame) => {
     if (isDone || (frame.type === 'BOOKMARK' && rule.kind !== 'earlyEndBookmark')) {
       next.frame(frame)
@@ -115,8 +115,8 @@ function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
 }
 
 interface Memory {
-  readonly held: WatchFrame | undefined
-  readonly last: WatchFrame | undefined
+  readonly held: WatchEvent | undefined
+  readonly last: WatchEvent | undefined
 }
 
 /**
@@ -125,7 +125,7 @@ interface Memory {
  */
 function disturb(
   rule: FaultRule,
-  frame: WatchFrame,
+  frame: WatchEvent,
   { held, last }: Memory,
   next: FaultOutput,
 ): 'done' | 'hold' | 'wait' {
@@ -161,7 +161,7 @@ function disturb(
 }
 
 /** Returns the malformed line that a fault inserts before a frame. */
-function oddText({ kind }: FaultRule, { object }: WatchFrame, next: FaultOutput): string {
+function oddText({ kind }: FaultRule, { object }: WatchEvent, next: FaultOutput): string {
   const line = (frame: JsonObject) => `${JSON.stringify(frame)}\n`
   switch (kind) {
     case 'unknownType':
@@ -193,18 +193,18 @@ function oddText({ kind }: FaultRule, { object }: WatchFrame, next: FaultOutput)
   }
 }
 
-function earlyEnd({ object }: WatchFrame): WatchFrame {
+function earlyEnd({ object }: WatchEvent): WatchEvent {
   const { resourceVersion } = object['metadata'] as JsonObject
   const metadata = { resourceVersion, annotations: { 'k8s.io/initial-events-end': 'true' } }
   return { type: 'BOOKMARK', object: { kind: object['kind'], apiVersion: object['apiVersion'], metadata } }
 }
 
-function endsInitialEvents({ type, object }: WatchFrame): boolean {
+function endsInitialEvents({ type, object }: WatchEvent): boolean {
   const { annotations } = (object['metadata'] ?? {}) as { annotations?: JsonObject }
   return type === 'BOOKMARK' && annotations?.['k8s.io/initial-events-end'] === 'true'
 }
 
-function nameOf({ object }: WatchFrame): string {
+function nameOf({ object }: WatchEvent): string {
   const { namespace = '', name = '' } = (object['metadata'] ?? {}) as { namespace?: string; name?: string }
   return `${namespace}/${name}`
 }

@@ -7,14 +7,14 @@ import type { ApiRequest } from '../request/request.ts'
 import { parseRoute, type ResourceRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import { mayReadPath, mayUseResource } from '../users.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import { handleResource, verbOf } from './handle-resource.ts'
 
 /**
  * Returns the response to a request. An `ApiStatusError` becomes a `Status` response; any other exception is a bug and
  * is rethrown.
  */
-export async function handleRequest(state: ServerState, request: ApiRequest): Promise<Answer> {
+export async function handleRequest(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
   try {
     return await route(state, request)
   } catch (error) {
@@ -24,7 +24,7 @@ export async function handleRequest(state: ServerState, request: ApiRequest): Pr
 }
 
 /** Converts an error to a response with its `Status` document. */
-export function statusAnswer(error: ApiStatusError): Extract<Answer, { kind: 'document' }> {
+export function statusAnswer(error: ApiStatusError): Extract<ApiResponse, { kind: 'document' }> {
   return { kind: 'document', status: error.code, document: error.status, headers: error.headers }
 }
 
@@ -33,7 +33,7 @@ export function unauthorized(): ApiStatusError {
   return new ApiStatusError({ code: 401, reason: 'Unauthorized', message: 'Unauthorized' })
 }
 
-async function route(state: ServerState, request: ApiRequest): Promise<Answer> {
+async function route(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
   const found = parseRoute(request.path)
   if (found.kind === 'plain') {
     if (!mayReadPath(request.user, found.path)) throw forbiddenPath(request)
@@ -46,7 +46,7 @@ async function route(state: ServerState, request: ApiRequest): Promise<Answer> {
 }
 
 /** Returns the plain-text 404 response for an unknown path. */
-function pathNotFound(): Answer {
+function pathNotFound(): ApiResponse {
   return { kind: 'text', status: 404, text: '404 page not found\n', headers: { 'x-content-type-options': 'nosniff' } }
 }
 

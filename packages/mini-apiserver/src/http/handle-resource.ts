@@ -11,7 +11,7 @@ import type { ResourceRoute } from '../request/route.ts'
 import { type DeleteOptions, parseDeleteOptions, parseWriteOptions } from '../request/write-options.ts'
 import type { ServerState } from '../server-state.ts'
 import { findSubresource } from '../subresources/registry.ts'
-import { type Answer, warningHeaders } from '../verbs/answer.ts'
+import { type ApiResponse, warningHeaders } from '../verbs/answer.ts'
 import { applyObject } from '../verbs/apply.ts'
 import { createObject, requireName, type WriteRequest } from '../verbs/create.ts'
 import { deleteObject } from '../verbs/delete.ts'
@@ -46,7 +46,11 @@ export function verbOf(method: string, route: ResourceRoute, query: URLSearchPar
 }
 
 /** Handles a request for an object, a collection or a subresource. Failures are thrown as `ApiStatusError`. */
-export async function handleResource(state: ServerState, request: ApiRequest, route: ResourceRoute): Promise<Answer> {
+export async function handleResource(
+  state: ServerState,
+  request: ApiRequest,
+  route: ResourceRoute,
+): Promise<ApiResponse> {
   const kind = state.kinds.find(route.group, route.version, route.plural)
   if (!kind) throw resourceNotFound()
   if (!kind.isNamespaced && route.namespace !== '') throw resourceNotFound()
@@ -100,7 +104,7 @@ async function handleSubresource(
   request: ApiRequest,
   route: ResourceRoute,
   kind: ApiKind,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const subresource = kind.subresources.find(({ name }) => name === route.subresource)
   if (!subresource) throw resourceNotFound()
   const verb = verbOf(request.method, route, request.query)
@@ -118,7 +122,7 @@ async function listOrWatch(
   request: ApiRequest,
   route: ResourceRoute,
   kind: ApiKind,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const options = parseListOptions(request.query, route.isLegacyWatch)
   if (!state.hasWatchList && options.sendsInitialEvents !== undefined) throw watchListDisabled()
   const selection = parseSelection(kind, route, options.labelSelector, options.fieldSelector)
@@ -132,7 +136,12 @@ function watchListDisabled(): Error {
   return invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', [forbiddenField('sendInitialEvents', detail)])
 }
 
-async function create(state: ServerState, request: ApiRequest, route: ResourceRoute, kind: ApiKind): Promise<Answer> {
+async function create(
+  state: ServerState,
+  request: ApiRequest,
+  route: ResourceRoute,
+  kind: ApiKind,
+): Promise<ApiResponse> {
   const options = parseWriteOptions(request.query, 'CreateOptions', request.userAgent)
   const { object, warnings } = decodeBody(await request.body(), request.contentType, kind, options.fieldValidation)
   if (kind.review) {
@@ -151,7 +160,7 @@ async function update(
   route: ResourceRoute,
   kind: ApiKind,
   subresource: string,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const options = parseWriteOptions(request.query, 'UpdateOptions', request.userAgent)
   const { object, warnings } = decodeBody(await request.body(), request.contentType, kind, options.fieldValidation)
   requireName(object, route.name)
@@ -173,7 +182,7 @@ async function patch(
   route: ResourceRoute,
   kind: ApiKind,
   subresource: string,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const type = patchType(request.contentType, kind)
   const options = parseWriteOptions(request.query, 'PatchOptions', request.userAgent, type === applyType)
   const body = await request.body()
@@ -196,7 +205,12 @@ async function patch(
   return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(allWarnings) }
 }
 
-async function remove(state: ServerState, request: ApiRequest, route: ResourceRoute, kind: ApiKind): Promise<Answer> {
+async function remove(
+  state: ServerState,
+  request: ApiRequest,
+  route: ResourceRoute,
+  kind: ApiKind,
+): Promise<ApiResponse> {
   const options = await deleteOptions(request)
   const object = requireObject(state, kind, route)
   return { kind: 'document', status: 200, document: deleteObject(state, kind, object, options) }
@@ -207,7 +221,7 @@ async function removeMany(
   request: ApiRequest,
   route: ResourceRoute,
   kind: ApiKind,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const options = await deleteOptions(request)
   const listOptions = parseListOptions(request.query, false)
   const selection = parseSelection(kind, route, listOptions.labelSelector, listOptions.fieldSelector)

@@ -18,7 +18,7 @@ export interface ListenOptions {
 export type RequestHandler = (message: IncomingMessage, response: ServerResponse) => Promise<void>
 
 /** An open listener. */
-export interface Listener {
+export interface HttpListener {
   readonly port: number
   /** Resets every connection, watches included, without closing the listener. */
   dropConnections(): void
@@ -28,7 +28,7 @@ export interface Listener {
 }
 
 /** Starts listening. Rejects if the address cannot be bound. */
-export async function listen(options: ListenOptions, handle: RequestHandler): Promise<Listener> {
+export async function listen(options: ListenOptions, handle: RequestHandler): Promise<HttpListener> {
   const sockets = new Set<Socket>()
   const open = (port: number) => openServer({ ...options, port }, handle, sockets)
   let server = await open(options.port)

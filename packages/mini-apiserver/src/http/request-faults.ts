@@ -2,12 +2,12 @@
 
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { FaultRule } from '../faults/faults.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import { tooLargeVersion } from '../verbs/list.ts'
 import { statusAnswer, unauthorized } from './handle-request.ts'
 
 /** Returns the response to send instead of the real one, or `undefined` if this fault does not replace it. */
-export function faultyAnswer(rule: FaultRule, query: URLSearchParams): Answer | undefined {
+export function faultyAnswer(rule: FaultRule, query: URLSearchParams): ApiResponse | undefined {
   switch (rule.kind) {
     case 'throttle':
       return throttled(rule.retryAfter ?? 1)
@@ -51,12 +51,12 @@ export function faultyQuery(rules: readonly FaultRule[], query: URLSearchParams)
 }
 
 // COMPAT: kube-apiserver's 429 response is plain text, not a `Status`.
-function throttled(retryAfter: number): Answer {
+function throttled(retryAfter: number): ApiResponse {
   const headers = { 'content-type': 'text/plain; charset=utf-8', ...retryHeader(retryAfter) }
   return { kind: 'text', status: 429, text: 'Too many requests, please try again later.\n', headers }
 }
 
-function serverError({ status = 500, body = 'json', retryAfter = 0 }: FaultRule): Answer {
+function serverError({ status = 500, body = 'json', retryAfter = 0 }: FaultRule): ApiResponse {
   const headers = retryHeader(retryAfter)
   if (body === 'empty') return { kind: 'text', status, text: '', headers }
   if (body === 'html') {

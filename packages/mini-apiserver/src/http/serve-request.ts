@@ -10,16 +10,16 @@ import { apiRequest } from '../request/request.ts'
 import { parseRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import { userOf } from '../users.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import { handleRequest, statusAnswer, unauthorized } from './handle-request.ts'
 import { verbOf } from './handle-resource.ts'
 import { faultyAnswer, faultyQuery } from './request-faults.ts'
 import type { IncludeObject } from './table.ts'
 import { startWatchStream } from './watch-stream.ts'
-import { type RenderedAnswer, type RenderOptions, renderAnswer, wantsPretty } from './write-answer.ts'
+import { type RenderedAnswer, type ResponseRenderOptions, renderAnswer, wantsPretty } from './write-answer.ts'
 
 /** Options of `serveRequest`. */
-export interface ServeOptions {
+export interface ServeRequestOptions {
   /** Treats a request without a token as the administrator's. */
   readonly trustsAnonymous: boolean
   readonly faults: FaultRules
@@ -38,9 +38,9 @@ export interface RecordedRequest {
   readonly status: number
 }
 
-interface Exchange {
+interface RequestContext {
   readonly state: ServerState
-  readonly options: ServeOptions
+  readonly options: ServeRequestOptions
   readonly message: IncomingMessage
   readonly response: ServerResponse
   readonly url: URL
@@ -50,13 +50,13 @@ interface Exchange {
 /** Serves one request. For a watch, it resolves once the stream has started. */
 export async function serveRequest(
   state: ServerState,
-  options: ServeOptions,
+  options: ServeRequestOptions,
   message: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const url = parseUrl(message.url ?? '/')
   const rules = url ? options.faults.take(contextOf(message, url)) : []
-  const exchange: Exchange = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
+  const exchange: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
   if (await disturbConnection(exchange)) return
   const answer = url ? await answerOf(exchange) : statusAnswer(badRequest('the path of the request does not parse'))
   const status = respond(exchange, answer)
@@ -78,7 +78,7 @@ function contextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['t
 }
 
 /** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
-async function disturbConnection({ rules, message, response, state }: Exchange): Promise<boolean> {
+async function disturbConnection({ rules, message, response, state }: RequestContext): Promise<boolean> {
   const delayMs = Math.max(0, ...rules.filter(isRequestDelay).map(({ afterMs = 0 }) => afterMs))
   if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
   if (rules.some(({ kind }) => kind === 'refuseConnection')) {
@@ -96,7 +96,7 @@ function isRequestDelay({ kind }: FaultRule): boolean {
   )
 }
 
-async function answerOf({ state, options, message, url, rules }: Exchange): Promise<Answer> {
+async function answerOf({ state, options, message, url, rules }: RequestContext): Promise<ApiResponse> {
   for (const rule of rules) {
     const answer = faultyAnswer(rule, url.searchParams)
     if (answer) return answer
@@ -108,12 +108,12 @@ async function answerOf({ state, options, message, url, rules }: Exchange): Prom
   return isFault ? handleFaultRequest(request, options.faults).catch(failureAnswer) : handleRequest(state, request)
 }
 
-function failureAnswer(error: unknown): Answer {
+function failureAnswer(error: unknown): ApiResponse {
   if (error instanceof ApiStatusError) return statusAnswer(error)
   throw error
 }
 
-function respond(exchange: Exchange, answer: Answer): number {
+function respond(exchange: RequestContext, answer: ApiResponse): number {
   const { state, message, response, url, rules } = exchange
   const include = includeOf(url.searchParams)
   let form: AnswerForm
@@ -129,14 +129,18 @@ function respond(exchange: Exchange, answer: Answer): number {
 }
 
 // Negotiates the response format for objects, lists and watches. A `Status` or a discovery document is always JSON.
-function formFor(answer: Answer, accept: string | undefined): AnswerForm {
+function formFor(answer: ApiResponse, accept: string | undefined): AnswerForm {
   const isNegotiated = answer.kind === 'object' || answer.kind === 'list' || answer.kind === 'watch'
   return isNegotiated ? negotiate(accept, answer.kind === 'watch') : plainForm
 }
 
 const plainForm: AnswerForm = { mediaType: 'application/json', as: 'object', version: '' }
 
-function renderOptions({ state, message, url }: Exchange, form: AnswerForm, include: IncludeObject): RenderOptions {
+function renderOptions(
+  { state, message, url }: RequestContext,
+  form: AnswerForm,
+  include: IncludeObject,
+): ResponseRenderOptions {
   return {
     form,
     include,
@@ -146,7 +150,7 @@ function renderOptions({ state, message, url }: Exchange, form: AnswerForm, incl
   }
 }
 
-function write({ message, response, rules, state }: Exchange, { status, headers, body }: RenderedAnswer): number {
+function write({ message, response, rules, state }: RequestContext, { status, headers, body }: RenderedAnswer): number {
   const isEmpty = message.method === 'HEAD' || status === 304
   response.writeHead(status, { ...headers, ...(status === 304 ? {} : { 'content-length': body.length }) })
   const slow = rules.find(({ kind }) => kind === 'slowBody')

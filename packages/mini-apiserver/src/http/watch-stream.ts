@@ -8,8 +8,8 @@ import type { FaultRule } from '../faults/faults.ts'
 import { actAtOnce, actsAtOnce, type FaultOutput, watchFault } from '../faults/watch-faults.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { AnswerForm } from '../request/negotiate.ts'
-import type { Answer } from '../verbs/answer.ts'
-import { frameObject, type WatchFrame } from '../verbs/watch.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
+import { frameObject, type WatchEvent } from '../verbs/watch.ts'
 import { serialise } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
 
@@ -30,7 +30,7 @@ export interface WatchStreamOptions {
 /** Sends the headers immediately, and then each event as it occurs, until either side ends the watch. */
 export function startWatchStream(
   response: ServerResponse,
-  answer: Extract<Answer, { kind: 'watch' }>,
+  answer: Extract<ApiResponse, { kind: 'watch' }>,
   { form, include, rules, clock }: WatchStreamOptions,
 ): void {
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-cache, private' })
@@ -66,7 +66,7 @@ function frameEncoder(
   form: AnswerForm,
   include: IncludeObject,
   nowMs: () => number,
-): (frame: WatchFrame) => string {
+): (frame: WatchEvent) => string {
   let hasColumns = true
   return (frame) => {
     const object = frameObject(frame)
@@ -84,7 +84,7 @@ function frameEncoder(
 
 function responseOutput(
   response: ServerResponse,
-  encode: (frame: WatchFrame) => string,
+  encode: (frame: WatchEvent) => string,
   limitBytes: () => number,
 ): FaultOutput {
   let chunkBytes = 0

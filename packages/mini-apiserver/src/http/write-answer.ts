@@ -8,7 +8,7 @@ import { printYaml } from '@kubewire/kube-model/manifest'
 import { notAcceptable } from '../api-status.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { AnswerForm } from '../request/negotiate.ts'
-import type { Answer, AnswerHeaders } from '../verbs/answer.ts'
+import type { AnswerHeaders, ApiResponse } from '../verbs/answer.ts'
 import { listDocument, type ObjectList } from '../verbs/list.ts'
 import { serialise, serialiseItem } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
@@ -21,7 +21,7 @@ export interface RenderedAnswer {
 }
 
 /** The client's preferences for the response format. */
-export interface RenderOptions {
+export interface ResponseRenderOptions {
   readonly form: AnswerForm
   readonly include: IncludeObject
   readonly isPretty: boolean
@@ -33,7 +33,10 @@ export interface RenderOptions {
 const gzipThresholdBytes: number = 128 * 1024
 
 /** Renders any response other than a watch. */
-export function renderAnswer(answer: Exclude<Answer, { kind: 'watch' }>, options: RenderOptions): RenderedAnswer {
+export function renderAnswer(
+  answer: Exclude<ApiResponse, { kind: 'watch' }>,
+  options: ResponseRenderOptions,
+): RenderedAnswer {
   switch (answer.kind) {
     case 'text':
       return finish(answer.status, { 'content-type': 'text/plain; charset=utf-8', ...answer.headers }, answer.text)
@@ -67,7 +70,11 @@ export function wantsPretty(pretty: string | null, userAgent: string): boolean {
   return /^(curl|Wget|Mozilla)/.test(userAgent)
 }
 
-function objectDocument(object: ApiObject, kind: Parameters<typeof tableOf>[0], options: RenderOptions): JsonObject {
+function objectDocument(
+  object: ApiObject,
+  kind: Parameters<typeof tableOf>[0],
+  options: ResponseRenderOptions,
+): JsonObject {
   const { as, version } = options.form
   if (as === 'Table') {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
@@ -78,7 +85,7 @@ function objectDocument(object: ApiObject, kind: Parameters<typeof tableOf>[0], 
 }
 
 // Renders a list. A compact JSON list is assembled from the cached JSON of its items.
-function renderList(list: ObjectList, options: RenderOptions): RenderedAnswer {
+function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedAnswer {
   const { form, isPretty, acceptsGzip } = options
   const isUsual = form.as === 'object' && form.mediaType === 'application/json' && !isPretty
   if (!isUsual) return renderDocument(200, listForm(list, options), {}, options)
@@ -88,7 +95,7 @@ function renderList(list: ObjectList, options: RenderOptions): RenderedAnswer {
   return finish(200, { 'content-type': 'application/json' }, `${head},"items":[${texts.join(',')}]}\n`, acceptsGzip)
 }
 
-function listForm(list: ObjectList, options: RenderOptions): JsonObject {
+function listForm(list: ObjectList, options: ResponseRenderOptions): JsonObject {
   const { as, version } = options.form
   const { kind, items, metadata } = list
   if (as === 'Table') return tableOf(kind, items, metadata, { ...options, version, hasColumns: true })
@@ -112,7 +119,7 @@ function renderDocument(
   status: number,
   document: JsonObject,
   headers: AnswerHeaders,
-  { form, isPretty, acceptsGzip }: RenderOptions,
+  { form, isPretty, acceptsGzip }: ResponseRenderOptions,
 ): RenderedAnswer {
   const isYaml = form.mediaType === 'application/yaml'
   const text = isYaml ? printYaml(document) : printJson(document, isPretty)

@@ -11,7 +11,7 @@ import {
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, type Column, defineKind, nameColumn } from './define-kind.ts'
+import { type ApiKind, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
 import type { WriteContext } from './write-context.ts'
 
 function setDefaults(crd: ApiObject): void {
@@ -52,7 +52,7 @@ function keepStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): voi
   else status['acceptedNames'] = copyJson(objectAt(objectAt(crd, 'spec'), 'names'))
 }
 
-const createdColumn: Column = {
+const createdColumn: TableColumn = {
   name: 'Created At',
   type: 'date',
   cell: (object) => object.metadata.creationTimestamp ?? '',

@@ -3,8 +3,8 @@
 // created from CRDs at run time in `custom/`.
 
 import type { ApiObject, Json, JsonObject } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
-import { type Decoded, decodeJson } from '../schema/decode-json.ts'
+import type { FieldError } from '../api-status.ts'
+import { type DecodedObject, decodeJson } from '../schema/decode-json.ts'
 import type { Tokens, User } from '../users.ts'
 import type { WriteContext } from './write-context.ts'
 
@@ -26,7 +26,7 @@ export interface ApiKind {
   /** The type's name in kube-model's field tables, such as `core.Service`. `undefined` for custom kinds. */
   readonly typeName: string | undefined
   /** Decodes raw JSON as this kind, and reports the unknown fields. */
-  readonly decode: (raw: JsonObject) => Decoded
+  readonly decode: (raw: JsonObject) => DecodedObject
   /**
    * Converts from the stored form to this kind; `toStorage` is the reverse. For most kinds both return their argument.
    */
@@ -41,7 +41,7 @@ export interface ApiKind {
   readonly selectorStyle: 'own' | 'names'
   /** Whether a field selector can use `metadata.namespace`. */
   readonly isNamespaceSelectable: boolean
-  readonly columns: readonly Column[]
+  readonly columns: readonly TableColumn[]
   /** Whether a PUT creates a missing object. */
   readonly isCreatedByPut: boolean
   /** Whether a PUT must include `metadata.resourceVersion`. */
@@ -86,10 +86,10 @@ export interface KindRules {
   readonly prepareStatus?: (object: ApiObject, old: ApiObject, context: WriteContext, sent: ApiObject) => void
   readonly setDefaults?: (object: ApiObject, context: WriteContext) => void
   /** Validates the defaulted object. `old` is set for an update. */
-  readonly validate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly Cause[]
-  readonly validateStatus?: (object: ApiObject, context: WriteContext, old: ApiObject) => readonly Cause[]
+  readonly validate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly FieldError[]
+  readonly validateStatus?: (object: ApiObject, context: WriteContext, old: ApiObject) => readonly FieldError[]
   /** Allocates cluster IPs and node ports. It runs last, and returns errors if the allocation fails. */
-  readonly allocate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly Cause[]
+  readonly allocate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly FieldError[]
   /** Returns the `Warning` messages for a created or updated object. */
   readonly warn?: (object: ApiObject) => readonly string[]
   /** Returns an error message for an invalid name. By default a name must be a DNS subdomain. */
@@ -97,7 +97,7 @@ export interface KindRules {
 }
 
 /** A column of `kubectl get`. */
-export interface Column {
+export interface TableColumn {
   readonly name: string
   readonly type: string
   readonly format?: string
@@ -168,7 +168,7 @@ export function defineKind(definition: KindDefinition): ApiKind {
 }
 
 /** The `NAME` column of `kubectl get`. */
-export const nameColumn: Column = {
+export const nameColumn: TableColumn = {
   name: 'Name',
   type: 'string',
   format: 'name',
@@ -176,7 +176,7 @@ export const nameColumn: Column = {
 }
 
 /** The `AGE` column of `kubectl get`. */
-export const ageColumn: Column = {
+export const ageColumn: TableColumn = {
   name: 'Age',
   type: 'string',
   cell: (object, nowMs) => printAge(object.metadata.creationTimestamp, nowMs),

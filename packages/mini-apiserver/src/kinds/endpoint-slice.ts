@@ -15,7 +15,7 @@ import {
   textsAt,
   validateSlice,
 } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 
 function printPorts(slice: ApiObject): string {
@@ -75,11 +75,11 @@ export const endpoints: ApiKind = defineKind({
   },
 })
 
-function validateEndpoints(object: ApiObject): Cause[] {
+function validateEndpoints(object: ApiObject): FieldError[] {
   return objectsAt(object, 'subsets').flatMap((subset, i) => {
     const path = `subsets[${i}]`
     const ports = objectsAt(subset, 'ports')
-    const causes: Cause[] = []
+    const causes: FieldError[] = []
     const lists = ['addresses', 'notReadyAddresses'].map((key) => [key, objectsAt(subset, key)] as const)
     if (lists.every(([, list]) => list.length === 0)) {
       causes.push(required(path, 'must specify `addresses` or `notReadyAddresses`'))

@@ -11,8 +11,8 @@ import {
   textAt,
   withoutUndefined,
 } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
-import { type ApiKind, type Column, defineKind, printAge } from './define-kind.ts'
+import type { FieldError } from '../api-status.ts'
+import { type ApiKind, defineKind, printAge, type TableColumn } from './define-kind.ts'
 
 // The fields whose names differ, as pairs of the core/v1 name and the events.k8s.io/v1 name.
 const renamed: readonly (readonly [string, string])[] = [
@@ -50,7 +50,7 @@ function rename(event: ApiObject, from: 0 | 1, to: 0 | 1): ApiObject {
   return withoutUndefined(Object.fromEntries(entries)) as ApiObject
 }
 
-function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'): Cause[] {
+function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'): FieldError[] {
   const about = textAt(objectAt(event, field), 'namespace')
   const own = event.metadata.namespace ?? ''
   const isClusterWide = about === ''
@@ -61,11 +61,11 @@ function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'
   return about === own ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
 }
 
-function validateOlder(event: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+function validateOlder(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   return old ? [] : namespaceCauses(event, 'involvedObject')
 }
 
-function validateNewer(event: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+function validateNewer(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   if (old) return []
   const causes = namespaceCauses(event, 'regarding')
   if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(required('eventTime'))
@@ -97,9 +97,9 @@ function selectableOf(about: 'involvedObject' | 'regarding'): { [field: string]:
   }
 }
 
-function columnsOf(view: (event: ApiObject) => JsonObject): readonly Column[] {
+function columnsOf(view: (event: ApiObject) => JsonObject): readonly TableColumn[] {
   const seen = (event: JsonObject) => event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
-  const cell = (name: string, of: (event: JsonObject, nowMs: number) => string, priority = 0): Column => ({
+  const cell = (name: string, of: (event: JsonObject, nowMs: number) => string, priority = 0): TableColumn => ({
     name,
     type: 'string',
     priority,

@@ -14,7 +14,7 @@ import {
   validateIngress,
   validateIngressClass,
 } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 import type { WriteContext } from './write-context.ts'
 
@@ -38,12 +38,12 @@ function fillDefaultClass(ingress: ApiObject, context: WriteContext): void {
   if (found !== undefined) ingress['spec'] = { ingressClassName: found, ...spec }
 }
 
-function validateIngressStatus(ingress: ApiObject): Cause[] {
+function validateIngressStatus(ingress: ApiObject): FieldError[] {
   const entries = objectsAt(objectAt(objectAt(ingress, 'status'), 'loadBalancer'), 'ingress')
   return entries.flatMap((entry, i) => {
     const path = `status.loadBalancer.ingress[${i}]`
     const [ip, hostname] = [textAt(entry, 'ip'), textAt(entry, 'hostname')]
-    const causes: Cause[] = []
+    const causes: FieldError[] = []
     if (ip !== '' && !parseIp(ip)) {
       causes.push(invalidValue(`${path}.ip`, ip, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'))
     }

@@ -1,10 +1,10 @@
 // Defines the Lease kind (coordination.k8s.io/v1), which leader elections use.
 
 import { type ApiObject, invalidValue, numberAt, objectAt, textAt } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 
-function validateLease(lease: ApiObject): Cause[] {
+function validateLease(lease: ApiObject): FieldError[] {
   const spec = objectAt(lease, 'spec')
   const duration = numberAt(spec, 'leaseDurationSeconds')
   const transitions = numberAt(spec, 'leaseTransitions')

@@ -2,7 +2,7 @@
 // the not-ready taint.
 
 import { type ApiObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, type Column, defineKind, nameColumn, statusSubresource } from './define-kind.ts'
+import { type ApiKind, ageColumn, defineKind, nameColumn, statusSubresource, type TableColumn } from './define-kind.ts'
 
 const notReady = 'node.kubernetes.io/not-ready'
 
@@ -44,7 +44,7 @@ function addressCell(type: string): (node: ApiObject) => string {
 }
 
 const info = (key: string) => (node: ApiObject) => textAt(objectAt(objectAt(node, 'status'), 'nodeInfo'), key)
-const wide = (name: string, cell: (node: ApiObject) => string): Column => ({
+const wide = (name: string, cell: (node: ApiObject) => string): TableColumn => ({
   name,
   type: 'string',
   priority: 1,

@@ -19,15 +19,15 @@ import {
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import {
   type ApiKind,
   ageColumn,
-  type Column,
   defineKind,
   nameColumn,
   printAge,
   statusSubresource,
+  type TableColumn,
 } from './define-kind.ts'
 
 /** Fills in the defaults of a Pod spec, in a Pod or in a Pod template. */
@@ -127,7 +127,7 @@ function qosClassOf(spec: JsonObject): string {
   return isGuaranteed ? 'Guaranteed' : 'Burstable'
 }
 
-function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
+function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(pod, 'spec')
   if (old) return changedSpecCauses(spec, objectAt(old, 'spec'))
   const containers = objectsAt(spec, 'containers')
@@ -135,12 +135,12 @@ function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): Cause[
   return [...containerCauses(containers), ...policyCauses(spec)]
 }
 
-function containerCauses(containers: readonly JsonObject[]): Cause[] {
+function containerCauses(containers: readonly JsonObject[]): FieldError[] {
   const names = containers.map((container) => textAt(container, 'name'))
   return containers.flatMap((container, i) => {
     const path = `spec.containers[${i}]`
     const name = names[i] ?? ''
-    const causes: Cause[] = []
+    const causes: FieldError[] = []
     const problem = dnsLabelProblem(name)
     if (name === '') causes.push(required(`${path}.name`))
     else if (problem !== undefined) causes.push(invalidValue(`${path}.name`, name, problem))
@@ -153,12 +153,12 @@ function containerCauses(containers: readonly JsonObject[]): Cause[] {
 const restartPolicies = ['Always', 'OnFailure', 'Never']
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
 
-function policyCauses(spec: JsonObject): Cause[] {
+function policyCauses(spec: JsonObject): FieldError[] {
   return [...enumCauses(spec, 'restartPolicy', restartPolicies), ...enumCauses(spec, 'dnsPolicy', dnsPolicies)]
 }
 
 // Checks that a field has one of the allowed values. COMPAT: the message lists them unsorted.
-function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): Cause[] {
+function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): FieldError[] {
   const found = textAt(spec, key)
   if (allowed.includes(found)) return []
   const list = allowed.map((allowedValue) => JSON.stringify(allowedValue)).join(', ')
@@ -170,7 +170,7 @@ const mutableRule =
   'pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)'
 
 /** Rejects an update that changes an immutable field of the spec. */
-function changedSpecCauses(spec: JsonObject, old: JsonObject): Cause[] {
+function changedSpecCauses(spec: JsonObject, old: JsonObject): FieldError[] {
   const fixed = (value: JsonObject): JsonObject => {
     const { activeDeadlineSeconds: _a, tolerations: _t, terminationGracePeriodSeconds: _g, ...rest } = copyJson(value)
     for (const list of ['containers', 'initContainers', 'ephemeralContainers']) {
@@ -221,14 +221,14 @@ function restartsCell(pod: ApiObject, nowMs: number): string {
   return last === undefined || count === 0 ? String(count) : `${count} (${printAge(last, nowMs)} ago)`
 }
 
-const wide = (name: string, cell: (pod: ApiObject) => string): Column => ({
+const wide = (name: string, cell: (pod: ApiObject) => string): TableColumn => ({
   name,
   type: 'string',
   priority: 1,
   cell: (pod) => cell(pod) || '<none>',
 })
 
-const columns: readonly Column[] = [
+const columns: readonly TableColumn[] = [
   nameColumn,
   { name: 'Ready', type: 'string', cell: readyCell },
   { name: 'Status', type: 'string', cell: statusCell },

@@ -14,7 +14,7 @@ import {
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import type { ServicePools, WriteContext } from './write-context.ts'
 
 type Family = 'IPv4' | 'IPv6'
@@ -93,7 +93,7 @@ function keepNodePorts(spec: JsonObject, before: JsonObject): void {
  * Allocates the missing IP families, cluster IPs and node ports. Returns errors if a requested value is invalid or
  * unavailable.
  */
-export function allocateService(service: ApiObject, context: WriteContext, old?: ApiObject): Cause[] {
+export function allocateService(service: ApiObject, context: WriteContext, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const before = old && objectAt(old, 'spec')
   const familyCauses = textAt(spec, 'type') === 'ExternalName' ? [] : setFamilies(spec, context.pools)
@@ -102,7 +102,7 @@ export function allocateService(service: ApiObject, context: WriteContext, old?:
   return causes.length > 0 ? causes : allocatePorts(spec, context, before)
 }
 
-function setFamilies(spec: JsonObject, pools: ServicePools): Cause[] {
+function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
   const isHeadlessWithoutSelector = spec['clusterIP'] === 'None' && Object.keys(objectAt(spec, 'selector')).length === 0
   const families = textsAt(spec, 'ipFamilies') as Family[]
@@ -146,7 +146,7 @@ function allocateAddresses(
   spec: JsonObject,
   { pools, isDryRun, trustsAddresses }: WriteContext,
   before?: JsonObject,
-): Cause[] {
+): FieldError[] {
   if (spec['clusterIP'] === 'None') {
     spec['clusterIPs'] = ['None']
     return []
@@ -177,7 +177,7 @@ function allocateAddresses(
   return []
 }
 
-function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, before?: JsonObject): Cause[] {
+function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, before?: JsonObject): FieldError[] {
   const type = textAt(spec, 'type')
   const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
   const ports = objectsAt(spec, 'ports')

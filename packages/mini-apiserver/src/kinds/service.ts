@@ -15,7 +15,7 @@ import {
   validateService,
   validateServiceStatus,
 } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, type Column, defineKind, nameColumn } from './define-kind.ts'
+import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
 import { allocateService, dropUnneeded } from './service-allocation.ts'
 
 // Defaults `ipMode` in the status. COMPAT: this depends on the Service type in the request body, not in the stored
@@ -53,7 +53,7 @@ function printSelectorOf(service: ApiObject): string {
 
 const specText = (key: string) => (object: ApiObject) => textAt(objectAt(object, 'spec'), key)
 
-const columns: readonly Column[] = [
+const columns: readonly TableColumn[] = [
   nameColumn,
   { name: 'Type', type: 'string', cell: specText('type') },
   { name: 'Cluster-IP', type: 'string', cell: (object) => specText('clusterIP')(object) || '<none>' },

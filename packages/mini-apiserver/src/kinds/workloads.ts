@@ -11,16 +11,16 @@ import {
   required,
   textAt,
 } from '@kubewire/kube-model/internal/api'
-import type { Cause } from '../api-status.ts'
+import type { FieldError } from '../api-status.ts'
 import {
   type ApiKind,
   ageColumn,
-  type Column,
   defineKind,
   type KindDefinition,
   nameColumn,
   type Subresource,
   statusSubresource,
+  type TableColumn,
 } from './define-kind.ts'
 import { setPodSpecDefaults } from './pod.ts'
 
@@ -32,18 +32,18 @@ const scaleSubresource: Subresource = {
 
 const spec = (object: ApiObject) => objectAt(object, 'spec')
 const status = (object: ApiObject) => objectAt(object, 'status')
-const count = (name: string, of: (object: ApiObject) => number | undefined): Column => ({
+const count = (name: string, of: (object: ApiObject) => number | undefined): TableColumn => ({
   name,
   type: 'integer',
   cell: (object) => of(object) ?? 0,
 })
 
 /** The container and image columns, shown with `-o wide`. */
-const podColumns: readonly Column[] = [
+const podColumns: readonly TableColumn[] = [
   { name: 'Containers', type: 'string', priority: 1, cell: (object) => printContainers(object, 'name') },
   { name: 'Images', type: 'string', priority: 1, cell: (object) => printContainers(object, 'image') },
 ]
-const selectorColumn: Column = {
+const selectorColumn: TableColumn = {
   name: 'Selector',
   type: 'string',
   priority: 1,
@@ -91,13 +91,13 @@ function setDeploymentDefaults(object: ApiObject): void {
   setTemplateDefaults(object)
 }
 
-function validateSelector(object: ApiObject): Cause[] {
+function validateSelector(object: ApiObject): FieldError[] {
   const own = spec(object)
   const template = objectAt(own, 'template')
   const labels = objectAt(template, 'metadata')['labels'] as { [key: string]: string } | undefined
   const hasSelector = isObject(own['selector'])
   const selector = !hasSelector ? undefined : selectorOf(objectAt(own, 'selector') as LabelSelector)
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (!hasSelector) causes.push(required('spec.selector'))
   if (!selector || selector.length === 0 || !matchesSelector(selector, labels)) {
     const detail = '`selector` does not match template `labels`'

@@ -3,7 +3,7 @@
 
 import {
   copyJson,
-  type Field,
+  type FieldSchema,
   type FieldType,
   isObject,
   type Json,
@@ -11,10 +11,10 @@ import {
   setKey,
 } from '@kubewire/kube-model/internal/api'
 import {
-  type FieldPath,
   fieldOf,
   isBelow,
   keyElement,
+  type ManagedFieldPath,
   ownership,
   pathElements,
   typeOfKey,
@@ -35,7 +35,7 @@ export function mergeConfiguration(live: JsonObject, config: JsonObject, type: F
   return result
 }
 
-function mergeValue(live: Json | undefined, value: Json, type: FieldType, field: Field | undefined): Json {
+function mergeValue(live: Json | undefined, value: Json, type: FieldType, field: FieldSchema | undefined): Json {
   switch (ownership(value, type, field)) {
     case 'object':
       return mergeConfiguration(isObject(live) ? live : {}, value as JsonObject, type)
@@ -64,7 +64,7 @@ function mergeKeyed(live: readonly Json[], config: readonly Json[], type: FieldT
 }
 
 /** Returns a copy of the object without the given fields and everything below them. */
-export function withoutPaths(object: JsonObject, paths: Iterable<FieldPath>, type: FieldType): JsonObject {
+export function withoutPaths(object: JsonObject, paths: Iterable<ManagedFieldPath>, type: FieldType): JsonObject {
   const result = copyJson(object)
   const all = [...paths].sort()
   // Remove only the outermost paths. If a list element's key field were removed first, the element could no longer be
@@ -78,7 +78,7 @@ function removePath(
   parent: Json | undefined,
   elements: readonly string[],
   type: FieldType,
-  field: Field | undefined,
+  field: FieldSchema | undefined,
 ): void {
   const [element = '', ...rest] = elements
   if (element.startsWith('f:') && isObject(parent)) {

@@ -3,7 +3,7 @@
 // kube-model's field tables, which describe the built-in types, say which lists have keys.
 
 import {
-  type Field,
+  type FieldSchema,
   type FieldType,
   isObject,
   type Json,
@@ -12,10 +12,10 @@ import {
 } from '@kubewire/kube-model/internal/api'
 
 /** Path elements joined by NUL, which cannot occur in an element. */
-export type FieldPath = string
+export type ManagedFieldPath = string
 
 /** Maps each path to the JSON of its value, or to `''` for an object or list that has paths below it. */
-export type FieldPaths = ReadonlyMap<FieldPath, string>
+export type FieldPaths = ReadonlyMap<ManagedFieldPath, string>
 
 const separator = '\u0000'
 
@@ -31,7 +31,7 @@ export const untyped: FieldType = { kind: 'map', of: { kind: 'Raw' } }
  * @param withContainers - also include the enclosing objects and lists, which an update owns but an apply does not
  */
 export function fieldPaths(object: JsonObject, type: FieldType, withContainers: boolean): FieldPaths {
-  const paths = new Map<FieldPath, string>()
+  const paths = new Map<ManagedFieldPath, string>()
   const { kind: _kind, apiVersion: _version, ...rest } = object
   walkChildren(rest, type, '', withContainers, paths)
   for (const path of paths.keys()) if (isNobodys(path)) paths.delete(path)
@@ -39,22 +39,22 @@ export function fieldPaths(object: JsonObject, type: FieldType, withContainers: 
 }
 
 /** Splits a path into its elements. */
-export function pathElements(path: FieldPath): readonly string[] {
+export function pathElements(path: ManagedFieldPath): readonly string[] {
   return path.split(separator)
 }
 
 /** Appends an element to a path. */
-export function childPath(path: FieldPath, element: string): FieldPath {
+export function childPath(path: ManagedFieldPath, element: string): ManagedFieldPath {
   return path === '' ? element : `${path}${separator}${element}`
 }
 
 /** Reports whether `path` is a descendant of `above`. */
-export function isBelow(path: FieldPath, above: FieldPath): boolean {
+export function isBelow(path: ManagedFieldPath, above: ManagedFieldPath): boolean {
   return path.startsWith(`${above}${separator}`)
 }
 
 /** Returns the field table entry for a key, if `type` is a struct that has this field. */
-export function fieldOf(type: FieldType, key: string): Field | undefined {
+export function fieldOf(type: FieldType, key: string): FieldSchema | undefined {
   return type.kind === 'message' ? messageOf(type.name).byName.get(key) : undefined
 }
 
@@ -94,7 +94,11 @@ const atomicTypes: ReadonlySet<string> = new Set([
 /**
  * Returns how a value is owned: as a whole (`leaf`), by field (`object`), by list key (`keyed`) or by value (`set`).
  */
-export function ownership(value: Json, type: FieldType, field: Field | undefined): 'leaf' | 'object' | 'keyed' | 'set' {
+export function ownership(
+  value: Json,
+  type: FieldType,
+  field: FieldSchema | undefined,
+): 'leaf' | 'object' | 'keyed' | 'set' {
   if (isObject(value)) {
     const isAtomic =
       field?.isAtomic === true || (type.kind === 'message' && atomicTypes.has(type.name)) || type.kind === 'Fields'
@@ -114,9 +118,9 @@ export function keyElement(item: JsonObject, keys: readonly string[]): string {
 function walkChildren(
   object: JsonObject,
   type: FieldType,
-  path: FieldPath,
+  path: ManagedFieldPath,
   withContainers: boolean,
-  paths: Map<FieldPath, string>,
+  paths: Map<ManagedFieldPath, string>,
 ): void {
   for (const [key, value] of Object.entries(object)) {
     // Go writes an empty list or time as `null`. Record it like an empty container, so that only content counts as a
@@ -130,10 +134,10 @@ function walkChildren(
 function walk(
   value: Json,
   type: FieldType,
-  field: Field | undefined,
-  path: FieldPath,
+  field: FieldSchema | undefined,
+  path: ManagedFieldPath,
   withContainers: boolean,
-  paths: Map<FieldPath, string>,
+  paths: Map<ManagedFieldPath, string>,
 ): void {
   const owned = ownership(value, type, field)
   if (owned === 'leaf') {
@@ -164,6 +168,6 @@ const nobodys: ReadonlySet<string> = new Set(
 const nobodysLists = `f:metadata${separator}f:managedFields${separator}`
 
 // Reports whether a path is identity or bookkeeping metadata, which no manager owns.
-function isNobodys(path: FieldPath): boolean {
+function isNobodys(path: ManagedFieldPath): boolean {
   return path === 'f:metadata' || nobodys.has(path) || path.startsWith(nobodysLists)
 }

@@ -2,10 +2,10 @@
 // `fieldsV1` is a tree of objects, in which a `.` key means that the node itself is in the set.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
-import { childPath, type FieldPath, pathElements } from './field-paths.ts'
+import { childPath, type ManagedFieldPath, pathElements } from './field-paths.ts'
 
 /** Returns the `fieldsV1` form of a set of paths, with sorted keys. */
-export function printFieldSet(paths: Iterable<FieldPath>): JsonObject {
+export function printFieldSet(paths: Iterable<ManagedFieldPath>): JsonObject {
   const root: JsonObject = {}
   for (const path of [...paths].sort()) {
     let node = root
@@ -25,9 +25,9 @@ export function printFieldSet(paths: Iterable<FieldPath>): JsonObject {
 }
 
 /** Returns the paths in a `fieldsV1` value. */
-export function parseFieldSet(fields: JsonObject | undefined): Set<FieldPath> {
-  const paths = new Set<FieldPath>()
-  const walk = (node: JsonObject, path: FieldPath): void => {
+export function parseFieldSet(fields: JsonObject | undefined): Set<ManagedFieldPath> {
+  const paths = new Set<ManagedFieldPath>()
+  const walk = (node: JsonObject, path: ManagedFieldPath): void => {
     const keys = Object.keys(node)
     if (path !== '' && (keys.length === 0 || '.' in node)) paths.add(path)
     for (const key of keys) {

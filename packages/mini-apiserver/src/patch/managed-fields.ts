@@ -11,7 +11,7 @@ import {
 } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import { type FieldPath, type FieldPaths, fieldPaths, isBelow, untyped } from './field-paths.ts'
+import { type FieldPaths, fieldPaths, isBelow, type ManagedFieldPath, untyped } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
 
 /** One parsed entry of `metadata.managedFields`. */
@@ -21,7 +21,7 @@ export interface FieldOwner {
   readonly apiVersion: string
   readonly subresource: string
   readonly time: string
-  readonly fields: ReadonlySet<FieldPath>
+  readonly fields: ReadonlySet<ManagedFieldPath>
 }
 
 /** Returns the type from which the ownership rules of a kind's fields are read. */
@@ -35,14 +35,14 @@ export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, 
   const empty = fieldPaths({ metadata: {}, ...kind.emptyBody }, type, true)
   // The server resets the status of a new object, so the creator does not own it.
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')
-  const isOwn = (path: FieldPath) => !(hasStatus && isWithin(path, 'f:status'))
+  const isOwn = (path: ManagedFieldPath) => !(hasStatus && isWithin(path, 'f:status'))
   const fields = new Set([...compareFields(empty, fieldPaths(object, type, true)).changed].filter(isOwn))
   if (fields.size === 0) return []
   const owner = { manager, operation: 'Update', apiVersion: apiVersionOf(kind), subresource: '', fields } as const
   return printOwners([{ ...owner, time: printTime(nowMs) }])
 }
 
-function isWithin(path: FieldPath, above: FieldPath): boolean {
+function isWithin(path: ManagedFieldPath, above: ManagedFieldPath): boolean {
   return path === above || isBelow(path, above)
 }
 
@@ -81,8 +81,8 @@ export function ownChangedFields(
 /** The paths that differ between two versions of an object. */
 export interface FieldDifference {
   /** The paths that were added or whose value changed. */
-  readonly changed: ReadonlySet<FieldPath>
-  readonly removed: ReadonlySet<FieldPath>
+  readonly changed: ReadonlySet<ManagedFieldPath>
+  readonly removed: ReadonlySet<ManagedFieldPath>
 }
 
 export function compareFields(before: FieldPaths, after: FieldPaths): FieldDifference {
@@ -92,13 +92,13 @@ export function compareFields(before: FieldPaths, after: FieldPaths): FieldDiffe
 }
 
 /** Returns a copy of the entry without the given paths. */
-export function without(owner: FieldOwner, paths: Iterable<FieldPath>): FieldOwner {
+export function without(owner: FieldOwner, paths: Iterable<ManagedFieldPath>): FieldOwner {
   const fields = new Set(owner.fields)
   for (const path of paths) fields.delete(path)
   return { ...owner, fields }
 }
 
-export function sameSet(a: ReadonlySet<FieldPath>, b: ReadonlySet<FieldPath>): boolean {
+export function sameSet(a: ReadonlySet<ManagedFieldPath>, b: ReadonlySet<ManagedFieldPath>): boolean {
   return a.size === b.size && [...a].every((path) => b.has(path))
 }
 

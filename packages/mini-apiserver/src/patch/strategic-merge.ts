@@ -5,7 +5,7 @@
 import { deepEqual } from '@kubewire/kube-model'
 import {
   copyJson,
-  type Field,
+  type FieldSchema,
   type FieldType,
   isObject,
   type Json,
@@ -130,7 +130,7 @@ function withoutDirectives(patch: JsonObject): JsonObject {
   )
 }
 
-function fieldOf(type: FieldType | undefined, name: string): Field | undefined {
+function fieldOf(type: FieldType | undefined, name: string): FieldSchema | undefined {
   return type?.kind === 'message' ? messageOf(type.name).byName.get(name) : undefined
 }
 

@@ -5,7 +5,7 @@ import { isObject, type JsonObject, textAt } from '@kubewire/kube-model/internal
 import { parseYaml } from '@kubewire/kube-model/manifest'
 import { type ApiStatusError, badRequest, unsupportedMediaType } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { type Decoded, DecodeError } from '../schema/decode-json.ts'
+import { type DecodedObject, DecodeError } from '../schema/decode-json.ts'
 import { duplicateFields } from '../schema/duplicate-fields.ts'
 import { decodeProtobuf } from './protobuf.ts'
 
@@ -58,7 +58,7 @@ export function decodeRaw(
   validation: 'Ignore' | 'Warn' | 'Strict',
 ): DecodedBody {
   checkKind(raw, kind)
-  let decoded: Decoded
+  let decoded: DecodedObject
   try {
     decoded = kind.decode(raw)
   } catch (error) {

@@ -1,10 +1,10 @@
-// Parses and validates the query parameters of list and watch requests (apimachinery `ListOptions`).
+// Parses and validates the query parameters of list and watch requests (apimachinery `ListQuery`).
 
 import { forbiddenField, notSupported } from '@kubewire/kube-model/internal/api'
-import { badRequest, type Cause, internalError, invalid } from '../api-status.ts'
+import { badRequest, type FieldError, internalError, invalid } from '../api-status.ts'
 
 /** The parsed parameters of a list or watch request. */
-export interface ListOptions {
+export interface ListQuery {
   readonly labelSelector: string
   readonly fieldSelector: string
   /** 0 means no limit. */
@@ -20,10 +20,10 @@ export interface ListOptions {
 }
 
 /** Parses the parameters. Throws kube-apiserver's error for an invalid value or combination. */
-export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ListOptions {
+export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ListQuery {
   const initial = query.get('sendInitialEvents')
   const timeout = query.get('timeoutSeconds')
-  const options: ListOptions = {
+  const options: ListQuery = {
     labelSelector: query.get('labelSelector') ?? '',
     fieldSelector: query.get('fieldSelector') ?? '',
     limit: Math.max(0, integer(query.get('limit'))),
@@ -64,8 +64,8 @@ function listCauses({
   resourceVersionMatch,
   continueToken,
   sendsInitialEvents,
-}: ListOptions): Cause[] {
-  const causes: Cause[] = []
+}: ListQuery): FieldError[] {
+  const causes: FieldError[] = []
   if (sendsInitialEvents !== undefined) {
     causes.push(forbiddenField('sendInitialEvents', 'sendInitialEvents is forbidden for list'))
   }
@@ -83,8 +83,8 @@ function listCauses({
   return causes
 }
 
-function watchCauses({ resourceVersionMatch, continueToken, sendsInitialEvents }: ListOptions): Cause[] {
-  const causes: Cause[] = []
+function watchCauses({ resourceVersionMatch, continueToken, sendsInitialEvents }: ListQuery): FieldError[] {
+  const causes: FieldError[] = []
   if (sendsInitialEvents !== undefined) {
     if (resourceVersionMatch === '') {
       causes.push(forbiddenField(match, `sendInitialEvents requires setting ${match} to NotOlderThan`))
@@ -98,7 +98,7 @@ function watchCauses({ resourceVersionMatch, continueToken, sendsInitialEvents }
   return causes
 }
 
-function checkVersion({ resourceVersion, continueToken, isWatch }: ListOptions): void {
+function checkVersion({ resourceVersion, continueToken, isWatch }: ListQuery): void {
   if (continueToken !== '' && resourceVersion !== '' && resourceVersion !== '0') {
     throw badRequest('specifying resource version is not allowed when using continue')
   }

@@ -2,12 +2,12 @@
 // contains the object. The field numbers come from kube-model's field tables. Responses are never encoded as protobuf.
 
 import {
-  type Field,
+  type FieldSchema,
   type FieldType,
   isObject,
   type Json,
   type JsonObject,
-  type Message,
+  type MessageSchema,
   messageOf,
 } from '@kubewire/kube-model/internal/api'
 import protobuf from 'protobufjs/minimal.js'
@@ -54,7 +54,7 @@ function readTypeMeta(reader: Reader, identity: JsonObject): void {
   }
 }
 
-function readMessage(reader: Reader, message: Message): JsonObject {
+function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   const result: JsonObject = {}
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
@@ -67,12 +67,12 @@ function readMessage(reader: Reader, message: Message): JsonObject {
   return result
 }
 
-function readInlined(reader: Reader, fields: readonly Field[], message: Message): JsonObject {
+function readInlined(reader: Reader, fields: readonly FieldSchema[], message: MessageSchema): JsonObject {
   const plain = fields.map(({ inlineNumber: _, ...field }) => field)
   return readMessage(protobuf.Reader.create(reader.bytes()), { ...message, fields: plain })
 }
 
-function readField(reader: Reader, { name, type }: Field, into: JsonObject): void {
+function readField(reader: Reader, { name, type }: FieldSchema, into: JsonObject): void {
   if (type.kind === 'list') {
     const list = into[name]
     const item = readValue(reader, type.of)

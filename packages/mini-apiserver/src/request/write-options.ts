@@ -1,7 +1,7 @@
 // Parses the options of create, update, patch and delete requests from the query and, for a delete, from the body.
 
 import { forbiddenField, type JsonObject, notSupported, required } from '@kubewire/kube-model/internal/api'
-import { badRequest, type Cause, invalid } from '../api-status.ts'
+import { badRequest, type FieldError, invalid } from '../api-status.ts'
 import { isTrue } from './list-options.ts'
 
 /** The options of a create, update or patch. */
@@ -20,7 +20,7 @@ export function parseWriteOptions(
   userAgent: string,
   isApply: boolean = false,
 ): WriteOptions {
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   const dryRun = query.getAll('dryRun')
   if (dryRun.some((value) => value !== 'All')) {
     causes.push(notSupported('dryRun', dryRun.length === 1 ? dryRun[0] : [...dryRun], ['All']))
@@ -65,7 +65,7 @@ export function parseDeleteOptions(query: URLSearchParams, body: JsonObject): De
   }
   const grace = body['gracePeriodSeconds'] ?? queryGrace ?? undefined
   const dryRun = [...query.getAll('dryRun'), ...bodyDryRun]
-  const causes: Cause[] = []
+  const causes: FieldError[] = []
   if (policy !== undefined && !['Background', 'Foreground', 'Orphan'].includes(String(policy))) {
     causes.push(notSupported('propagationPolicy', String(policy), ['Background', 'Foreground', 'Orphan']))
   }

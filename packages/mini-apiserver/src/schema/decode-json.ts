@@ -4,12 +4,12 @@
 // an error.
 
 import {
-  type Field,
+  type FieldSchema,
   type FieldType,
   isObject,
   type Json,
   type JsonObject,
-  type Message,
+  type MessageSchema,
   messageOf,
   setKey,
 } from '@kubewire/kube-model/internal/api'
@@ -20,7 +20,7 @@ export class DecodeError extends Error {
 }
 
 /** The result of `decodeJson`. */
-export interface Decoded {
+export interface DecodedObject {
   readonly object: JsonObject
   /**
    * The paths of the fields that the type does not have, such as `spec.ports[0].bar`. Nested fields come before their
@@ -35,7 +35,7 @@ export interface Decoded {
  * @param typeName - the type's name in the field tables, such as `core.Service`
  * @throws DecodeError when a value has the wrong JSON type
  */
-export function decodeJson(value: JsonObject, typeName: string): Decoded {
+export function decodeJson(value: JsonObject, typeName: string): DecodedObject {
   const unknownFields: string[] = []
   const root = typeName.slice(typeName.indexOf('.') + 1)
   const object = decodeMessage(value, messageOf(typeName), { root, path: '', unknownFields })
@@ -48,7 +48,7 @@ interface DecodeContext {
   readonly unknownFields: string[]
 }
 
-function decodeMessage(value: JsonObject, message: Message, context: DecodeContext): JsonObject {
+function decodeMessage(value: JsonObject, message: MessageSchema, context: DecodeContext): JsonObject {
   const isTop = context.path === ''
   const result: JsonObject = {}
   for (const field of message.fields) {
@@ -63,7 +63,7 @@ function decodeMessage(value: JsonObject, message: Message, context: DecodeConte
   return result
 }
 
-function decodeField(value: Json | undefined, field: Field, context: DecodeContext): Json | undefined {
+function decodeField(value: Json | undefined, field: FieldSchema, context: DecodeContext): Json | undefined {
   if (value === undefined || value === null) {
     if (!field.isAlwaysWritten) return undefined
     return field.isPointer ? null : zeroOf(field.type, context)

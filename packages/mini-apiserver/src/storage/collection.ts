@@ -5,7 +5,7 @@ import { type ApiObject, freezeJson, keyOfObject } from '@kubewire/kube-model/in
 import { createSortedObjects } from './sorted-objects.ts'
 
 /** One change. `after` is absent for a deletion, `before` for a creation. */
-export interface Change {
+export interface StorageChange {
   readonly version: number
   readonly key: string
   readonly before?: ApiObject
@@ -28,14 +28,14 @@ export interface Collection {
   /** Returns the objects at a past version in key order, or `undefined` if that version has expired. */
   listAt(version: number): readonly ApiObject[] | undefined
   /** Returns the changes after a version, oldest first, or `undefined` if that version has expired. */
-  changesAfter(version: number): readonly Change[] | undefined
+  changesAfter(version: number): readonly StorageChange[] | undefined
   /** Calls `listener` for each later change, in order. Returns a function that unsubscribes. */
-  subscribe(listener: (change: Change) => void): () => void
+  subscribe(listener: (change: StorageChange) => void): () => void
 }
 
 /** A collection with the write methods that storage.ts uses. */
 export interface WritableCollection extends Collection {
-  commit(change: Change): void
+  commit(change: StorageChange): void
   compact(version: number): void
   /** Replaces all objects without notifying listeners, and restarts the history at `version`. */
   reset(objects: readonly ApiObject[], version: number): void
@@ -49,12 +49,12 @@ export interface WritableCollection extends Collection {
  */
 export function createCollection(startVersion: number, historySize: number): WritableCollection {
   const objects = new Map<string, ApiObject>()
-  const listeners = new Set<(change: Change) => void>()
-  let history: Change[] = []
+  const listeners = new Set<(change: StorageChange) => void>()
+  let history: StorageChange[] = []
   let oldest = startVersion
   const sorted = createSortedObjects()
 
-  const changesAfter = (version: number): readonly Change[] | undefined =>
+  const changesAfter = (version: number): readonly StorageChange[] | undefined =>
     version < oldest ? undefined : history.slice(firstAfter(history, version))
 
   return {
@@ -109,7 +109,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
   }
 }
 
-function firstAfter(history: readonly Change[], version: number): number {
+function firstAfter(history: readonly StorageChange[], version: number): number {
   let low = 0
   let high = history.length
   while (low < high) {
@@ -120,7 +120,7 @@ function firstAfter(history: readonly Change[], version: number): number {
   return low
 }
 
-function undo(objects: ReadonlyMap<string, ApiObject>, changes: readonly Change[]): Map<string, ApiObject> {
+function undo(objects: ReadonlyMap<string, ApiObject>, changes: readonly StorageChange[]): Map<string, ApiObject> {
   const earlier = new Map(objects)
   for (const { key, before } of [...changes].reverse()) {
     if (before) earlier.set(key, before)

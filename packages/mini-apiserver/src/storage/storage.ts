@@ -2,7 +2,7 @@
 // validate objects; the handlers in verbs/ do that before they write.
 
 import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
-import { type Change, type Collection, createCollection, type WritableCollection } from './collection.ts'
+import { type Collection, createCollection, type StorageChange, type WritableCollection } from './collection.ts'
 
 /** The server's objects. resourceVersions are numbers here, and decimal strings in the API. */
 export interface Storage {
@@ -24,7 +24,7 @@ export interface Storage {
   /** Restores the objects and the counter of an earlier version and discards the history, like an etcd restore. */
   rollBack(version: number): void
   /** Calls `listener` for each later change of any resource. Returns a function that unsubscribes. */
-  subscribe(listener: (resource: string, change: Change) => void): () => void
+  subscribe(listener: (resource: string, change: StorageChange) => void): () => void
   /** Calls `listener` after each `rollBack`, so that it can rebuild state derived from the objects. */
   onRollBack(listener: () => void): () => void
   /** Increments the counter without a write, as kube-apiserver's own Lease renewals appear to do. */
@@ -44,7 +44,7 @@ export interface StorageOptions {
 export function createStorage({ firstVersion = 1000, historySize = 1000 }: StorageOptions = {}): Storage {
   const collections = new Map<string, WritableCollection>()
   const rollBackListeners = new Set<() => void>()
-  const listeners = new Set<(resource: string, change: Change) => void>()
+  const listeners = new Set<(resource: string, change: StorageChange) => void>()
   let version = firstVersion
   const collection = (resource: string): WritableCollection => {
     const known = collections.get(resource)

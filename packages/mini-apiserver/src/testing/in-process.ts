@@ -6,9 +6,9 @@ import { createState, type StateOptions } from '../create-state.ts'
 import { handleRequest } from '../http/handle-request.ts'
 import type { ServerState } from '../server-state.ts'
 import { admin } from '../users.ts'
-import type { Answer } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/answer.ts'
 import { listDocument } from '../verbs/list.ts'
-import type { WatchFrame } from '../verbs/watch.ts'
+import type { WatchEvent } from '../verbs/watch.ts'
 
 /** A server under test. */
 export interface TestServer {
@@ -24,7 +24,7 @@ export interface TestServer {
     contentType?: string,
   ): Promise<{ readonly status: number; readonly body: JsonObject }>
   /** Opens a watch and collects its events in `frames`. A final `null` means that the server ended the watch. */
-  watch(path: string): Promise<{ readonly frames: (WatchFrame | null)[]; stop(): void }>
+  watch(path: string): Promise<{ readonly frames: (WatchEvent | null)[]; stop(): void }>
 }
 
 /** Creates a test server with a fixed random seed. */
@@ -36,7 +36,7 @@ export function createTestServer(options: StateOptions = {}): TestServer {
     return seed / 2147483647
   }
   const state = createState({ clock, random, ...options }, new Map([['admin', admin]]))
-  const answerTo = (request: string, body?: unknown, contentType = 'application/json'): Promise<Answer> => {
+  const answerTo = (request: string, body?: unknown, contentType = 'application/json'): Promise<ApiResponse> => {
     const [method = '', path = ''] = request.split(' ')
     const url = new URL(path, 'http://server')
     const text = body === undefined ? '' : typeof body === 'string' ? body : JSON.stringify(body)
@@ -59,14 +59,14 @@ export function createTestServer(options: StateOptions = {}): TestServer {
     watch: async (path) => {
       const answer = await answerTo(`GET ${path}`)
       if (answer.kind !== 'watch') throw new Error(`no watch: ${JSON.stringify(bodyOf(answer))}`)
-      const frames: (WatchFrame | null)[] = []
+      const frames: (WatchEvent | null)[] = []
       const stop = answer.start({ send: (frame) => frames.push(frame), end: () => frames.push(null) })
       return { frames, stop }
     },
   }
 }
 
-function bodyOf(answer: Answer): { status: number; body: JsonObject } {
+function bodyOf(answer: ApiResponse): { status: number; body: JsonObject } {
   switch (answer.kind) {
     case 'object':
       return { status: answer.status, body: answer.object }

@@ -14,7 +14,7 @@ export interface AnswerHeaders {
  * A handler's result. An `object`, `list` or `watch` is converted to the format that the client accepts, whereas a
  * `document`, such as a `Status`, is always JSON.
  */
-export type Answer =
+export type ApiResponse =
   | {
       readonly kind: 'object'
       readonly status: number

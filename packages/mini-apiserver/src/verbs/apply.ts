@@ -14,7 +14,7 @@ import { ApiStatusError, badRequest, internalError } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { mergeConfiguration, withoutPaths } from '../patch/apply-merge.ts'
-import { type FieldPath, fieldPaths, isBelow, pathElements } from '../patch/field-paths.ts'
+import { fieldPaths, isBelow, type ManagedFieldPath, pathElements } from '../patch/field-paths.ts'
 import { withLastApplied } from '../patch/last-applied.ts'
 import {
   compareFields,
@@ -116,7 +116,7 @@ function prune(
   kind: ApiKind,
   own: FieldOwner | undefined,
   others: readonly FieldOwner[],
-  fields: ReadonlySet<FieldPath>,
+  fields: ReadonlySet<ManagedFieldPath>,
 ): JsonObject {
   if (!own) return merged
   const kept = [...fields, ...others.flatMap((owner) => [...owner.fields])]
@@ -127,13 +127,13 @@ function prune(
 
 interface FieldConflict {
   readonly owner: FieldOwner
-  readonly path: FieldPath
+  readonly path: ManagedFieldPath
 }
 
 function conflictsOf(
   others: readonly FieldOwner[],
-  changed: ReadonlySet<FieldPath>,
-  fields: ReadonlySet<FieldPath>,
+  changed: ReadonlySet<ManagedFieldPath>,
+  fields: ReadonlySet<ManagedFieldPath>,
 ): FieldConflict[] {
   return others.flatMap((owner) =>
     [...owner.fields].filter((path) => changed.has(path) && fields.has(path)).map((path) => ({ owner, path })),
@@ -173,7 +173,7 @@ function printOwner({ manager, operation, apiVersion, subresource }: FieldOwner)
 }
 
 /** Formats a path as in conflict messages, such as `.spec.ports[port=80,protocol="TCP"].name`. */
-export function printPath(path: FieldPath): string {
+export function printPath(path: ManagedFieldPath): string {
   return pathElements(path)
     .map((element) => {
       if (element.startsWith('f:')) return `.${element.slice(2)}`

@@ -5,10 +5,10 @@ import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import type { ListOptions } from '../request/list-options.ts'
+import type { ListQuery } from '../request/list-options.ts'
 import type { ServerState } from '../server-state.ts'
 import { type PageToken, parsePageToken, printPageToken } from './page-token.ts'
-import { isSelected, type Selection } from './selection.ts'
+import { isSelected, type ObjectSelection } from './selection.ts'
 
 /** A page of a list. */
 export interface ObjectList {
@@ -30,8 +30,8 @@ export const futureWaitMs = 3000
 export async function listObjects(
   state: ServerState,
   kind: ApiKind,
-  selection: Selection,
-  options: ListOptions,
+  selection: ObjectSelection,
+  options: ListQuery,
 ): Promise<ObjectList> {
   const token = options.continueToken === '' ? undefined : parsePageToken(options.continueToken)
   const requested = Number(options.resourceVersion || '0')
@@ -44,8 +44,8 @@ export async function listObjects(
 function firstPage(
   state: ServerState,
   kind: ApiKind,
-  selection: Selection,
-  options: ListOptions,
+  selection: ObjectSelection,
+  options: ListQuery,
   requested: number,
 ): ObjectList {
   const { resourceVersion, resourceVersionMatch } = options
@@ -65,8 +65,8 @@ function firstPage(
 function nextPage(
   state: ServerState,
   kind: ApiKind,
-  selection: Selection,
-  options: ListOptions,
+  selection: ObjectSelection,
+  options: ListQuery,
   token: PageToken,
 ): ObjectList {
   const collection = state.storage.collection(kind.storage)
@@ -89,7 +89,7 @@ function effectiveLimit({ pageCap }: ServerState, limit: number): number {
 
 function page(
   kind: ApiKind,
-  selection: Selection,
+  selection: ObjectSelection,
   objects: readonly ApiObject[],
   from: PageToken,
   limit: number,
@@ -121,7 +121,7 @@ function page(
 }
 
 // Returns an object's key in a continue token, which omits the namespace if the list is limited to one.
-function pageKey({ metadata: { name = '', namespace } }: ApiObject, selection: Selection): string {
+function pageKey({ metadata: { name = '', namespace } }: ApiObject, selection: ObjectSelection): string {
   return namespace && selection.namespace === '' ? `${namespace}/${name}` : name
 }
 

@@ -8,7 +8,7 @@ import { type FieldRequirement, matchesFields, parseFieldSelector } from '../req
 import { parseLabelSelector } from '../request/label-selector.ts'
 
 /** The parsed filters of a request. */
-export interface Selection {
+export interface ObjectSelection {
   readonly namespace: string
   /** The name in the path of a legacy `/watch/` request, or `''` for all names. */
   readonly name: string
@@ -24,14 +24,14 @@ export function parseSelection(
   where: { readonly namespace: string; readonly name: string },
   labelSelector: string,
   fieldSelector: string,
-): Selection {
+): ObjectSelection {
   const labels = parseLabelSelector(labelSelector)
   const fields = parseFieldSelector(fieldSelector, kind)
   return { ...where, labels, fields, isNarrowed: labels.length + fields.length > 0 }
 }
 
 /** Reports whether an object matches the selection. The object must already be converted with `kind.fromStorage`. */
-export function isSelected(selection: Selection, object: ApiObject, kind: ApiKind): boolean {
+export function isSelected(selection: ObjectSelection, object: ApiObject, kind: ApiKind): boolean {
   const { metadata } = object
   if (selection.namespace !== '' && metadata.namespace !== selection.namespace) return false
   if (selection.name !== '' && metadata.name !== selection.name) return false

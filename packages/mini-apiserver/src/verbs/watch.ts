@@ -5,22 +5,22 @@ import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { type ApiStatusError, expired } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import type { ListOptions } from '../request/list-options.ts'
+import type { ListQuery } from '../request/list-options.ts'
 import type { ServerState } from '../server-state.ts'
-import type { Change } from '../storage/collection.ts'
+import type { StorageChange } from '../storage/collection.ts'
 import { atVersion } from '../storage/storage.ts'
 import { futureWaitMs, tooLargeVersion } from './list.ts'
-import { isSelected, type Selection } from './selection.ts'
+import { isSelected, type ObjectSelection } from './selection.ts'
 
 /** One event of a watch. */
-export interface WatchFrame {
+export interface WatchEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'
   readonly object: JsonObject
 }
 
 /** Receives the events of a watch. */
 export interface WatchSink {
-  send(frame: WatchFrame): void
+  send(frame: WatchEvent): void
   /** Called when the server ends the watch. */
   end(): void
 }
@@ -33,8 +33,8 @@ export interface WatchSink {
 export function watchObjects(
   state: ServerState,
   kind: ApiKind,
-  selection: Selection,
-  options: ListOptions,
+  selection: ObjectSelection,
+  options: ListQuery,
   sink: WatchSink,
 ): () => void {
   const stops: (() => void)[] = []
@@ -60,8 +60,8 @@ export function watchObjects(
 function startFrames(
   state: ServerState,
   kind: ApiKind,
-  selection: Selection,
-  options: ListOptions,
+  selection: ObjectSelection,
+  options: ListQuery,
   sink: WatchSink,
   stops: (() => void)[],
   timeoutMs: number,
@@ -98,13 +98,18 @@ function startFrames(
 
 // Sends the bookmark that follows the initial events. With `sendInitialEvents` it is annotated as their end. A watch
 // from version "0" gets an ordinary bookmark.
-function sendInitialBookmark(kind: ApiKind, options: ListOptions, version: number, sink: WatchSink): void {
+function sendInitialBookmark(kind: ApiKind, options: ListQuery, version: number, sink: WatchSink): void {
   if (!options.allowsBookmarks) return
   const isMarked = options.sendsInitialEvents === true
   if (isMarked || options.resourceVersion === '0') sink.send(bookmark(kind, version, isMarked))
 }
 
-function sendChange({ before, after, version }: Change, kind: ApiKind, selection: Selection, sink: WatchSink): void {
+function sendChange(
+  { before, after, version }: StorageChange,
+  kind: ApiKind,
+  selection: ObjectSelection,
+  sink: WatchSink,
+): void {
   const old = before && kind.fromStorage(before)
   const next = after && kind.fromStorage(after)
   const was = old !== undefined && isSelected(selection, old, kind)
@@ -135,7 +140,7 @@ function scheduleBookmarks(
 }
 
 /** Returns a bookmark event, which contains an empty object of the kind with the given resourceVersion. */
-function bookmark(kind: ApiKind, version: number, endsInitialEvents: boolean): WatchFrame {
+function bookmark(kind: ApiKind, version: number, endsInitialEvents: boolean): WatchEvent {
   const metadata: JsonObject = { resourceVersion: String(version) }
   if (endsInitialEvents) metadata['annotations'] = { 'k8s.io/initial-events-end': 'true' }
   return { type: 'BOOKMARK', object: { kind: kind.kind, apiVersion: apiVersionOf(kind), metadata, ...kind.emptyBody } }
@@ -164,11 +169,11 @@ function waitThen(
 }
 
 // Returns the timeout in seconds. Like kube-apiserver, it defaults to a random time between 30 and 60 minutes.
-function timeoutOf({ random }: ServerState, { timeoutSeconds }: ListOptions): number {
+function timeoutOf({ random }: ServerState, { timeoutSeconds }: ListQuery): number {
   return timeoutSeconds ? timeoutSeconds : 1800 * (1 + random())
 }
 
 /** Returns the API object of an event, or `undefined` for an ERROR event. */
-export function frameObject(frame: WatchFrame): ApiObject | undefined {
+export function frameObject(frame: WatchEvent): ApiObject | undefined {
   return frame.type === 'ERROR' ? undefined : (frame.object as ApiObject)
 }

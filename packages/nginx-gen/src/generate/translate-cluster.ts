@@ -23,7 +23,7 @@ import { blockLimit, overBlockBudget, wantsBlocks } from '../read/translate/bloc
 import { denialIn, denialOf } from '../read/translate/denial.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 import { type ReadGateways, readGateways } from '../read/translate/gateway.ts'
-import { type Base, modelOf, translateBase, translateHosts } from '../read/translate/model-parts.ts'
+import { modelOf, type TranslationBase, translateBase, translateHosts } from '../read/translate/model-parts.ts'
 import { compareIngresses, selectIngresses } from '../read/translate/select.ts'
 import { streamServices } from '../read/translate/stream.ts'
 import { withGateways } from './with-gateways.ts'
@@ -141,13 +141,13 @@ function joinClaimants(
   return [...ingresses.map((ingress) => ingressClaimant(ingress, prefix)), ...(gateways?.claimants ?? [])]
 }
 
-function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): Base {
+function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data
   return translateBase(snapshot, { ...defaultExtendedOptions, ...definedOptions(options) }, data)
 }
 
-function ownIngresses({ snapshot, options }: Base['context']): {
+function ownIngresses({ snapshot, options }: TranslationBase['context']): {
   readonly selected: readonly Ingress[]
   readonly invalid: readonly Ingress[]
   readonly problems: readonly Problem[]

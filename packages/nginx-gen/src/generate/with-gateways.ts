@@ -13,7 +13,7 @@ import type { SlicesOf } from '../read/translate/endpoints.ts'
 import { type ReadGateways, Resources, resolveOptions, withGatewayParts } from '../read/translate/gateway.ts'
 import { gatewayPorts, listenersBySocket } from '../read/translate/gateway-ports.ts'
 import { gatewayPassthrough, gatewayStreams } from '../read/translate/gateway-streams.ts'
-import type { Base } from '../read/translate/model-parts.ts'
+import type { TranslationBase } from '../read/translate/model-parts.ts'
 import {
   gatewayFaults,
   gatewayProblem,
@@ -33,7 +33,7 @@ export function withGateways<T extends WithProblems<Model>>(
   translation: T,
   { resolution: written, extensions, claimants }: ReadGateways,
   { rejected, foreignHosts }: Ownership,
-  { context, reader }: Pick<Base, 'context' | 'reader'>,
+  { context, reader }: Pick<TranslationBase, 'context' | 'reader'>,
   slicesOf: SlicesOf,
 ): T {
   const { snapshot, options } = context

@@ -12,7 +12,7 @@ import { hostName, type SimulatedRequest } from './request.ts'
 import type { Trace, TraceStep } from './trace.ts'
 
 /** The classified outcome of a request. */
-export type Outcome =
+export type DecisionOutcome =
   | { readonly kind: 'proxied'; readonly isPassthrough: boolean }
   | { readonly kind: 'redirected'; readonly url: string }
   /** `directive` covers any other response from nginx itself, such as the `return` of a snippet. */
@@ -31,7 +31,7 @@ export type Outcome =
  * An outcome with the details that the simulation found. The details assume that credentials are accepted, and that a
  * regex that cannot be evaluated does not match.
  */
-export type Decision = Outcome & Found
+export type Decision = DecisionOutcome & Found
 
 interface Found {
   /** The response status, if the controller responds itself instead of a backend. */
@@ -87,7 +87,7 @@ function outcomeOf(
   trace: Trace,
   { status, backends, server, location }: Found,
   problems: readonly Problem[],
-): Outcome {
+): DecisionOutcome {
   const { outcome } = trace
   const url = outcome.kind === 'answer' ? outcome.location : undefined
   const clientAuth = server?.clientAuth
@@ -116,7 +116,7 @@ function has({ steps }: Trace, fact: TraceStep['fact']): boolean {
   return steps.some((step) => step.fact === fact)
 }
 
-function deniedBy(problems: readonly Problem[], locations: readonly Location[]): Outcome {
+function deniedBy(problems: readonly Problem[], locations: readonly Location[]): DecisionOutcome {
   const owners = new Set(locations.flatMap(({ route }) => (route.ingress ? printRef(route.ingress) : [])))
   const denying = problems.filter(({ effect }) => effect === 'denies' || effect === 'rejects')
   const own = denying.filter(({ object }) => owners.has(printRef(object)))

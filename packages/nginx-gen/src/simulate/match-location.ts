@@ -6,7 +6,7 @@ import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 
 /** The selected location, and the reason why it was selected. */
-export interface LocationMatch {
+export interface SelectedLocation {
   /** The location blocks from the outermost to the selected one. */
   readonly path: readonly SourceNode[]
   readonly why: string
@@ -19,7 +19,7 @@ export interface LocationMatch {
  * Selects a location among the nodes of one block for a normalized URI. Returns `undefined` if none matches, in which
  * case the enclosing block serves the request.
  */
-export function matchLocation(level: readonly SourceNode[], uri: string): LocationMatch | undefined {
+export function matchLocation(level: readonly SourceNode[], uri: string): SelectedLocation | undefined {
   const locations = locationsOf(level)
   const exact = locations.find((location) => location.modifier === '=' && location.text === uri)
   if (exact !== undefined) return chosen([exact.node], `= ${exact.text} is the URI`)
@@ -70,7 +70,7 @@ function longestPrefix(locations: readonly ReadLocation[], uri: string): ReadLoc
   return best
 }
 
-function firstExpression(locations: readonly ReadLocation[], uri: string): LocationMatch | undefined {
+function firstExpression(locations: readonly ReadLocation[], uri: string): SelectedLocation | undefined {
   for (const { node, modifier, text } of locations) {
     if (modifier !== '~' && modifier !== '~*') continue
     const match = compilePattern(text, modifier === '~*')?.exec(uri)
@@ -90,16 +90,16 @@ function isSlashOf(location: ReadLocation, uri: string): boolean {
   return location.node.children.some((child) => /^(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass$/.test(child.name))
 }
 
-function joined(prefix: ReadLocation, nested: LocationMatch | undefined): LocationMatch {
+function joined(prefix: ReadLocation, nested: SelectedLocation | undefined): SelectedLocation {
   if (nested === undefined) return chosen([prefix.node], `${prefix.text} is the longest prefix of the URI`)
   return { ...nested, path: [prefix.node, ...nested.path] }
 }
 
-function isFinal(match: LocationMatch): boolean {
+function isFinal(match: SelectedLocation): boolean {
   const { modifier } = readLocation(match.path.at(-1) as SourceNode)
   return modifier !== ''
 }
 
-function chosen(path: readonly SourceNode[], why: string): LocationMatch {
+function chosen(path: readonly SourceNode[], why: string): SelectedLocation {
   return { path, why, captures: new Map(), redirectsToSlash: false }
 }

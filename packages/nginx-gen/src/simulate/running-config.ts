@@ -13,7 +13,7 @@ import { routedLua } from './model-lua.ts'
 import { type SourceNode, sourceTree } from './source-tree.ts'
 
 /** The nodes of nginx.conf, the routing table, and the model of the Lua code that reads the table. */
-export interface RunningConfig {
+export interface SimulatedConfig {
   readonly nodes: readonly SourceNode[]
   readonly table: RouteTable
   readonly lua: LuaPort
@@ -23,7 +23,7 @@ export interface RunningConfig {
  * Renders a model in the form that `chooseForm` selects for the controller with the same options. The result is cached
  * per model.
  */
-export const runningConfig: (model: Model) => RunningConfig = oncePerObject((model: Model) => {
+export const runningConfig: (model: Model) => SimulatedConfig = oncePerObject((model: Model) => {
   const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
   return { nodes: sourceTree(tree), table, lua: routedLua(model, cachedLookup(table)) }
 })

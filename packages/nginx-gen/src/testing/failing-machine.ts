@@ -3,7 +3,7 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Rejection } from '../control/quarantine/isolate.ts'
-import type { Candidate } from '../control/sync/sync-port.ts'
+import type { CandidateConfig } from '../control/sync/sync-port.ts'
 import { rejectionOf, Simulation } from './sync-simulation.ts'
 
 /**
@@ -67,7 +67,7 @@ export class FailingMachine extends Simulation {
     return [...quarantine.list('ingress'), ...quarantine.list('setting')].map(({ key }) => key).sort()
   }
 
-  #rejectionOf(candidate: Candidate): Rejection | undefined {
+  #rejectionOf(candidate: CandidateConfig): Rejection | undefined {
     if (this.failing.has('memory')) return { message: 'out of memory' }
     const name = this.failing.has('names') ? /\w+\.example\.test/.exec(candidate.text) : null
     return name === null ? rejectionOf(candidate) : { message: `host not found in "${name}"` }

@@ -11,13 +11,13 @@ import { dynamicData } from '../generate/shared-memory/backends.ts'
 import { translateCluster } from '../generate/translate-cluster.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { Model } from '../read/model/model.ts'
-import type { Cluster } from './sync-cluster.ts'
+import type { SimulatedCluster } from './sync-cluster.ts'
 import type { Simulation } from './sync-simulation.ts'
 
 type Running = Pick<Simulation, 'nginx'>
 
 /** Returns the nginx.conf and shared memory that the pipeline currently wants nginx to have. */
-export function wantedBy(cluster: Cluster): Running {
+export function wantedBy(cluster: SimulatedCluster): Running {
   const { frame, outputs } = cluster.updated()
   return { nginx: { text: frame.textWith(outputs.classes.values()), data: wholeData(outputs) } }
 }
@@ -25,14 +25,14 @@ export function wantedBy(cluster: Cluster): Running {
 /**
  * Acts as if nginx had accepted the pipeline's current output, and returns what has changed since the last acceptance.
  */
-export function accept(cluster: Cluster): ReturnType<ReturnType<typeof checkpoint>> {
+export function accept(cluster: SimulatedCluster): ReturnType<ReturnType<typeof checkpoint>> {
   const pipeline = cluster.updated()
   for (const table of [...Object.values(pipeline.outputs.data), pipeline.outputs.files]) table.commit()
   return checkpoint(pipeline)()
 }
 
 /** Returns the pipeline's problems as sorted `CODE object-name` strings. */
-export function problemsOf(cluster: Cluster): readonly string[] {
+export function problemsOf(cluster: SimulatedCluster): readonly string[] {
   return cluster
     .updated()
     .outputs.problems.values()
@@ -64,7 +64,7 @@ export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
  * Returns the incremental pipeline's output and the result of translating the whole cluster at once. The two should be
  * equal.
  */
-export function withFullTranslation(world: Cluster): readonly [object, object] {
+export function withFullTranslation(world: SimulatedCluster): readonly [object, object] {
   const pipeline = world.updated()
   const { value: model, problems } = translateCluster(world.snapshot(), pipeline.options.options)
   const { frame, outputs } = pipeline

@@ -10,7 +10,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import type { Change } from '../control/graph/inputs.ts'
+import type { ClusterChange } from '../control/graph/inputs.ts'
 import { Pipeline, type PipelineOptions } from '../control/pipeline/pipeline.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 
@@ -24,7 +24,7 @@ export const simulatedOptions: Partial<ControllerOptions> = {
   gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
 }
 
-const collections: { readonly [kind: string]: Change['kind'] } = {
+const collections: { readonly [kind: string]: ClusterChange['kind'] } = {
   ...gatewayKinds,
   Ingress: 'ingresses',
   IngressClass: 'ingressClasses',
@@ -41,7 +41,7 @@ function serviceOf({ metadata }: KubeObject): string {
 }
 
 /** A mutable set of objects. `put` and `remove` notify the pipeline, as informers would. */
-export class Cluster {
+export class SimulatedCluster {
   /** The Secrets that the informers have not read yet. */
   readonly unread: Set<string> = new Set()
   /** The addresses that DNS names resolve to. */
@@ -81,7 +81,7 @@ export class Cluster {
     return this.#changed(objects)
   }
 
-  note(change: Change): this {
+  note(change: ClusterChange): this {
     this.pipeline.note(change)
     return this
   }

@@ -3,15 +3,15 @@
 // package.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type { Change } from '../control/graph/inputs.ts'
+import type { ClusterChange } from '../control/graph/inputs.ts'
 import type { Rejection } from '../control/quarantine/isolate.ts'
-import type { Candidate, ReloadRequest, SyncPort, SyncReport } from '../control/sync/sync-port.ts'
+import type { CandidateConfig, ReloadRequest, SyncPort, SyncReport } from '../control/sync/sync-port.ts'
 import { Synchronizer } from '../control/sync/synchronizer.ts'
 import { readFrame } from '../generate/routing/render-routed.ts'
 import type { DynamicData } from '../generate/shared-memory/backends.ts'
 import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
-import { Cluster } from './sync-cluster.ts'
+import { SimulatedCluster } from './sync-cluster.ts'
 
 /**
  * The processes whose crash a test can inject. A worker crash fails the next call to nginx, either before or after that
@@ -25,7 +25,7 @@ type Data = { -readonly [K in keyof DynamicData]: Record<string, string> }
  * A fake `nginx -t`. It rejects timeouts of 13 or 666 seconds, an undefined `$tier`, a duplicate `location /twice`, and
  * a file that contains `REJECTED`.
  */
-export function rejectionOf({ text, files }: Candidate): Rejection | undefined {
+export function rejectionOf({ text, files }: CandidateConfig): Rejection | undefined {
   const found =
     /(?:proxy_next_upstream_timeout|client_body_timeout) (?:13|666)s?\b/.exec(text)?.[0] ??
     (text.includes('map $host $tier') ? undefined : /\$tier/.exec(text)?.[0]) ??
@@ -47,8 +47,8 @@ async function flush(): Promise<void> {
   for (let turn = 0; turn < 60; turn++) await undefined
 }
 
-/** A `Cluster` with a `Synchronizer` and a fake nginx, which checks invariants after every call. */
-export class Simulation extends Cluster {
+/** A `SimulatedCluster` with a `Synchronizer` and a fake nginx, which checks invariants after every call. */
+export class Simulation extends SimulatedCluster {
   nginx: { text: string; data: Data } | undefined
   /** The invariants that were broken: states in which a real nginx would answer wrongly, and false reports. */
   readonly violations: string[] = []
@@ -77,7 +77,7 @@ export class Simulation extends Cluster {
     this.#start()
   }
 
-  override note(change: Change): this {
+  override note(change: ClusterChange): this {
     if (this.pipeline.note(change)) this.synchronizer.dispatch({ kind: 'changed' })
     return this
   }

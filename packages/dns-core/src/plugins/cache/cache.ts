@@ -33,7 +33,7 @@ import {
   withUniformTtl,
 } from './cache-item.ts'
 import { CacheStore, sideOf } from './cache-store.ts'
-import { type ClusterReader, followReaders } from './cluster-readers.ts'
+import { followReaders, type WatchingPlugin } from './cluster-readers.ts'
 import { packReply, unpackReply } from './packed-reply.ts'
 
 export const cache: PluginDefinition<CacheConfig> = definePlugin({
@@ -94,7 +94,7 @@ interface Caching {
   readonly ports: Ports
   readonly store: CacheStore
   readonly zonesLabel: string
-  readers: readonly ClusterReader[]
+  readers: readonly WatchingPlugin[]
 }
 
 function serveItem(

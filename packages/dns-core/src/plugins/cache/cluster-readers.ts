@@ -6,7 +6,7 @@ import type { Name } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 
 /** A plugin in the cache's server block that watches cluster objects. */
-export interface ClusterReader {
+export interface WatchingPlugin {
   /** The invalidation key of the cache entries that depend on this plugin. */
   readonly subject: string
   /** Reports whether the plugin may have handled the query, or the lookup of one of its CNAME targets. */
@@ -20,12 +20,12 @@ export interface ClusterReader {
 export function followReaders(
   plugins: readonly NamedPlugin[],
   drop: (subject: string) => void,
-): readonly ClusterReader[] {
+): readonly WatchingPlugin[] {
   const cacheAt = plugins.findIndex(({ name }) => name === 'cache')
-  return plugins.flatMap(({ name, plugin }, at): ClusterReader[] => {
+  return plugins.flatMap(({ name, plugin }, at): WatchingPlugin[] => {
     if (plugin.inputs === undefined) return []
     const sees = (query: Query): boolean => plugin.ignores?.(query) !== true
-    const reader: ClusterReader = {
+    const reader: WatchingPlugin = {
       subject: `plugin ${name}`,
       mayAffect: (query, aliases) => (at > cacheAt && sees(query)) || aliases.some((name) => sees({ ...query, name })),
     }

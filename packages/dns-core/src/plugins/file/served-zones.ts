@@ -97,7 +97,7 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
 }
 
 /** Options of `serveZones`. */
-export interface ServeOptions {
+export interface ServeZonesOptions {
   /** The zones in which a query for a nonexistent name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
   /** If set, queries outside these zones go to the next plugin. */
@@ -107,7 +107,7 @@ export interface ServeOptions {
 /**
  * Returns a plugin that answers queries and transfers from `zones`. The caller may add and remove zones at any time.
  */
-export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, within }: ServeOptions): Plugin {
+export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, within }: ServeZonesOptions): Plugin {
   return {
     handle(query, context) {
       const name = foldName(query.name)

@@ -18,7 +18,7 @@ import { type GatewayConfig, routeKinds } from './gateway-config.ts'
 import { ignoreLabel, serviceHostnames, usesEndpoints } from './gateway-objects.ts'
 
 /** What a hostname resolves to: an IP address, a load balancer's hostname or a TXT value. */
-export interface Target {
+export interface HostnameTarget {
   readonly kind: 'address' | 'hostname' | 'text'
   readonly value: string
   /** For a hostname: the address in the same status entry, used if the name does not resolve. */
@@ -26,9 +26,9 @@ export interface Target {
 }
 
 /** Returns the targets of a hostname, which must be in lower case and have no final dot. */
-export type Source = (hostname: string) => readonly Target[]
+export type HostnameSource = (hostname: string) => readonly HostnameTarget[]
 
-type CreateSource = (cluster: PluginCluster, config: GatewayConfig, kind: string) => Source
+type CreateSource = (cluster: PluginCluster, config: GatewayConfig, kind: string) => HostnameSource
 
 interface Gateway extends GatewayWithoutStatus {
   readonly status?: { readonly addresses?: readonly { readonly type?: string; readonly value?: string }[] }
@@ -53,7 +53,7 @@ export const sourceKinds: ReadonlyMap<string, CreateSource> = new Map([
   ['Node', nodeSource],
 ])
 
-function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
+function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<Ingress>(cluster, kind, ({ spec }) =>
     admits(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
@@ -61,7 +61,7 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
   return (hostname) => find(hostname).flatMap((ingress) => controller() ?? loadBalancerTargets(ingress, config))
 }
 
-function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
+function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<GatewayRoute>(cluster, kind, ({ spec }) => spec?.hostnames ?? [])
   const gateways = cluster.index<Gateway>('Gateway', (gateway) =>
     admits(config.gatewayClasses, gateway.spec?.gatewayClassName) ? [keyOf(gateway)] : [],
@@ -71,7 +71,7 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
       .filter(({ group = gatewayGroup, kind = 'Gateway' }) => group === gatewayGroup && kind === 'Gateway')
       .flatMap(({ namespace = metadata?.namespace, name }) => gateways(objectKey(namespace, name)))
   const controller = controllerTargets(cluster, config, kind)
-  const targetsOf = ({ status }: Gateway): readonly Target[] =>
+  const targetsOf = ({ status }: Gateway): readonly HostnameTarget[] =>
     (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) =>
       type === 'IPAddress' || type === 'Hostname' ? targets(type === 'Hostname' ? 'hostname' : 'address', [value]) : [],
     )
@@ -81,7 +81,7 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
       .flatMap((gateway) => controller() ?? targetsOf(gateway))
 }
 
-function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
+function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const { serviceSelectors } = config
   const isSelected = ({ metadata }: Service): boolean =>
     serviceSelectors.length === 0 || serviceSelectors.some((one) => matchesSelector(one, metadata?.labels))
@@ -91,7 +91,7 @@ function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
   const slices = cluster.index<EndpointSlice>('EndpointSlice', ({ metadata }) => [
     objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
   ])
-  const targetsOf = (service: Service): readonly Target[] => {
+  const targetsOf = (service: Service): readonly HostnameTarget[] => {
     if (usesEndpoints(service))
       return slices(keyOf(service))
         .flatMap(({ endpoints }) => endpoints ?? [])
@@ -102,7 +102,7 @@ function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
   return (hostname) => find(hostname).flatMap(targetsOf)
 }
 
-function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind: string): Source {
+function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<DnsEndpoint>(cluster, kind, ({ spec }) =>
     (spec?.endpoints ?? []).map((one) => one.dnsName),
   )
@@ -115,7 +115,7 @@ function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind:
       .flatMap((endpoint) => targets(endpoint.recordType === 'TXT' ? 'text' : 'address', endpoint.targets ?? []))
 }
 
-function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, kind: string): Source {
+function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, kind: string): HostnameSource {
   const addressesOf = ({ status }: Node, wanted: string): readonly (string | undefined)[] =>
     (status?.addresses ?? []).filter(({ type }) => type === wanted).map(({ address }) => address)
   const find = indexHostnames<Node>(cluster, kind, (node) => addressesOf(node, 'Hostname'))
@@ -130,7 +130,7 @@ function controllerTargets(
   cluster: PluginCluster,
   { controller }: GatewayConfig,
   kind: string,
-): () => readonly Target[] | undefined {
+): () => readonly HostnameTarget[] | undefined {
   if (controller === undefined || !controller.kinds.includes(kind)) return () => undefined
   const find = cluster.index<Service>('Service', (service) =>
     keyOf(service) === controller.key ? [controller.key] : [],
@@ -158,13 +158,13 @@ function hostKey(hostname: string): string {
   return hostname.toLowerCase().replace(/\.$/, '')
 }
 
-function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly Target[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly Target[] =>
+function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly HostnameTarget[] {
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly HostnameTarget[] =>
     hostname && !(prefersIp && ip) ? [{ kind: 'hostname', value: hostname, ip }] : targets('address', [ip]),
   )
 }
 
-function targets(kind: Target['kind'], values: readonly (string | undefined)[]): readonly Target[] {
+function targets(kind: HostnameTarget['kind'], values: readonly (string | undefined)[]): readonly HostnameTarget[] {
   return values.flatMap((value) => (value ? [{ kind, value }] : []))
 }
 

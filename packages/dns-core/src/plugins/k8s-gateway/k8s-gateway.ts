@@ -14,7 +14,7 @@ import { rcode, rrClass, rrType } from '../../message/record-types.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
 import { configureGateway, type GatewayBlock, type GatewayConfig, gatewayProperties } from './gateway-config.ts'
 import { gatewayWatches } from './gateway-objects.ts'
-import { type Source, sourceKinds, type Target } from './gateway-sources.ts'
+import { type HostnameSource, type HostnameTarget, sourceKinds } from './gateway-sources.ts'
 import { allReady, type Resolving, resolveTargets } from './resolve-targets.ts'
 
 export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBlock>({
@@ -36,7 +36,7 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
       for (const zone of config.zones) byName.set(zone, { config, sources, zone })
     }
     const zoneOf = (name: Name): ServedZone | undefined => byName.get(longestZone(zones, foldName(name)))
-    const ownTargets = (name: Name): readonly Target[] | undefined => {
+    const ownTargets = (name: Name): readonly HostnameTarget[] | undefined => {
       const served = zoneOf(name)
       return served && targetsOf(served, name)
     }
@@ -52,7 +52,7 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
 
 interface ServedZone {
   readonly config: GatewayConfig
-  readonly sources: readonly Source[]
+  readonly sources: readonly HostnameSource[]
   readonly zone: Name
 }
 
@@ -89,7 +89,7 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
  * Returns the targets of a name. An exact match takes precedence over a wildcard, and then the first kind with a target
  * is used. An object's hostname may omit the zone.
  */
-function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Target[] {
+function targetsOf({ sources, zone }: ServedZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)
   const all = labelsOf(name)
   const labels = all.slice(0, all.length - zoneLabels.length)
@@ -104,7 +104,7 @@ function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Target[]
   return []
 }
 
-function answerAddresses(lookup: Lookup, targets: readonly Target[]): Eventually<Outcome> {
+function answerAddresses(lookup: Lookup, targets: readonly HostnameTarget[]): Eventually<Outcome> {
   const { config, query } = lookup
   return whenReady(resolveTargets(lookup, targets), ({ addresses, alias }) =>
     alias === undefined
@@ -139,7 +139,7 @@ function addressRecords({ name, type }: Query, ttlSeconds: number, texts: readon
     .filter((record) => record.type === type)
 }
 
-function valuesOf(targets: readonly Target[], kind: Target['kind']): readonly string[] {
+function valuesOf(targets: readonly HostnameTarget[], kind: HostnameTarget['kind']): readonly string[] {
   return [...new Set(targets.filter((target) => target.kind === kind).map(({ value }) => value))]
 }
 

@@ -7,7 +7,7 @@ import { type Eventually, whenReady } from '../../message/outcome.ts'
 import { followingAlias, type Query } from '../../message/query.ts'
 import { rcode } from '../../message/record-types.ts'
 import type { Reply } from '../../message/reply.ts'
-import type { Target } from './gateway-sources.ts'
+import type { HostnameTarget } from './gateway-sources.ts'
 
 /** An A or AAAA query, and the functions with which its targets are resolved. */
 export interface Resolving {
@@ -15,10 +15,10 @@ export interface Resolving {
   readonly context: PluginContext
   readonly resolveHost: PluginPorts['resolveHost']
   /** Returns the plugin's own targets for a name, or `undefined` if the name is outside its zones. */
-  ownTargets(name: Name): readonly Target[] | undefined
+  ownTargets(name: Name): readonly HostnameTarget[] | undefined
 }
 
-export interface Resolved {
+export interface ResolvedTargets {
   /** The addresses, which may be of both IP families. */
   readonly addresses: readonly string[]
   /**
@@ -33,7 +33,7 @@ const maxAliasSteps = 2
 const maxHostnames = 4
 
 /** Resolves targets to addresses. The result is a promise only if a lookup has to wait. */
-export function resolveTargets(resolving: Resolving, targets: readonly Target[]): Eventually<Resolved> {
+export function resolveTargets(resolving: Resolving, targets: readonly HostnameTarget[]): Eventually<ResolvedTargets> {
   const given = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const named = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
   const hostnames = [...new Map(named.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(

@@ -71,7 +71,7 @@ export interface KubeconfigFile {
 /**
  * The decoded value or an error message. The message names the field but never quotes its value, which may be a secret.
  */
-type Decoded<T> = { readonly value: T } | { readonly error: string }
+type DecodeResult<T> = { readonly value: T } | { readonly error: string }
 
 // Each schema's message completes the sentence "expected …".
 const string = v.string('a string')
@@ -144,7 +144,7 @@ const pluginOutput = mapping({
 })
 
 /** Validates the field types of a parsed kubeconfig file, and rejects duplicate names. */
-export function decodeKubeconfig(document: unknown): Decoded<KubeconfigFile> {
+export function decodeKubeconfig(document: unknown): DecodeResult<KubeconfigFile> {
   const decoded = decode(kubeconfig, document)
   if ('error' in decoded) return decoded
   for (const field of ['clusters', 'users', 'contexts'] as const) {
@@ -158,11 +158,11 @@ export function decodeKubeconfig(document: unknown): Decoded<KubeconfigFile> {
 /** Validates the field types of a parsed ExecCredential. */
 export function decodePluginOutput(
   document: unknown,
-): Decoded<{ readonly apiVersion?: string; readonly status?: ExecCredential }> {
+): DecodeResult<{ readonly apiVersion?: string; readonly status?: ExecCredential }> {
   return decode(pluginOutput, document)
 }
 
-function decode<T>(schema: v.GenericSchema<unknown, T>, document: unknown): Decoded<T> {
+function decode<T>(schema: v.GenericSchema<unknown, T>, document: unknown): DecodeResult<T> {
   // Go reads null as a missing field.
   const withoutNulls: unknown = JSON.parse(JSON.stringify(document), (_key, value) => value ?? undefined)
   const result = v.safeParse(schema, withoutNulls)

@@ -14,7 +14,7 @@ import { readBody, readStatus, readWarnings } from './read-response.ts'
 import { redirectTarget } from './redirect.ts'
 
 /** A request to the API server. */
-export interface HttpRequest {
+export interface ApiHttpRequest {
   /** The operation that errors of this request report. */
   readonly step: WatchStep
   readonly method: string
@@ -39,9 +39,9 @@ export interface HttpAnswer {
 /** An authenticated HTTP client for one API server. */
 export interface HttpClient {
   /** Resolves when the response headers arrive. Rejects with a `WatchError` unless the status is 2xx. */
-  send(request: HttpRequest): Promise<HttpAnswer>
+  send(request: ApiHttpRequest): Promise<HttpAnswer>
   /** Waits `ms` before `request` is sent. Rejects if the request is aborted or the client is closed in the meantime. */
-  delay(request: HttpRequest, ms: number): Promise<void>
+  delay(request: ApiHttpRequest, ms: number): Promise<void>
   /** Aborts all requests and delays, and resolves when all sockets are closed. */
   close(): Promise<void>
 }
@@ -64,7 +64,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   const warn = onceEach(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
   let closing = sharedController()
 
-  const attempt = async (request: HttpRequest): Promise<WireResponse> => {
+  const attempt = async (request: ApiHttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
     // Only closing the client cancels a credential plugin. It must outlive this request, because signing in with a
     // browser can take longer than the request's timeout.
@@ -92,7 +92,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     }
   }
 
-  const send = async (request: HttpRequest): Promise<HttpAnswer> => {
+  const send = async (request: ApiHttpRequest): Promise<HttpAnswer> => {
     let response = await attempt(request)
     if (response.statusCode === 401) {
       response.cancel()
@@ -107,7 +107,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   }
 
   const failure =
-    (request: HttpRequest) =>
+    (request: ApiHttpRequest) =>
     (thrown: unknown): never => {
       const error = transportError(thrown, request)
       if (error.code === 'INF_TLS') auth.refresh()
@@ -127,7 +127,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
 }
 
 function requestHeaders(
-  request: HttpRequest,
+  request: ApiHttpRequest,
   credentials: Credentials,
   options: HttpClientOptions,
 ): OutgoingHttpHeaders {
@@ -168,7 +168,7 @@ function onceEach(report: (text: string) => void): (text: string) => void {
   }
 }
 
-function transportError(thrown: unknown, request: HttpRequest): WatchError {
+function transportError(thrown: unknown, request: ApiHttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
   const code = errorCode(thrown)
   const isTls = /^(?:ERR_TLS|ERR_SSL|ERR_OSSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
@@ -176,6 +176,6 @@ function transportError(thrown: unknown, request: HttpRequest): WatchError {
   return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step: request.step, message, cause: thrown })
 }
 
-function label({ method, target }: HttpRequest): string {
+function label({ method, target }: ApiHttpRequest): string {
   return `${method} ${target.split('?', 1)[0]}`
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Resource } from '../../api/resource.ts'
 import type { ListOptions, Scope, WatchOptions } from '../../api/source.ts'
 import { ConfigMaps, Nodes } from '../../resources.ts'
-import type { HttpAnswer, HttpRequest } from './http-client.ts'
+import type { ApiHttpRequest, HttpAnswer } from './http-client.ts'
 import { createHttpSource } from './http-source.ts'
 
 const signal = new AbortController().signal
@@ -17,9 +17,9 @@ function sourceOf(
   resource: Resource<KubeObject> = ConfigMaps as Resource<KubeObject>,
   scope?: Scope,
 ) {
-  const requests: HttpRequest[] = []
+  const requests: ApiHttpRequest[] = []
   const client = {
-    send: async (request: HttpRequest): Promise<HttpAnswer> => {
+    send: async (request: ApiHttpRequest): Promise<HttpAnswer> => {
       requests.push(request)
       return {
         statusCode: 200,

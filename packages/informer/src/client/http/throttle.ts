@@ -6,7 +6,7 @@ import type { Clock } from '../../clock.ts'
 import { rateLimiters } from '../../workqueue/rate-limiters.ts'
 import { errorCode } from '../transport/connection.ts'
 import type { ClientOptions } from './client-options.ts'
-import type { HttpClient, HttpRequest } from './http-client.ts'
+import type { ApiHttpRequest, HttpClient } from './http-client.ts'
 
 const maxRetries = 10
 const afterResetMs = 1000
@@ -47,7 +47,7 @@ export function withRetries(client: HttpClient): HttpClient {
   }
 }
 
-function retryDelayMs({ method }: HttpRequest, error: WatchError, retries: number): number | undefined {
+function retryDelayMs({ method }: ApiHttpRequest, error: WatchError, retries: number): number | undefined {
   if (errorCode(error.cause) === 'ECONNRESET') return method === 'GET' && retries === 0 ? afterResetMs : undefined
   const { code = 0, retryAfterSeconds } = error.status ?? {}
   if (retryAfterSeconds === undefined || (code !== 429 && code < 500) || retries === maxRetries) return undefined

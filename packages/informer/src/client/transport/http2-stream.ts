@@ -6,7 +6,7 @@ import { abortError } from './cancellable.ts'
 import { connectionError, errorCode, type WireRequest, type WireResponse } from './connection.ts'
 
 /** A request in flight. */
-export interface Exchange {
+export interface Http2Exchange {
   readonly response: Promise<WireResponse>
   /**
    * If the response is complete, moves its buffered data out of Node's stream, which would discard it when the
@@ -23,7 +23,7 @@ export interface Exchange {
  * Resetting a stream while nghttp2 is parsing its data causes a use-after-free in Node (seen with 20.20). The caller
  * therefore reads from a separate stream, and a reset is deferred to the next turn of the event loop.
  */
-export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Exchange {
+export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Http2Exchange {
   const { signal, idleTimeoutMs = 0 } = request
   const body = new PassThrough()
   let hasResponse = false

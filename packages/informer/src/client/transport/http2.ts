@@ -7,7 +7,7 @@ import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { abortError } from './cancellable.ts'
 import { type Connection, connectionError } from './connection.ts'
-import { type Exchange, lostError, startExchange } from './http2-stream.ts'
+import { type Http2Exchange, lostError, startExchange } from './http2-stream.ts'
 
 // Idle time is counted in timer ticks, so that a blocked event loop is not mistaken for a dead server. A ping is sent
 // after 20 to 25 s, within the idle timeout of common load balancers, and the connection is closed after 45 to 50 s.
@@ -43,7 +43,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
   })
   session.setLocalWindowSize(connectionWindowBytes)
 
-  const open = new Set<Exchange>()
+  const open = new Set<Http2Exchange>()
   let isRetired = false
   const destroy = (error: Error): void => {
     isRetired = true

@@ -9,10 +9,10 @@ import type { EndpointFacts } from '../endpoint.ts'
 import {
   commentOf,
   fromAddress,
-  type NamedPort,
   type OwnSection,
   originOf,
   ownChain,
+  type PortWithChainNames,
   type SectionContext,
   toMarkMasq,
   transport,
@@ -56,7 +56,11 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
 }
 
 /** Returns the rules that pick one of the endpoints: first any session affinity checks, then a random choice. */
-function dispatch(port: NamedPort, endpoints: readonly EndpointFacts[], context: SectionContext): readonly Rule[] {
+function dispatch(
+  port: PortWithChainNames,
+  endpoints: readonly EndpointFacts[],
+  context: SectionContext,
+): readonly Rule[] {
   const { facts } = port
   const { affinitySeconds } = facts
   const origin = originOf(port)

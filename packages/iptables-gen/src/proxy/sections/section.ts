@@ -44,7 +44,7 @@ export interface PortView {
 }
 
 /** A Service port that can also name its endpoint chains. */
-export interface NamedPort extends PortView {
+export interface PortWithChainNames extends PortView {
   /** Returns the names of the KUBE-SEP chains of these endpoints, in the same order. */
   chainsOf(endpoints: readonly EndpointFacts[]): readonly string[]
 }
@@ -56,7 +56,7 @@ export type StaticSection = (context: SectionContext) => readonly SharedChainRul
 export type PortSection = (port: PortView, context: SectionContext) => readonly SharedChainRules[]
 
 /** Generates rules in a Service port's own chains, which are all in the nat table. */
-export type OwnSection = (port: NamedPort, context: SectionContext) => readonly Chain[]
+export type OwnSection = (port: PortWithChainNames, context: SectionContext) => readonly Chain[]
 
 /** Returns a section result that adds the rules to the named chain. */
 export function inChain(table: TableName, name: string, ...rules: readonly Rule[]): readonly SharedChainRules[] {

@@ -21,7 +21,7 @@
 import { type StageName, stageOrder } from './stage-order.ts'
 
 interface Cell {
-  readonly stage: Stage
+  readonly stage: PipelineStage
   readonly key: string
   reads: string[]
   /** The values that the cell put into tables, flattened into triples: table, key, value, table, key, value, … */
@@ -29,7 +29,7 @@ interface Cell {
 }
 
 /** One step of the pipeline. `compute` runs once for each dirty key. */
-export interface Stage {
+export interface PipelineStage {
   readonly name: StageName
   readonly compute: (key: string) => void
   readonly cells: Map<string, Cell>
@@ -49,22 +49,22 @@ export interface TableOptions<V> {
 
 /** Holds the stages and tables, and records which cells read each input. */
 export class Graph {
-  readonly #stages: Stage[] = []
-  readonly #tables: Table<never>[] = []
+  readonly #stages: PipelineStage[] = []
+  readonly #tables: PipelineTable<never>[] = []
   readonly #readers = new Map<string, Cell[]>()
   #current: Cell | undefined
 
   /** Adds a stage. Its position in `stageOrder` decides when it runs. */
-  stage(name: StageName, compute: (key: string) => void): Stage {
+  stage(name: StageName, compute: (key: string) => void): PipelineStage {
     const stage = { name, compute, cells: new Map(), dirty: new Set<string>() }
     this.#stages.push(stage)
     this.#stages.sort((a, b) => stageOrder.indexOf(a.name) - stageOrder.indexOf(b.name))
     return stage
   }
 
-  table<V>(options: TableOptions<V> = {}): Table<V> {
-    const table = new Table(this, `#${this.#tables.length}`, options)
-    this.#tables.push(table as unknown as Table<never>)
+  table<V>(options: TableOptions<V> = {}): PipelineTable<V> {
+    const table = new PipelineTable(this, `#${this.#tables.length}`, options)
+    this.#tables.push(table as unknown as PipelineTable<never>)
     return table
   }
 
@@ -107,7 +107,7 @@ export class Graph {
     }
   }
 
-  /** Records that the cell being computed put a value into a table. Only `Table` calls this. */
+  /** Records that the cell being computed put a value into a table. Only `PipelineTable` calls this. */
   recordPut(table: unknown, key: string, value: unknown): void {
     this.#current?.puts.push(table, key, value)
   }
@@ -116,7 +116,7 @@ export class Graph {
     const { stage, key, reads, puts } = cell
     for (const input of reads) remove(this.#readers, input, cell)
     for (let at = 0; at < puts.length; at += 3)
-      (puts[at] as Table<unknown>).retract(puts[at + 1] as string, puts[at + 2])
+      (puts[at] as PipelineTable<unknown>).retract(puts[at + 1] as string, puts[at + 2])
     cell.reads = []
     cell.puts = []
     stage.cells.set(key, cell)
@@ -133,7 +133,7 @@ export class Graph {
  * A multimap that cells write and read. A value stays until the cell that put it is recomputed, and several cells may
  * put values under one key. Reading from within a cell records a dependency, except with `peek`.
  */
-export class Table<V> {
+export class PipelineTable<V> {
   /** Incremented whenever a key changes. */
   version = 0
   readonly #graph: Graph

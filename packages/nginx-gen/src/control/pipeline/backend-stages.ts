@@ -7,15 +7,15 @@ import type { Model } from '../../read/model/model.ts'
 import { defaultBackend, externalTargets, withEndpoints } from '../../read/translate/backends.ts'
 import { compareAges } from '../../read/translate/select.ts'
 import { streamServices } from '../../read/translate/stream.ts'
-import type { Stage, Table } from '../graph/graph.ts'
+import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { diagnoseConfigMaps, diagnoseEndpoints, diagnoseStreams } from './diagnostics.ts'
 import type { BackendDefinition } from './outputs.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /** Adds the stages `flag-services` and `backends`. `streams` has the ports of the TCP and UDP ConfigMaps. */
 export function addBackendStages({ graph, outputs, settings }: StageParts): {
-  readonly flagStage: Stage
-  readonly streams: Table<Model['stream']>
+  readonly flagStage: PipelineStage
+  readonly streams: PipelineTable<Model['stream']>
 } {
   const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
   // Translates the Services that flags name: the default backend, and those in the TCP and UDP ConfigMaps.

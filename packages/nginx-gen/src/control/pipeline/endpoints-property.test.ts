@@ -2,7 +2,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, gateway, gatewayObject, httpRoute, settings, site, withDefault } from '../../testing/sync-objects.ts'
 
 const names = ['tea', 'sorry', 'vault']
@@ -84,7 +84,7 @@ function clusterOf({ headless, routes, texts, sites }) {
     return hasDefault ? withDefault(one) : one
   })
   const streamNginx = { directory: '/run/streams', script: 'source' }
-  return new Cluster([...fixed, settings(texts), ...services, ...ingresses], options, { routes, streamNginx })
+  return new SimulatedCluster([...fixed, settings(texts), ...services, ...ingresses], options, { routes, streamNginx })
 }
 
 const configurationsOf = ({ frame, outputs, streams }) => [

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { raw } from '../../language/syntax/node.ts'
 import { configMap } from '../../testing/objects.ts'
 import { problemsOf, wantedBy } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, backend, httpRoute, settings, site, tea, withDefault } from '../../testing/sync-objects.ts'
 
 const ewma = { 'load-balance': 'ewma' }
@@ -10,7 +10,7 @@ const at = (name, minute, annotations = {}) => site(name, annotations, { minute 
 const endpoints = backend('shop/tea', '10.9.9.1')[1]
 
 it('takes the load balancing of a Service from the newest Ingress that has it as default backend, or else from the oldest Ingress', () => {
-  const cluster = new Cluster([...tea, at('a', 2), at('b', 1, ewma), at('c', 3)])
+  const cluster = new SimulatedCluster([...tea, at('a', 2), at('b', 1, ewma), at('c', 3)])
   const afterPut = (...objects) =>
     JSON.parse(
       cluster
@@ -27,7 +27,7 @@ it('takes the load balancing of a Service from the newest Ingress that has it as
 })
 
 it('removes a backend when the last Ingress that uses it is deleted', () => {
-  const cluster = new Cluster([...tea, site('a'), site('b')])
+  const cluster = new SimulatedCluster([...tea, site('a'), site('b')])
   const names = () => Object.keys(wantedBy(cluster).nginx.data.backends).sort()
   expect(names()).toEqual(['shop-tea-80', 'upstream-default-backend'])
   cluster.remove(site('a'), site('b'))
@@ -36,7 +36,10 @@ it('removes a backend when the last Ingress that uses it is deleted', () => {
 
 it('serves the default backend and TCP services that flags name, and reports an invalid entry', () => {
   const flags = { defaultBackendService: 'shop/tea', tcpServices: 'shop/tcp' }
-  const cluster = new Cluster([...tea, site('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })], flags)
+  const cluster = new SimulatedCluster(
+    [...tea, site('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })],
+    flags,
+  )
   const { text, data } = wantedBy(cluster).nginx
   expect([text.includes('listen 9000;'), data.backends['upstream-default-backend'].includes('10.20.3.4')]).toEqual([
     true,
@@ -46,19 +49,19 @@ it('serves the default backend and TCP services that flags name, and reports an 
 })
 
 it('does not render nginx.conf again when the endpoints of the default backend change', () => {
-  const cluster = new Cluster(tea, { defaultBackendService: 'shop/tea' })
+  const cluster = new SimulatedCluster(tea, { defaultBackendService: 'shop/tea' })
   const { frame } = cluster.updated()
   expect(cluster.put(endpoints).updated().frame).toBe(frame)
 })
 
 it('writes endpoints into nginx.conf when there is no Lua', () => {
-  const cluster = new Cluster([...tea, site('a')], { balancing: 'static' }, { routes: 'static' })
+  const cluster = new SimulatedCluster([...tea, site('a')], { balancing: 'static' }, { routes: 'static' })
   cluster.updated()
   expect(wantedBy(cluster.put(endpoints)).nginx.text).toContain('server 10.9.9.1:8080;')
 })
 
 it('emits the default certificate as a file, which nginx.conf names under filesDir', () => {
-  const cluster = new Cluster([...tea, site('a')])
+  const cluster = new SimulatedCluster([...tea, site('a')])
   const [file] = cluster.updated().outputs.files.values()
   expect([file.content, wantedBy(cluster).nginx.text.includes(`ssl_certificate /files/${file.name};`)]).toEqual([
     'PEM',
@@ -75,12 +78,12 @@ it.each([
   ],
   ['without a routing table', [settings({ 'location-snippet': 'location /a {}' })], [], false],
 ])('%s, the base configuration lists its routed hosts and settings classes', (_, objects, routed, hasClasses) => {
-  const { frame } = new Cluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
+  const { frame } = new SimulatedCluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
   expect([[...frame.routed], frame.classes.length > 0]).toEqual([routed, hasClasses])
 })
 
 it('passes every host, backend and route to the transform of an extension', () => {
-  const cluster = new Cluster([...around, site('a'), httpRoute('r')])
+  const cluster = new SimulatedCluster([...around, site('a'), httpRoute('r')])
   const transform = (tree, { servers, backends, gateway }) => {
     const names = [servers.at(-1).host, backends[0].name, gateway.ports[0].listeners[0].routes[0].ref.name]
     return [...tree, raw(`# ${names.join(' ')}`)]
@@ -90,7 +93,7 @@ it('passes every host, backend and route to the transform of an extension', () =
 })
 
 it('keeps hosts in the routing table with an extension that has no transform', () => {
-  const cluster = new Cluster([...tea, site('a')])
+  const cluster = new SimulatedCluster([...tea, site('a')])
   cluster.pipeline.configure({}, { extension: { file: 'a.mjs', families: [] } })
   expect(wantedBy(cluster).nginx.data.routes).toHaveProperty(['a.example.org'])
 })

@@ -17,8 +17,8 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { type Hosts, modelOf } from '../../read/translate/model-parts.ts'
-import type { Stage, Table } from '../graph/graph.ts'
+import { modelOf, type TranslatedHosts } from '../../read/translate/model-parts.ts'
+import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { defaultCertificateFile, type StateRendererOptions } from '../quarantine/state-options.ts'
 import { addBackendStages } from './backend-stages.ts'
 import type { GatewayStages } from './gateway-stages.ts'
@@ -43,10 +43,10 @@ export interface WantedBaseConfig {
 /** The stages and tables that `Pipeline` uses. */
 export interface BaseConfigStages {
   /** The stages that have a single cell. */
-  readonly singles: readonly Stage[]
-  readonly frameStage: Stage
-  readonly frames: Table<WantedBaseConfig>
-  readonly wantedStreams: Table<WantedStreams>
+  readonly singles: readonly PipelineStage[]
+  readonly frameStage: PipelineStage
+  readonly frames: PipelineTable<WantedBaseConfig>
+  readonly wantedStreams: PipelineTable<WantedStreams>
   /** Assembles the model of the whole cluster. */
   model(): Model
 }
@@ -65,7 +65,7 @@ export function addBaseConfigStages(
   const frames = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
-  const join = (hosts: Hosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
+  const join = (hosts: TranslatedHosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
     ...modelOf(settings(), hosts),
     backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
     ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),

@@ -16,7 +16,7 @@ import {
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'
 import { byRank, type RouteRank, rankOf } from './route-precedence.ts'
-import type { Settings, StageParts } from './stage-parts.ts'
+import type { PipelineSettings, StageParts } from './stage-parts.ts'
 
 /** The rendered matches of one route in an entry of the routing table, with the route's precedence. */
 interface EntryRoute extends RouteMatches {
@@ -66,7 +66,7 @@ export function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: 
   return hostnames.filter((name) => hostnamesIntersect(name, hostname)).map((name) => rulesKey(socket, hostname, name))
 }
 
-const deniedOf = oncePerObject(({ reader }: Settings) => reader({}).denied)
+const deniedOf = oncePerObject(({ reader }: PipelineSettings) => reader({}).denied)
 
 function renderingKey({ clientPairFile, clientValidation, policy }: ServedListener): string {
   return `${clientPairFile} ${clientValidation?.caFile} ${policy?.source}`

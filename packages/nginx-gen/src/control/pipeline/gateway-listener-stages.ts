@@ -19,13 +19,13 @@ import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
 import { Resources, resolveOptions, servesGateways, withGatewayParts } from '../../read/translate/gateway.ts'
 import { gatewayPorts } from '../../read/translate/gateway-ports.ts'
 import { gatewayPassthrough, gatewayStreams } from '../../read/translate/gateway-streams.ts'
-import type { Stage } from '../graph/graph.ts'
+import type { PipelineStage } from '../graph/graph.ts'
 import { diagnoseStreamRoutes } from './diagnostics.ts'
 import { emptyResolution, type GatewayStageParts, type GatewayTables, reportErrors } from './gateway-tables.ts'
 import { byPrecedence } from './route-precedence.ts'
 
 /** Adds the stages and returns them. */
-export function addListenerStages(parts: GatewayStageParts): readonly Stage[] {
+export function addListenerStages(parts: GatewayStageParts): readonly PipelineStage[] {
   const { graph } = parts
   return [
     graph.stage('gateway-scope', () => putScope(parts)),

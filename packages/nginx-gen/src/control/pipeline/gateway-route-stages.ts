@@ -26,7 +26,7 @@ import { routeClaimant } from '../../read/claims/gateway-claims.ts'
 import { type RestrictedRoute, routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
 import { type GatewayModel, regexesOf } from '../../read/model/gateway.ts'
 import { type Extensions, Resources, resolveOptions } from '../../read/translate/gateway.ts'
-import type { Stage } from '../graph/graph.ts'
+import type { PipelineStage } from '../graph/graph.ts'
 import { objectOf } from '../graph/inputs.ts'
 import { addEntryStages, entryKeysOf } from './gateway-entry-stages.ts'
 import { addStatusStage } from './gateway-status-stage.ts'
@@ -45,7 +45,7 @@ interface RouteConsumers {
 }
 
 /** Adds the stages, and returns the first, whose cells the pipeline marks dirty when a route changes. */
-export function addRouteStages(parts: GatewayStageParts): Stage {
+export function addRouteStages(parts: GatewayStageParts): PipelineStage {
   const { graph } = parts
   const consumers = { putStatus: addStatusStage(parts), putEntries: addEntryStages(parts) }
   const attachedRoutes = graph.table<RouteWithListeners>({ onChange: (key) => servedStage.dirty.add(key) })

@@ -7,20 +7,20 @@ import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { checkReferenceGrant, listenerId, withRoutes } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
-import type { Stage, Table } from '../graph/graph.ts'
+import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { addListenerStages } from './gateway-listener-stages.ts'
 import { addRouteStages } from './gateway-route-stages.ts'
 import { createGatewayTables, type GatewayTables } from './gateway-tables.ts'
-import type { Layout } from './ingress-stages.ts'
+import type { HostLayout } from './ingress-stages.ts'
 import { byPrecedence } from './route-precedence.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /** The stages and tables that later stages and the status writer use. */
 export interface GatewayStages extends GatewayTables {
   /** The stages that have a single cell. */
-  readonly singles: readonly Stage[]
+  readonly singles: readonly PipelineStage[]
   /** One cell for each route, keyed by `KIND namespace/name`. */
-  readonly routeStage: Stage
+  readonly routeStage: PipelineStage
   /** Returns the parsed values of the ExtensionRef filters with this `extensionKey`, if a served route uses them. */
   featuresOf(key: string): FeatureValues | undefined
   /** Reports whether a route may refer to a Service, which needs a ReferenceGrant across namespaces. */
@@ -32,7 +32,7 @@ export interface GatewayStages extends GatewayTables {
   complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
 }
 
-export function addGatewayStages(stageParts: StageParts, layout: Table<Layout>): GatewayStages {
+export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<HostLayout>): GatewayStages {
   const tables = createGatewayTables(stageParts.graph)
   const parts = { ...stageParts, tables, layout }
   return {

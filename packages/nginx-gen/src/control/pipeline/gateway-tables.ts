@@ -14,8 +14,8 @@ import type {
   GatewayStream,
 } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
-import type { Graph, Table } from '../graph/graph.ts'
-import type { Layout } from './ingress-stages.ts'
+import type { Graph, PipelineTable } from '../graph/graph.ts'
+import type { HostLayout } from './ingress-stages.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /** A listener that nginx serves, with the settings of its port. */
@@ -37,49 +37,49 @@ export interface ServedRoute {
 
 export interface GatewayTables {
   /** The options and indexes for resolving routes. Empty if Gateway API is not served. */
-  readonly scopes: Table<RouteScope>
+  readonly scopes: PipelineTable<RouteScope>
   /** The listeners of each Gateway or ListenerSet. */
-  readonly parents: Table<readonly ParentListener[]>
+  readonly parents: PipelineTable<readonly ParentListener[]>
   /** The Gateways that share the address of the Ingresses. */
-  readonly sharedGateways: Table<{ readonly servesOthers: boolean }>
+  readonly sharedGateways: PipelineTable<{ readonly servesOthers: boolean }>
   /** The Gateways and their ports, without routes. */
-  readonly gateways: Table<GatewayModel>
+  readonly gateways: PipelineTable<GatewayModel>
   /** The listeners that nginx serves, by `listenerId`. */
-  readonly servedListeners: Table<ServedListener>
+  readonly servedListeners: PipelineTable<ServedListener>
   /** The socket of each invalid listener on the shared address. The hosts of its routes answer 503. */
-  readonly closedSockets: Table<string>
+  readonly closedSockets: PipelineTable<string>
   /** The routes of each listener, by `listenerId`. */
-  readonly listenerRoutes: Table<ResolvedRoute>
+  readonly listenerRoutes: PipelineTable<ResolvedRoute>
   /** The `attachmentKeys` of routes that attach to a parent in another namespace. */
-  readonly crossNamespaceAttachments: Table<true>
+  readonly crossNamespaceAttachments: PipelineTable<true>
   /** The routes, with all their status conditions. */
-  readonly routes: Table<ResolvedRoute>
+  readonly routes: PipelineTable<ResolvedRoute>
   /** The parsed values of the ExtensionRef filters of served routes, by `extensionKey`. */
-  readonly features: Table<FeatureValues>
+  readonly features: PipelineTable<FeatureValues>
   /** The set of hostnames that listeners and routes use. */
-  readonly hostnames: Table<true>
+  readonly hostnames: PipelineTable<true>
   /** The ACME HTTP-01 challenges that routes answer on the hosts of Ingresses. */
-  readonly challenges: Table<Challenge>
+  readonly challenges: PipelineTable<Challenge>
   /** For each Service, the Gateways whose routes use it, for the status of BackendTLSPolicies. */
-  readonly policyUsers: Table<ObjectRef>
+  readonly policyUsers: PipelineTable<ObjectRef>
   /** The BackendTLSPolicies with their status. */
-  readonly policies: Table<GatewayResolution['policies']>
+  readonly policies: PipelineTable<GatewayResolution['policies']>
   /** The ports of TLS, TCP and UDP routes that the TCP/UDP nginx serves. */
-  readonly streams: Table<readonly GatewayStream[]>
+  readonly streams: PipelineTable<readonly GatewayStream[]>
   /** The hosts of TLSRoutes on the shared HTTPS port. */
-  readonly passthrough: Table<readonly GatewayPassthrough[]>
+  readonly passthrough: PipelineTable<readonly GatewayPassthrough[]>
 }
 
 /** The dependencies of the functions that add Gateway API stages. */
 export interface GatewayStageParts extends StageParts {
   readonly tables: GatewayTables
-  readonly layout: Table<Layout>
+  readonly layout: PipelineTable<HostLayout>
 }
 
 export const emptyResolution: GatewayResolution = { classes: [], gateways: [], routes: [], policies: [] }
 
 export function createGatewayTables(graph: Graph): GatewayTables {
-  const comparedByValue = <V>(): Table<V> => graph.table<V>({ isEqual: deepEqual })
+  const comparedByValue = <V>(): PipelineTable<V> => graph.table<V>({ isEqual: deepEqual })
   return {
     scopes: graph.table(),
     parents: comparedByValue(),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { hostsIn, wantedBy } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
 
 const named = (host, annotations = {}, more = {}) =>
@@ -12,7 +12,7 @@ const passing = { 'ssl-passthrough': 'true' }
 const a = named('a.test')
 
 function started(objects, flags = {}, more = {}) {
-  const cluster = new Cluster([...tea, ...objects], flags, more)
+  const cluster = new SimulatedCluster([...tea, ...objects], flags, more)
   cluster.updated()
   return cluster
 }

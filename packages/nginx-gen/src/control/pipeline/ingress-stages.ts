@@ -18,15 +18,15 @@ import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
 import { finishBackend } from '../../read/translate/backends.ts'
 import type { ReadIngress } from '../../read/translate/drafts.ts'
-import { type Hosts, modelOf, translateHosts } from '../../read/translate/model-parts.ts'
+import { modelOf, type TranslatedHosts, translateHosts } from '../../read/translate/model-parts.ts'
 import { ageOf, compareIngresses } from '../../read/translate/select.ts'
-import type { Stage, Table } from '../graph/graph.ts'
+import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { diagnosePorts } from './diagnostics.ts'
 import { IngressGroups } from './ingress-groups.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /** The cluster-wide properties that decide whether a host can be served from the routing table. */
-export interface Layout {
+export interface HostLayout {
   /** Whether there is no routing table, so that every host gets a server block. */
   readonly isWhole: boolean
   /** The wildcard and regex names of server blocks. They could capture requests for hosts in the routing table. */
@@ -39,11 +39,11 @@ export interface Layout {
  * Returns a test for whether a name must be listed in the router's `server_name`, so that no wildcard or regex server
  * block captures it.
  */
-export const listingOf: (layout: Layout) => (name: NamePattern) => boolean = oncePerObject(({ patterns }: Layout) =>
-  createNeedsListing(patterns),
+export const listingOf: (layout: HostLayout) => (name: NamePattern) => boolean = oncePerObject(
+  ({ patterns }: HostLayout) => createNeedsListing(patterns),
 )
 
-interface Group extends Hosts {
+interface Group extends TranslatedHosts {
   /** The servers whose own settings require a server block. */
   readonly blocks: readonly Server[]
   /**
@@ -55,13 +55,13 @@ interface Group extends Hosts {
 
 /** The stages and tables that later stages and `Pipeline` use. */
 export interface IngressStages {
-  readonly layoutStage: Stage
+  readonly layoutStage: PipelineStage
   readonly groups: IngressGroups
-  readonly layout: Table<Layout>
+  readonly layout: PipelineTable<HostLayout>
   /** Merges the hosts of all groups, or of only those in the base configuration. */
-  hosts(which: 'all' | 'frame'): Hosts
+  hosts(which: 'all' | 'frame'): TranslatedHosts
   /** Returns the hosts of the group that contains an Ingress (`namespace/name`). */
-  hostsAround(ingress: string): Hosts | undefined
+  hostsAround(ingress: string): TranslatedHosts | undefined
 }
 
 /**
@@ -82,7 +82,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
   // configuration.
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
   const shaping = graph.table<Group>()
-  const layout = graph.table<Layout>({ isEqual: deepEqual })
+  const layout = graph.table<HostLayout>({ isEqual: deepEqual })
   const inBaseConfig = graph.table<Group>()
 
   outputs.onTranslated = (key, now) => {
@@ -131,8 +131,8 @@ export function addIngressStages(parts: StageParts): IngressStages {
     outputs.putTableNames(names, listingOf(current))
   })
 
-  const builtInHosts = (): Hosts => translateHosts([], settings(), { fallback, slicesOf: () => [] }, [])
-  const hosts = (which: 'all' | 'frame'): Hosts => {
+  const builtInHosts = (): TranslatedHosts => translateHosts([], settings(), { fallback, slicesOf: () => [] }, [])
+  const hosts = (which: 'all' | 'frame'): TranslatedHosts => {
     const all = (which === 'all' ? translated : inBaseConfig).values()
     const servers = all.flatMap((group) => group.servers)
     if (!servers.some(({ server }) => server.host === catchAllHost)) servers.push(...builtInHosts().servers)
@@ -142,7 +142,8 @@ export function addIngressStages(parts: StageParts): IngressStages {
       redirects: all.flatMap((group) => group.redirects).sort((a, b) => compareText(a.redirect.to, b.redirect.to)),
     }
   }
-  const hostsAround = (ingress: string): Hosts | undefined => translated.peek(groups.groupOf(ingress) ?? '')[0]
+  const hostsAround = (ingress: string): TranslatedHosts | undefined =>
+    translated.peek(groups.groupOf(ingress) ?? '')[0]
   return { layoutStage, groups, layout, hosts, hostsAround }
 }
 

@@ -19,7 +19,7 @@ import type { Certificate, NamedFile } from '../../read/model/tls.ts'
 import type { ReadIngress } from '../../read/translate/drafts.ts'
 import type { IngressAge } from '../../read/translate/select.ts'
 import type { RouteAttachment } from '../access/route-changes.ts'
-import type { Graph, Table } from '../graph/graph.ts'
+import type { Graph, PipelineTable } from '../graph/graph.ts'
 import type { IngressVersion } from '../quarantine/quarantine.ts'
 
 /**
@@ -63,64 +63,64 @@ export interface ChosenIngress {
 /** The shared tables. */
 export class Outputs {
   /** The contents of nginx's shared dictionaries, as text by key. */
-  readonly data: { readonly [K in keyof DynamicData]: Table<string> }
+  readonly data: { readonly [K in keyof DynamicData]: PipelineTable<string> }
   /** The bytes that each kind of data takes in its shared dictionary. */
   readonly bytes: Record<keyof DynamicData, number> = { backends: 0, servers: 0, certificates: 0, routes: 0 }
   /** The settings classes in use, by name. Each is a named location that all paths with equal settings share. */
-  readonly classes: Table<SettingsClass>
-  readonly files: Table<NamedFile>
-  readonly certificates: Table<Certificate>
+  readonly classes: PipelineTable<SettingsClass>
+  readonly files: PipelineTable<NamedFile>
+  readonly certificates: PipelineTable<Certificate>
   /** The definitions of each backend, by backend name. */
-  readonly claims: Table<BackendDefinition>
+  readonly claims: PipelineTable<BackendDefinition>
   /** Called when the definitions of a backend have changed. */
   onBackendDefinition: (name: string) => void = () => {}
-  readonly backends: Table<Backend>
+  readonly backends: PipelineTable<Backend>
   /** The DNS names of ExternalName Services, which the daemon must resolve. */
-  readonly externalNames: Table<true>
+  readonly externalNames: PipelineTable<true>
   /** The regexes in paths and matches, which nginx must compile before they are pushed. */
-  readonly patterns: Table<PatternUse>
+  readonly patterns: PipelineTable<PatternUse>
   /** The Ingresses that are served in their current or last good version. */
-  readonly served: Table<ServedIngress>
+  readonly served: PipelineTable<ServedIngress>
   /**
    * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes the denials
    * that replace rejected Ingresses.
    */
-  readonly translated: Table<ChosenIngress>
+  readonly translated: PipelineTable<ChosenIngress>
   /** Called when an entry of `translated` has changed. */
   onTranslated: (key: string, now: ChosenIngress | undefined) => void = () => {}
   /** The routes and listeners that claim host names on the address of the Ingresses. */
-  readonly gatewayClaimants: Table<Claimant>
+  readonly gatewayClaimants: PipelineTable<Claimant>
   /** The listeners whose hostname belongs to another object, by `listenerId`. */
-  readonly takenListeners: Table<TakenListener>
+  readonly takenListeners: PipelineTable<TakenListener>
   /**
    * For each namespace that has a route without hostnames, the hostnames whose requests that route must not receive.
    */
-  readonly foreignHosts: Table<readonly string[]>
+  readonly foreignHosts: PipelineTable<readonly string[]>
   /** With `--host-ownership`, the pending write to the ConfigMap that records the owners of host names. */
-  readonly ownerRecord: Table<NonNullable<ReturnType<typeof planOwnerRecord>>>
+  readonly ownerRecord: PipelineTable<NonNullable<ReturnType<typeof planOwnerRecord>>>
   /** The host names that each object may not use, by `printRef` of the object. */
-  readonly rejectedClaims: Table<readonly RejectedClaim[]>
+  readonly rejectedClaims: PipelineTable<readonly RejectedClaim[]>
   /** The names in the routing table that a wildcard or regex server block could capture. */
-  readonly tableNames: Table<TableName>
+  readonly tableNames: PipelineTable<TableName>
   /** The Ingress that serves each host name. */
-  readonly hosts: Table<IngressHost>
-  readonly problems: Table<Problem>
+  readonly hosts: PipelineTable<IngressHost>
+  readonly problems: PipelineTable<Problem>
   /**
    * The warnings of diagnostics.ts. The daemon commits them when it logs them, so they do not wait for a sync to
    * succeed.
    */
-  readonly diagnostics: Table<Problem>
+  readonly diagnostics: PipelineTable<Problem>
   /**
    * The servers, by lower-case host. The committed values of this table and of `attachments` have the access checks
    * that nginx applies now.
    */
-  readonly servers: Table<Server>
+  readonly servers: PipelineTable<Server>
   /** Each route as it is attached to a listener, by routing table key and route. */
-  readonly attachments: Table<RouteAttachment>
+  readonly attachments: PipelineTable<RouteAttachment>
 
   constructor(graph: Graph) {
-    const journaled = <V>(): Table<V> => graph.table<V>({ hasJournal: true })
-    const ofKind = (kind: keyof DynamicData): Table<string> =>
+    const journaled = <V>(): PipelineTable<V> => graph.table<V>({ hasJournal: true })
+    const ofKind = (kind: keyof DynamicData): PipelineTable<string> =>
       graph.table({
         hasJournal: true,
         onChange: (key, before, after) => {

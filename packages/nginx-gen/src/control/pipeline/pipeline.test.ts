@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { accept, problemsOf, wantedBy, withFullTranslation } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
   around,
   backend,
@@ -302,7 +302,7 @@ it.each([
   ...Object.entries(scenarios).map(([name, changes]) => [name, {}, changes]),
   ...Object.entries(withFlags).map(([name, row]) => [name, ...row]),
 ])('matches a full translation when %s', (_, options, changes) => {
-  const world = new Cluster(JSON.stringify(changes).includes('gateway.networking') ? around : tea, options)
+  const world = new SimulatedCluster(JSON.stringify(changes).includes('gateway.networking') ? around : tea, options)
   for (const [at, change] of changes.entries()) {
     const [found, wanted] = withFullTranslation(change.gone ? world.remove(change.gone) : world.put(change))
     expect(found, `change ${at}`).toEqual(wanted)
@@ -310,7 +310,7 @@ it.each([
 })
 
 it('snapshotAround() returns the Ingresses that share a host name, and those that the pipeline has not processed yet', () => {
-  const world = new Cluster([
+  const world = new SimulatedCluster([
     ...tea,
     site('a'),
     site('b', {}, { host: 'a.example.org', path: '/b' }),
@@ -330,7 +330,7 @@ it('snapshotAround() returns the Ingresses that share a host name, and those tha
 })
 
 it('counts the bytes of each kind of data as an Ingress is added and removed', () => {
-  const world = new Cluster([...tea, pair])
+  const world = new SimulatedCluster([...tea, pair])
   const secure = site('a', {}, { host: 'tea.example', tls: 'cert', path: `/${'茶'.repeat(1000)}` })
   const before = { ...world.updated().outputs.bytes }
   const grown = Object.entries(world.put(secure).updated().outputs.bytes).filter(
@@ -345,7 +345,7 @@ it('counts the bytes of each kind of data as an Ingress is added and removed', (
 
 it('grows a shared dictionary beyond its configured size to fit its data, and shrinks it again', () => {
   const pages = Array.from({ length: 8 }, (_, at) => site(`p${at}`, {}, { path: `/${'茶'.repeat(1000)}` }))
-  const world = new Cluster([...tea, settings({ 'lua-shared-dicts': 'route_table: 200k' }), ...pages])
+  const world = new SimulatedCluster([...tea, settings({ 'lua-shared-dicts': 'route_table: 200k' }), ...pages])
   const size = () => /lua_shared_dict route_table (\w+)/.exec(wantedBy(world).nginx.text)[1]
   expect(size()).toMatch(/^\d+m$/)
   world.remove(...pages)
@@ -353,7 +353,7 @@ it('grows a shared dictionary beyond its configured size to fit its data, and sh
 })
 
 it('note() requests a sync only for an object that is served or referenced', () => {
-  const pipeline = new Cluster([...around, httpRoute('r'), site('a', {}, { tls: 'cert' })]).updated()
+  const pipeline = new SimulatedCluster([...around, httpRoute('r'), site('a', {}, { tls: 'cert' })]).updated()
   const changeOf = (line) => ({ kind: line.split(' ')[0], key: line.split(' ')[1] })
   const used = ['services shop/tea', 'endpointSlices shop/tea', 'secrets shop/cert'].map(changeOf)
   const unused = ['secrets', 'configMaps', 'services', 'endpointSlices', 'names'].map((kind) => ({
@@ -366,7 +366,7 @@ it('note() requests a sync only for an object that is served or referenced', () 
 })
 
 it('reads Gateway API objects once their kinds appear in the cluster', () => {
-  const world = new Cluster([...around, httpRoute('r')])
+  const world = new SimulatedCluster([...around, httpRoute('r')])
   const snapshot = world.pipeline.view.snapshot()
   const whole = { ...snapshot }
   for (const kind of Object.values(gatewayKinds)) delete snapshot[kind]
@@ -377,13 +377,13 @@ it('reads Gateway API objects once their kinds appear in the cluster', () => {
 })
 
 it('stops serving an Ingress when its IngressClass moves to another controller', () => {
-  const world = new Cluster([...tea, ofClass(site('a')), ingressClass()])
+  const world = new SimulatedCluster([...tea, ofClass(site('a')), ingressClass()])
   expect(world.updated().model().servers).toHaveLength(2)
   expect(world.put(ingressClass('example.org/other')).updated().model().servers).toHaveLength(1)
 })
 
 it('ignores a quarantined setting until the data of the ConfigMap changes, and reports an invalid value', () => {
-  const world = new Cluster([settings({ 'keep-alive': '70', hsts: 'false' })])
+  const world = new SimulatedCluster([settings({ 'keep-alive': '70', hsts: 'false' })])
   world.updated().quarantine.add({ kind: 'setting', key: 'keep-alive', value: '70', reason: 'no' })
   const { frame } = world.updated()
   expect(world.pipeline.settings.texts).toEqual({ hsts: 'false' })
@@ -393,6 +393,10 @@ it('ignores a quarantined setting until the data of the ConfigMap changes, and r
 })
 
 it('names the file of proxy-ssl-secret under filesDir in nginx.conf', () => {
-  const world = new Cluster([...tea, pair, site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })])
+  const world = new SimulatedCluster([
+    ...tea,
+    pair,
+    site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' }),
+  ])
   expect(wantedBy(world).nginx.text).toMatch(/proxy_ssl_certificate \/files\//)
 })

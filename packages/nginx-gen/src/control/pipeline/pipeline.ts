@@ -28,8 +28,8 @@ import { denialOf } from '../../read/translate/denial.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
 import { createSelector } from '../../read/translate/select.ts'
 import { gainsProtection } from '../access/host-changes.ts'
-import { Graph, type Stage, type Table } from '../graph/graph.ts'
-import { type Change, type ClusterView, inputName, objectOf, recordedInputs } from '../graph/inputs.ts'
+import { Graph, type PipelineStage, type PipelineTable } from '../graph/graph.ts'
+import { type ClusterChange, type ClusterView, inputName, objectOf, recordedInputs } from '../graph/inputs.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { renewalErrorOf, withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
 import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quarantine/left-out-settings.ts'
@@ -42,7 +42,7 @@ import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
 import { Outputs } from './outputs.ts'
 import { createSessionRules } from './session-rules.ts'
-import type { Settings } from './stage-parts.ts'
+import type { PipelineSettings } from './stage-parts.ts'
 import type { WantedStreams } from './stream-stage.ts'
 import { addVersionStages, type VersionStages } from './version-stages.ts'
 
@@ -63,11 +63,11 @@ export class Pipeline {
   /** The configuration that the TCP/UDP nginx has confirmed. The daemon sets it. */
   acceptedStreams: WantedStreams | undefined
   readonly #graph = new Graph()
-  readonly #settingStage: Stage
+  readonly #settingStage: PipelineStage
   readonly #versions: VersionStages
   readonly #ingress: IngressStages
   readonly #baseConfig: BaseConfigStages
-  #settings: Settings | undefined
+  #settings: PipelineSettings | undefined
   /**
    * The values that the settings were computed from. While they are deeply equal, the settings are kept and no cell is
    * marked.
@@ -98,8 +98,8 @@ export class Pipeline {
   }
 
   /** The current settings. They and `frame`, the base configuration, exist only after the first `update`. */
-  get settings(): Settings {
-    return this.#settings as Settings
+  get settings(): PipelineSettings {
+    return this.#settings as PipelineSettings
   }
 
   get frame(): WantedBaseConfig {
@@ -111,7 +111,7 @@ export class Pipeline {
   }
 
   /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
-  note(change: Change): boolean {
+  note(change: ClusterChange): boolean {
     const { kind, key } = change
     if (kind !== 'endpointSlices' && kind !== 'names') {
       this.#hasNewObjects = true
@@ -207,7 +207,7 @@ export class Pipeline {
   }
 
   /** Reports whether any cell depends on an object. */
-  references(object: Change): boolean {
+  references(object: ClusterChange): boolean {
     return this.#graph.isRead(inputName(object))
   }
 
@@ -251,13 +251,13 @@ export class Pipeline {
   }
 
   /** Returns the tables whose committed values `acceptedState` reads. */
-  statusTables(): readonly Table<unknown>[] {
+  statusTables(): readonly PipelineTable<unknown>[] {
     return [
       this.#baseConfig.frames,
       this.gateway.gateways,
       this.gateway.routes,
       this.gateway.policies,
-    ] as Table<unknown>[]
+    ] as PipelineTable<unknown>[]
   }
 
   /**

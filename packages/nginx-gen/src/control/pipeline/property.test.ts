@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { withFullTranslation } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, backend, gateway, gatewayObject, httpRoute, settings, site, tea } from '../../testing/sync-objects.ts'
 import { faults, Simulation } from '../../testing/sync-simulation.ts'
 import { planGatewayStatuses } from '../status/gateway-status.ts'
@@ -159,13 +159,15 @@ it('the pipeline matches a full translation of the cluster after each random cha
   const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
   const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
   const property = fc.property(flags, changes, (options, all) => {
-    const world = new Cluster(around, options)
+    const world = new SimulatedCluster(around, options)
     for (const one of all) {
       const [found, wanted] = withFullTranslation(apply(world, one))
       expect(found).toEqual(wanted)
     }
     // Test ownership on a fresh cluster: owners depend on the order of changes, which a full translation cannot see.
-    const [found, wanted] = withFullTranslation(new Cluster(world.objects(), { ...options, hostOwnership: true }))
+    const [found, wanted] = withFullTranslation(
+      new SimulatedCluster(world.objects(), { ...options, hostOwnership: true }),
+    )
     expect(found).toEqual(wanted)
   })
   fc.assert(property, runs)
@@ -180,7 +182,7 @@ it('the pipeline and a full translation report the same for a route with both Ho
     site('one', {}, { host: '*.tea.example' }),
     httpRoute('bar/two', { parentRefs, hostnames: ['b.example.org', '*.tea.example'], rules: [{}] }, 3),
   ]
-  const [found, wanted] = withFullTranslation(new Cluster(objects, { hostOwnership: true }))
+  const [found, wanted] = withFullTranslation(new SimulatedCluster(objects, { hostOwnership: true }))
   expect(found.problems.join()).toMatch(/HostnameOwned.*HostnameConflict/)
   expect(found).toEqual(wanted)
 })

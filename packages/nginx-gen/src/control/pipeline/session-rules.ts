@@ -14,8 +14,8 @@ import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import { parseOrigin } from '../../read/model/session.ts'
-import type { Hosts } from '../../read/translate/model-parts.ts'
-import type { Table } from '../graph/graph.ts'
+import type { TranslatedHosts } from '../../read/translate/model-parts.ts'
+import type { PipelineTable } from '../graph/graph.ts'
 import type { SessionRules, SessionServer, StreamHost } from '../sessions/session-rules.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
@@ -90,7 +90,9 @@ function indexServers(servers: readonly Server[]): ReadonlyMap<string, Server> {
   return byName
 }
 
-const serversOfGroup = oncePerObject(({ servers }: Hosts) => indexServers(servers.map(({ server }) => server)))
+const serversOfGroup = oncePerObject(({ servers }: TranslatedHosts) =>
+  indexServers(servers.map(({ server }) => server)),
+)
 const serversOfBaseConfig = oncePerObject(({ servers }: Model) => indexServers(servers))
 
 /**
@@ -134,7 +136,7 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
  * Presents the pipeline's table as a `RouteTable`. It is a proxy, because a copy after every change would take time in
  * proportion to the cluster's size.
  */
-export function asRouteTable(routes: Table<string>): RouteTable {
+export function asRouteTable(routes: PipelineTable<string>): RouteTable {
   const read = (key: string | symbol): string | undefined => routes.peek(String(key))[0]
   return new Proxy({}, { get: (_, key) => read(key), has: (_, key) => read(key) !== undefined })
 }

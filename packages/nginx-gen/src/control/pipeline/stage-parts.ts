@@ -4,7 +4,7 @@ import type { Ingress, Problem } from '@kubewire/kube-model'
 import type { Routing } from '../../generate/routing/routing.ts'
 import type { ConfigForm } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
-import type { Base } from '../../read/translate/model-parts.ts'
+import type { TranslationBase } from '../../read/translate/model-parts.ts'
 import type { Graph } from '../graph/graph.ts'
 import type { ClusterView, Inputs } from '../graph/inputs.ts'
 import type { SettingTexts } from '../quarantine/left-out-settings.ts'
@@ -16,7 +16,7 @@ import type { Outputs } from './outputs.ts'
  * Everything that is derived from the flags, the main ConfigMap, IngressClasses and the extension. When it changes,
  * every cell is recomputed.
  */
-export interface Settings extends Base, Inputs {
+export interface PipelineSettings extends TranslationBase, Inputs {
   /** The main ConfigMap's data as it is applied, with rejected values removed or replaced. */
   readonly texts: SettingTexts
   readonly extension: NamedExtension | undefined
@@ -33,5 +33,5 @@ export interface StageParts {
   readonly view: ClusterView
   readonly outputs: Outputs
   readonly quarantine: Quarantine
-  readonly settings: () => Settings
+  readonly settings: () => PipelineSettings
 }

@@ -1,7 +1,7 @@
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, gateway, gatewayObject } from '../../testing/sync-objects.ts'
 
 const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
@@ -10,9 +10,13 @@ const settings = (data) => configMap('shop/settings', data)
 
 function start(objects, hasNjs = true) {
   const streamNginx = { directory: '/run/streams', script: hasNjs ? 'source' : undefined }
-  const world = new Cluster([service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.5']), ...objects], options, {
-    streamNginx,
-  })
+  const world = new SimulatedCluster(
+    [service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.5']), ...objects],
+    options,
+    {
+      streamNginx,
+    },
+  )
   const { pipeline } = world
   const stateOf = (one) => {
     one.update()
@@ -128,7 +132,7 @@ it('changes only the stream tables when a listener or route is removed, until a 
     'shop/ports',
     Object.fromEntries([1, 2, 3].map((port) => [20_000 + port, `shop/edge:${port}/UDP`])),
   )
-  const world = new Cluster(
+  const world = new SimulatedCluster(
     [...around, listening(1, 2), route, record, service('shop/dns', { ports: [{ port: 53, protocol: 'UDP' }] })],
     {
       ...options,

@@ -10,7 +10,7 @@ import { renderStreamTables, type StreamTables } from '../../generate/nginx-conf
 import { printConfig } from '../../language/syntax/print.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import type { Stage, Table } from '../graph/graph.ts'
+import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /** The configuration and files that the TCP/UDP nginx should have. */
@@ -36,7 +36,7 @@ export function addStreamStage(
   modelOf: () => Model,
   runningModel: () => Model | undefined,
   options: { readonly paths: Partial<ConfigPaths>; readonly streamNginx?: StreamNginxOptions | undefined },
-): { readonly stage: Stage; readonly wanted: Table<WantedStreams> } {
+): { readonly stage: PipelineStage; readonly wanted: PipelineTable<WantedStreams> } {
   const wanted = graph.table<WantedStreams>()
   let last: { readonly text: string; readonly streams: readonly GatewayStream[] } | undefined
   const stage = graph.stage('stream-nginx', () => {

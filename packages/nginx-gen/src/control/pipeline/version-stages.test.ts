@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { ingressClaimant } from '../../read/claims/claims.ts'
 import { secret } from '../../testing/objects.ts'
 import { accept, answerOf, problemsOf, wantedBy } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
   httpRoute,
   ingressClass,
@@ -21,7 +21,7 @@ const versionOf = (cluster, key = 'shop/a') => cluster.updated().outputs.transla
 
 /** Creates a cluster whose objects nginx has accepted. */
 function running(objects, flags = {}) {
-  const cluster = new Cluster(withBasics(objects), flags)
+  const cluster = new SimulatedCluster(withBasics(objects), flags)
   accept(cluster)
   return cluster
 }
@@ -88,7 +88,13 @@ describe('a quarantined Ingress', () => {
   const neighbour = site('b', {}, { ...onA, path: '/b' })
 
   it('is tried again when it, its Secret, another Ingress on its host or the ConfigMap changes, but not on a status change', () => {
-    const cluster = new Cluster([...tea, a, neighbour, site('c', {}, { ...onA, path: '/d' }), users('ann:hash')])
+    const cluster = new SimulatedCluster([
+      ...tea,
+      a,
+      neighbour,
+      site('c', {}, { ...onA, path: '/d' }),
+      users('ann:hash'),
+    ])
     const withStatus = (one) => ({ ...one, status: { loadBalancer: {} } })
     const afterPut = (...changes) => {
       if (versionOf(cluster) === 'wanted') for (const _ of ['wanted', 'denial']) reject(cluster)

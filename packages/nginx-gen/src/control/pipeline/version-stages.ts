@@ -16,19 +16,19 @@ import { blockLimit, overBlockBudget, wantsBlocks } from '../../read/translate/b
 import { denialOf } from '../../read/translate/denial.ts'
 import type { ReadIngress } from '../../read/translate/drafts.ts'
 import { gainsProtection } from '../access/host-changes.ts'
-import type { Stage, Table } from '../graph/graph.ts'
+import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { objectOf } from '../graph/inputs.ts'
 import type { IngressVersion, QuarantinedIngress } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { diagnoseClass } from './diagnostics.ts'
 import type { ChosenIngress } from './outputs.ts'
-import type { Settings, StageParts } from './stage-parts.ts'
+import type { PipelineSettings, StageParts } from './stage-parts.ts'
 
 /** The stages that `Pipeline` marks directly. */
 export interface VersionStages {
   /** One cell for each Ingress, keyed by `namespace/name`. */
-  readonly ingresses: Stage
-  readonly ownership: Stage
+  readonly ingresses: PipelineStage
+  readonly ownership: PipelineStage
   claimants(): readonly Claimant[]
 }
 
@@ -40,7 +40,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
   // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
   // blocks.
   const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budget.dirty.add(namespace) })
-  const overBudget: Table<true> = graph.table()
+  const overBudget: PipelineTable<true> = graph.table()
   const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
 
   const ingresses = graph.stage('ingresses', (key) => {
@@ -139,7 +139,7 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
  * Reports whether the inputs of a quarantined Ingress are unchanged: the objects that its rejected versions refer to,
  * and the other Ingresses on its hosts. Reading them also makes the cell depend on them.
  */
-function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: Settings): boolean {
+function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: PipelineSettings): boolean {
   return (
     rejected.every(({ reading }) => deepEqual(reader(reading.ingress, true).features, reading.features)) &&
     neighbours.every((one) => isSameIngress(one, objectOf(snapshot.ingresses, keyOf(one)) ?? {}))

@@ -7,14 +7,14 @@
 import type { Rejection } from './isolate.ts'
 
 /** Runs `nginx -t` on one fixed configuration. Resolves to `undefined` if nginx accepts it. */
-export type Check = () => Promise<Rejection | undefined>
+export type ConfigCheck = () => Promise<Rejection | undefined>
 
 /** An object or setting that a search has identified as a likely cause of the failure. */
 export interface Suspect {
   /** The control test, which lacks the suspect. Suspects that have the same function share its runs. */
-  readonly without: Check
+  readonly without: ConfigCheck
   /** Tests the same configuration with the suspect added. */
-  readonly including: Check
+  readonly including: ConfigCheck
   /** Whether the running nginx already serves this version of the suspect. */
   readonly isServed: boolean
 }
@@ -26,7 +26,7 @@ export interface Suspect {
  */
 export async function confirmSuspects<S extends Suspect>(
   suspects: readonly S[],
-  running?: Check,
+  running?: ConfigCheck,
   parallel = 1,
 ): Promise<readonly S[]> {
   const fresh = suspects.filter(({ isServed }) => !isServed)

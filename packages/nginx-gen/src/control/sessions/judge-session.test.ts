@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { rangesToken, subjectWord } from '../../read/annotations/admission.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
   around,
   backend,
@@ -28,7 +28,7 @@ const common = [
   secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate }),
 ]
 const rulesOf = (objects, flags = {}) =>
-  new Cluster([...common, ...objects], { host, ...flags }).updated().sessionRules()
+  new SimulatedCluster([...common, ...objects], { host, ...flags }).updated().sessionRules()
 
 const ofIngress = {
   protocol: 'http',

@@ -2,7 +2,7 @@
 // that Ingress rules and route rules share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { type Admission, checkAddress, type RangeList, rangesToken } from '../../read/annotations/admission.ts'
+import { type AccessRequirements, checkAddress, type RangeList, rangesToken } from '../../read/annotations/admission.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
 /** The reasons for ending a session, which `describeCause` spells out. They are also the values of a metric label. */
@@ -19,7 +19,7 @@ export interface Refusal {
  * Returns `undefined` if the rule admits the client.
  */
 export function checkAdmission(
-  admission: Admission,
+  admission: AccessRequirements,
   session: RequestSession,
   object: ObjectRef | undefined,
 ): Refusal | undefined {
@@ -35,7 +35,7 @@ export function checkAdmission(
  * that its worker applied.
  */
 function checkChangedRanges(
-  admission: Admission,
+  admission: AccessRequirements,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
   // With `satisfy any`, the client may have been admitted by its credentials, without passing the lists.

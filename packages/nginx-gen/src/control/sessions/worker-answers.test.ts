@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, backend, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
 import { WorkerAnswers } from './worker-answers.ts'
 import { decodeWorkerQuery } from './worker-question.ts'
@@ -16,7 +16,7 @@ const web = request('web.example.org')
 const barred = 'client 192.0.2.1 to web.example.org: the source ranges of Ingress shop/web bar the client'
 
 function start(...objects) {
-  const [cluster, answers] = [new Cluster([...around, ...objects], { host }), new WorkerAnswers()]
+  const [cluster, answers] = [new SimulatedCluster([...around, ...objects], { host }), new WorkerAnswers()]
   let sequence = 0
   const ask = (sessions = [], more = {}, hasTime = true) => {
     const question = decodeWorkerQuery({ pid: 7, sequence: ++sequence, sessions, ...more })

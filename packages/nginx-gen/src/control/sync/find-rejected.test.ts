@@ -3,7 +3,7 @@ import { rejectedValue } from '../../read/config-map/parse.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { accept } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { httpRoute, settings, site, tlsPolicy, withBasics, withSnippets } from '../../testing/sync-objects.ts'
 import { rejectionOf } from '../../testing/sync-simulation.ts'
 import { findRejected } from './find-rejected.ts'
@@ -16,7 +16,7 @@ const verifying = site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': '
 
 /** Creates a cluster whose `objects` nginx has accepted, and then applies `changes`. */
 function changed(objects, changes) {
-  const cluster = new Cluster(withBasics(objects))
+  const cluster = new SimulatedCluster(withBasics(objects))
   if (objects.length > 0) accept(cluster)
   return cluster.put(...changes)
 }

@@ -16,7 +16,7 @@ import {
   plainIngress,
   type SettingTexts,
 } from '../quarantine/left-out-settings.ts'
-import { type Check, confirmSuspects } from '../quarantine/proof.ts'
+import { type ConfigCheck, confirmSuspects } from '../quarantine/proof.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
 import { type RetestableEntry, retestOf, retestOfIngress } from './retries.ts'
@@ -24,8 +24,8 @@ import type { ConfigTest } from './sync-port.ts'
 import { type ClusterSubset, SubsetRenderer } from './trial.ts'
 
 /** The configuration that nginx is serving. */
-export interface RunningConfig {
-  readonly test: Check
+export interface ServedConfig {
+  readonly test: ConfigCheck
   readonly contents: readonly string[]
   /**
    * Reports whether this configuration has itself failed `nginx -t`, and blocked a change, for so long that the served
@@ -50,7 +50,7 @@ export function findRejected(
   pipeline: Pipeline,
   test: ConfigTest,
   parallelTests: number,
-  running?: RunningConfig,
+  running?: ServedConfig,
 ): Promise<readonly RetestableEntry[]> {
   return new Search(pipeline, test, parallelTests, running).run()
 }
@@ -59,7 +59,7 @@ export function findRejected(
  * Checks whether the current extension causes the failure, by comparing it with the last good one. If so, returns the
  * test that fails because of it.
  */
-export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<Check | undefined> {
+export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<ConfigCheck | undefined> {
   const renderer = new SubsetRenderer(pipeline)
   const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
   const sample = all.slice(0, 1).map(plainIngress)
@@ -81,7 +81,7 @@ class Search {
   readonly #pipeline: Pipeline
   readonly #testConfig: ConfigTest
   readonly #parallel: number
-  readonly #running: RunningConfig | undefined
+  readonly #running: ServedConfig | undefined
   readonly #renderer: SubsetRenderer
   readonly #entryOf: ReturnType<Pipeline['quarantiner']>
   readonly #all: readonly Ingress[]
@@ -94,7 +94,7 @@ class Search {
   /** The main ConfigMap's data: as it is applied, as it is written in the cluster, and as nginx last accepted it. */
   readonly #settings: { readonly [K in 'used' | 'written' | 'good']: SettingTexts }
 
-  constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: RunningConfig | undefined) {
+  constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: ServedConfig | undefined) {
     const { lastGood } = pipeline.quarantine
     const configMap = mainConfigMap(
       pipeline.view.snapshot(),
@@ -228,7 +228,7 @@ class Search {
     return this.#entriesFor([ingress], rejection.message, ingress, [])
   }
 
-  async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly RetestableEntry[]> {
+  async #findInvalid(ingresses: readonly Ingress[], running?: ConfigCheck): Promise<readonly RetestableEntry[]> {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.
     const failedAlone = new Map<Ingress, Rejection>()
@@ -239,13 +239,13 @@ class Search {
       return rejection
     }
     const found = await isolateInvalid(ingresses, test, this.#parallel)
-    const without: Check = () => this.#test({ ingresses: this.#sample })
+    const without: ConfigCheck = () => this.#test({ ingresses: this.#sample })
     const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
       const alike = entries.map(([ingress]) => ingress)
       const isServed = alike.some((one) => this.#served.has(one))
       const isShared = !isServed && alike.length > maxConfirmationsPerError
       return (isShared ? alike.slice(0, 1) : alike).map((ingress) => {
-        const including: Check = async () => failedAlone.get(ingress) ?? test([ingress])
+        const including: ConfigCheck = async () => failedAlone.get(ingress) ?? test([ingress])
         return { ingress, blamed: isShared ? alike : [ingress], message, without, including, isServed }
       })
     })

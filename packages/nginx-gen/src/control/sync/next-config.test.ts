@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { settings, site, tea, withBasics } from '../../testing/sync-objects.ts'
 import { NextConfig } from './next-config.ts'
 
@@ -10,7 +10,7 @@ const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.ke
 
 /** Returns the configuration after a change, given an nginx that runs the configuration before it. */
 function nextAfter(objects, change) {
-  const cluster = new Cluster(withBasics(objects))
+  const cluster = new SimulatedCluster(withBasics(objects))
   const running = new NextConfig(cluster.updated(), undefined)
   return new NextConfig(change(cluster).updated(), running)
 }
@@ -37,14 +37,14 @@ it.each([
 })
 
 it('keeps at most 64 unused settings classes', () => {
-  const pipeline = new Cluster(tea).updated()
+  const pipeline = new SimulatedCluster(tea).updated()
   const { settings, frame, used } = new NextConfig(pipeline, undefined)
   const unused = Array.from({ length: 65 }, (_, at) => ({ ...used[0], name: `@class-${at}` }))
   expect(new NextConfig(pipeline, { settings, frame, classes: unused }).classes).toHaveLength(used.length + 64)
 })
 
 it('amend() adds the data and files that are pushed during the reload', () => {
-  const next = new NextConfig(new Cluster([...tea, site('a')]).updated(), undefined)
+  const next = new NextConfig(new SimulatedCluster([...tea, site('a')]).updated(), undefined)
   const routes = { 'a.example.org': null, 'b.example.org': 'new' }
   next.amend({ backends: { b: 'new' }, servers: { s: 'new' }, certificates: { c: 'new' }, routes }, [
     { name: 'passwd' },

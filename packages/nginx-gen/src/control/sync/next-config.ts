@@ -8,7 +8,7 @@ import type { DataChange } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import type { Settings } from '../pipeline/stage-parts.ts'
+import type { PipelineSettings } from '../pipeline/stage-parts.ts'
 import { wholeData } from './pending.ts'
 import { type AccessUpdate, pendingAccess } from './pending-access.ts'
 
@@ -19,7 +19,7 @@ import { type AccessUpdate, pendingAccess } from './pending-access.ts'
 export interface RenderedConfig {
   readonly frame: WantedBaseConfig
   readonly classes: readonly SettingsClass[]
-  readonly settings: Settings
+  readonly settings: PipelineSettings
   /** The keys of the Secrets, ConfigMaps and regexes that Gateways and routes use. */
   readonly contents: readonly string[]
 }
@@ -33,7 +33,7 @@ const maxUnusedClasses = 64
 /** A configuration that is about to be loaded, with its data. */
 export class NextConfig implements RenderedConfig {
   readonly frame: WantedBaseConfig
-  readonly settings: Settings
+  readonly settings: PipelineSettings
   readonly classes: readonly SettingsClass[]
   /** The members of `classes` that some route uses. */
   readonly used: readonly SettingsClass[]

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { accept } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, backend, httpRoute, settings, site, withBasics } from '../../testing/sync-objects.ts'
 import { checkpoint, earlyChange, newCertificates, reasonsToReload } from './pending.ts'
 
@@ -15,7 +15,7 @@ const secure = site('t', {}, { host: 'tea.example', tls: 'cert' })
  * Creates a cluster that nginx has accepted, and returns it with the loaded base configuration and settings classes.
  */
 function running(objects, flags = {}) {
-  const cluster = new Cluster(withBasics(objects), flags)
+  const cluster = new SimulatedCluster(withBasics(objects), flags)
   accept(cluster)
   const { frame, outputs } = cluster.pipeline
   return { cluster, frame, classes: new Set(outputs.classes.values().map(({ name }) => name)) }
@@ -151,7 +151,7 @@ describe('a checkpoint', () => {
   })
 
   it('records the captured objects as last good, and leaves later changes pending', () => {
-    const cluster = new Cluster([...around, site('a'), httpRoute('r'), settings({ hsts: 'false' })])
+    const cluster = new SimulatedCluster([...around, site('a'), httpRoute('r'), settings({ hsts: 'false' })])
     const confirm = checkpoint(cluster.updated())
     const pipeline = cluster.put(timeout('a', 61), httpRoute('later'), settings({})).updated()
     expect(pipeline.acceptedState()).toBeUndefined()

@@ -5,7 +5,7 @@ import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../../generate/shared-memory/changes.ts'
 import { backendLabel } from '../../read/model/backend.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
-import type { Table } from '../graph/graph.ts'
+import type { PipelineTable } from '../graph/graph.ts'
 import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Outputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -15,7 +15,7 @@ import type { Accepted } from './sync-port.ts'
 
 function byKind<T>(
   { data }: Outputs,
-  of: (table: Table<string>) => Iterable<readonly [string, T]>,
+  of: (table: PipelineTable<string>) => Iterable<readonly [string, T]>,
 ): { [K in keyof DynamicData]: Record<string, T> } {
   const [backends = {}, servers = {}, certificates = {}, routes = {}] = [
     data.backends,
@@ -74,7 +74,7 @@ function passingBackends({ backends }: Outputs): readonly string[] {
 }
 
 /** Returns the entries whose key had no value at its last commit. */
-export function added<V>(table: Table<V>): readonly (readonly [string, V])[] {
+export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V])[] {
   return table
     .changes()
     .flatMap(([key, value]) => (value === undefined || table.committed(key) !== undefined ? [] : [[key, value]]))
@@ -116,7 +116,12 @@ export function newCertificates({ outputs, settings }: Pipeline): Accepted['cert
 export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificates'> {
   const { outputs, quarantine, gateway, settings } = pipeline
   const { lastGood } = quarantine
-  const tables = [outputs.served, outputs.problems, outputs.backends, ...pipeline.statusTables()] as Table<unknown>[]
+  const tables = [
+    outputs.served,
+    outputs.problems,
+    outputs.backends,
+    ...pipeline.statusTables(),
+  ] as PipelineTable<unknown>[]
   const changes = tables.map((table) => table.changes())
   const served = outputs.served.changes()
   const news = {

@@ -5,14 +5,14 @@
 import { type Ingress, keyOf } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { withVariablesOf } from '../quarantine/isolate.ts'
-import type { Check } from '../quarantine/proof.ts'
+import type { ConfigCheck } from '../quarantine/proof.ts'
 import type { Quarantine, Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
-import type { Candidate, ConfigTest } from './sync-port.ts'
+import type { CandidateConfig, ConfigTest } from './sync-port.ts'
 import { SubsetRenderer } from './trial.ts'
 
 /** A quarantine entry, with the test that releases it once it passes. */
-export type RetestableEntry = Quarantined & { readonly retest: Check }
+export type RetestableEntry = Quarantined & { readonly retest: ConfigCheck }
 
 /**
  * A quarantine entry or a rejected extension. `isInForce` reports whether it is still excluded, and `end` restores it.
@@ -34,7 +34,7 @@ const longestDelayMs = 30_000
 
 /** Schedules the repeated tests. */
 export class Retries {
-  readonly #retries = new Map<Check, Retry>()
+  readonly #retries = new Map<ConfigCheck, Retry>()
   /** For each entry, the earlier entry that it replaced when the object's fallback version was rejected too. */
   readonly #replaced = new WeakMap<Quarantined, Quarantined | undefined>()
   readonly #nowMs: () => number
@@ -45,7 +45,7 @@ export class Retries {
     this.#freeTests = parallelTests
   }
 
-  add(retest: Check, exclusion: Exclusion): void {
+  add(retest: ConfigCheck, exclusion: Exclusion): void {
     const exclusions = [...(this.#retries.get(retest)?.exclusions ?? []), exclusion]
     this.#retries.set(retest, { exclusions, delayMs: firstDelayMs, dueMs: this.#nowMs() + firstDelayMs })
   }
@@ -53,7 +53,7 @@ export class Retries {
   /**
    * Adds an entry to the quarantine until `retest` passes. If it replaced an earlier entry, that one is then restored.
    */
-  enforce(quarantine: Quarantine, entry: Quarantined, retest: Check): void {
+  enforce(quarantine: Quarantine, entry: Quarantined, retest: ConfigCheck): void {
     const replaced = quarantine.current(entry)
     const good = entry.kind === 'ingress' ? quarantine.lastGood.ingresses.get(entry.key) : undefined
     const leadsHere = (one: Quarantined | undefined): boolean =>
@@ -83,7 +83,7 @@ export class Retries {
     this.#retries.clear()
   }
 
-  async #run(retest: Check, retry: Retry, onEnded: () => void): Promise<void> {
+  async #run(retest: ConfigCheck, retry: Retry, onEnded: () => void): Promise<void> {
     retry.dueMs = Number.POSITIVE_INFINITY
     this.#freeTests--
     const isAccepted = await retest().then(
@@ -106,7 +106,7 @@ export class Retries {
  * Returns a repeatable test of one configuration. It is a separate function so that the closure does not keep the
  * search's state in memory.
  */
-export function retestOf(test: ConfigTest, candidate: Candidate): Check {
+export function retestOf(test: ConfigTest, candidate: CandidateConfig): ConfigCheck {
   return () => test(candidate)
 }
 
@@ -117,12 +117,12 @@ export function retestOf(test: ConfigTest, candidate: Candidate): Check {
 export function retestOfIngress(
   pipeline: Pipeline,
   test: ConfigTest,
-  confirmed: { readonly ingress: Ingress; readonly rivals: readonly Ingress[]; readonly candidate: Candidate },
-): Check {
+  confirmed: { readonly ingress: Ingress; readonly rivals: readonly Ingress[]; readonly candidate: CandidateConfig },
+): ConfigCheck {
   const { translated } = pipeline.outputs
   const { ingress } = confirmed
   let { rivals, candidate } = confirmed
-  const render = (ingresses: readonly Ingress[]): Candidate => new SubsetRenderer(pipeline).render({ ingresses })
+  const render = (ingresses: readonly Ingress[]): CandidateConfig => new SubsetRenderer(pipeline).render({ ingresses })
   return async () => {
     const now = rivals.flatMap((one) => translated.get(keyOf(one))?.reading.ingress ?? [])
     const part = [...now, ingress]

@@ -61,7 +61,7 @@ export interface Wanted {
 export type PushScope = 'changes' | 'all-but-routes' | 'all'
 
 /** The state of the machine. */
-export interface SyncState {
+export interface NginxSyncState {
   readonly phase: SyncPhase
   /** Whether anything has changed since the last rendering. */
   readonly isDirty: boolean
@@ -81,14 +81,14 @@ export interface SyncState {
   /**
    * Set during a side push. If the slow phase finishes first, its event is held in `waiting` until the push is done.
    */
-  readonly sidePush: { readonly waiting?: SyncEvent } | undefined
+  readonly sidePush: { readonly waiting?: NginxSyncEvent } | undefined
 }
 
 /**
  * An input of the machine. The first five kinds may arrive at any time, and the others report the result of a command.
  * `overdue` means that reloads have failed for so long that unprotected paths may have to be denied.
  */
-export type SyncEvent =
+export type NginxSyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' | 'overdue' }
   | { readonly kind: 'rendered'; readonly wanted: Wanted }
   | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' | 'pushed-meanwhile' }
@@ -101,7 +101,7 @@ export type SyncEvent =
  * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses
  * to be written.
  */
-export type SyncCommand =
+export type NginxSyncCommand =
   | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' }
   | { readonly kind: 'push'; readonly scope: PushScope }
   | { readonly kind: 'push-early' | 'push-meanwhile'; readonly loaded: Loaded }
@@ -111,8 +111,8 @@ export type SyncCommand =
 
 /** The result of a transition: the next state, and the commands to execute. */
 export interface SyncStep {
-  readonly state: SyncState
-  readonly commands: readonly SyncCommand[]
+  readonly state: NginxSyncState
+  readonly commands: readonly NginxSyncCommand[]
 }
 
 /** The current time and the rate limit for reloads. */
@@ -134,7 +134,7 @@ const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'rel
 const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
 /** Returns the state before the first change. Pass `found` if an nginx is already running. */
-export function initialSyncState(found?: { readonly loaded: Loaded | undefined }): SyncState {
+export function initialSyncState(found?: { readonly loaded: Loaded | undefined }): NginxSyncState {
   return {
     ...{ phase: 'idle', isDirty: false, wanted: undefined, loaded: found?.loaded, isForeign: found !== undefined },
     ...{ hasStarted: false, nextPush: 'all', nextRenderMs: 0, nextReloadMs: 0, failures: 0 },
@@ -143,7 +143,7 @@ export function initialSyncState(found?: { readonly loaded: Loaded | undefined }
 }
 
 /** Applies one event, and starts a side push if changes are waiting behind a slow phase. */
-export function syncStep(state: SyncState, event: SyncEvent, context: SyncContext): SyncStep {
+export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
   if (state.sidePush !== undefined && endsOfSlowPhases.has(event.kind))
     return { state: { ...state, sidePush: { waiting: event } }, commands: [] }
   const step = react(state, event, context)
@@ -156,7 +156,7 @@ export function syncStep(state: SyncState, event: SyncEvent, context: SyncContex
   }
 }
 
-function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncStep {
+function react(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
   const { nowMs } = context
   switch (event.kind) {
     case 'changed':
@@ -215,21 +215,21 @@ function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncSt
  * Describes nginx after a failed reload, which may still have taken effect. Its base configuration is then unknown, and
  * only the settings classes in both configurations are safe to use.
  */
-function eitherConfig({ loaded, wanted }: SyncState): Loaded | undefined {
+function eitherConfig({ loaded, wanted }: NginxSyncState): Loaded | undefined {
   return loaded && { frame: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
 
-function enter(state: SyncState, phase: SyncPhase, command: SyncCommand): SyncStep {
+function enter(state: NginxSyncState, phase: SyncPhase, command: NginxSyncCommand): SyncStep {
   return { state: { ...state, phase }, commands: [command] }
 }
 
-function render(state: SyncState, nowMs: number): SyncStep {
+function render(state: NginxSyncState, nowMs: number): SyncStep {
   const next = { ...state, isDirty: false, hasUnpushed: false, nextRenderMs: nowMs + renderIntervalMs }
   return enter(next, 'rendering', { kind: 'render' })
 }
 
 /** Starts or schedules a rendering if something has changed and no command is running. */
-function resume(state: SyncState, nowMs: number): SyncStep {
+function resume(state: NginxSyncState, nowMs: number): SyncStep {
   if (!state.isDirty || state.sidePush || (state.phase !== 'idle' && state.phase !== 'waiting'))
     return { state, commands: [] }
   return nowMs >= state.nextRenderMs
@@ -238,13 +238,13 @@ function resume(state: SyncState, nowMs: number): SyncStep {
 }
 
 /** Ends the current sync after the commands `first`, and starts the next one if something has changed. */
-function rest(state: SyncState, nowMs: number, ...first: readonly SyncCommand[]): SyncStep {
+function rest(state: NginxSyncState, nowMs: number, ...first: readonly NginxSyncCommand[]): SyncStep {
   const next = resume({ ...state, phase: 'idle' }, nowMs)
   return { state: next.state, commands: [...first, ...next.commands] }
 }
 
 /** Chooses the next phase that brings nginx closer to the wanted configuration. */
-function proceed(state: SyncState, context: SyncContext): SyncStep {
+function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
   const { loaded, isForeign, wanted } = state
   if (wanted === undefined) return rest(state, context.nowMs)
   if (!state.hasStarted && wanted.unreadSecrets > 0) return rest(state, context.nowMs, { kind: 'report-unread' })
@@ -256,7 +256,7 @@ function proceed(state: SyncState, context: SyncContext): SyncStep {
   return enter({ ...state, nextPush: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPush })
 }
 
-function reloadWhenAllowed(state: SyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {
+function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {
   const isDelayed = state.wanted?.mustDelayReload === true
   const atMs =
     state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, isDelayed ? nowMs + serialReloadPollMs : 0)

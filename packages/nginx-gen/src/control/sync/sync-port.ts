@@ -10,16 +10,16 @@ import type { Quarantined } from '../quarantine/quarantine.ts'
 import type { PatternCompiler } from '../quarantine/state-options.ts'
 
 /** An nginx.conf and the files that it refers to. */
-export interface Candidate {
+export interface CandidateConfig {
   readonly text: string
   readonly files: readonly NamedFile[]
 }
 
 /** Runs `nginx -t`. Resolves to `undefined` if nginx accepts the configuration. */
-export type ConfigTest = (candidate: Candidate) => Promise<Rejection | undefined>
+export type ConfigTest = (candidate: CandidateConfig) => Promise<Rejection | undefined>
 
 /** Everything that is needed to start or reload nginx. */
-export interface ReloadRequest extends Candidate {
+export interface ReloadRequest extends CandidateConfig {
   /** The data for shared memory. The new workers must have its routes before their first request. */
   readonly data: DynamicData
   /** Whether another controller process started nginx, so that it lacks this controller's backends and certificates. */

@@ -9,10 +9,10 @@ import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { type DataChange, isEmptyChange, type ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import type { Check } from '../quarantine/proof.ts'
+import type { ConfigCheck } from '../quarantine/proof.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
 import { AccessGuard } from './access-guard.ts'
-import { findExtensionFailure, findRejected, type RunningConfig } from './find-rejected.ts'
+import { findExtensionFailure, findRejected, type ServedConfig } from './find-rejected.ts'
 import { NextConfig, type RenderedConfig } from './next-config.ts'
 import {
   added,
@@ -28,10 +28,10 @@ import { type RetestableEntry, Retries } from './retries.ts'
 import {
   initialSyncState,
   type Loaded,
+  type NginxSyncCommand,
+  type NginxSyncEvent,
+  type NginxSyncState,
   type PushScope,
-  type SyncCommand,
-  type SyncEvent,
-  type SyncState,
   syncStep,
 } from './sync-machine.ts'
 import type { Accepted, SyncPort } from './sync-port.ts'
@@ -54,7 +54,7 @@ const outageLimitMs = 120_000
 export class Synchronizer {
   /** The nginx.conf that nginx is running. */
   text: string
-  #state: SyncState
+  #state: NginxSyncState
   readonly #pipeline: Pipeline
   readonly #port: SyncPort
   readonly #options: SynchronizerOptions
@@ -88,18 +88,18 @@ export class Synchronizer {
     this.#guard = new AccessGuard(pipeline, port)
   }
 
-  get state(): SyncState {
+  get state(): NginxSyncState {
     return this.#state
   }
 
-  dispatch(event: SyncEvent): void {
+  dispatch(event: NginxSyncEvent): void {
     if (this.#isClosed) return
     if (event.kind === 'failed' || event.kind === 'rejected') this.#guard.noteFailure()
     const { state, commands } = syncStep(this.#state, event, { ...this.#options, nowMs: this.#port.nowMs() })
     this.#state = state
     for (const command of commands) {
       const work: Promise<void> | undefined = this.#execute(command)
-        ?.catch((error): SyncEvent => ({ kind: 'failed', error, hasUnpushed: this.#hasUnwrittenFiles() }))
+        ?.catch((error): NginxSyncEvent => ({ kind: 'failed', error, hasUnpushed: this.#hasUnwrittenFiles() }))
         .then((next) => {
           if (work !== undefined) this.#work.delete(work)
           this.dispatch(next)
@@ -125,7 +125,7 @@ export class Synchronizer {
     await Promise.all(this.#work)
   }
 
-  #execute(command: SyncCommand): Promise<SyncEvent> | undefined {
+  #execute(command: NginxSyncCommand): Promise<NginxSyncEvent> | undefined {
     const port = this.#port
     switch (command.kind) {
       case 'render':
@@ -163,7 +163,7 @@ export class Synchronizer {
     return undefined
   }
 
-  async #render(): Promise<SyncEvent> {
+  async #render(): Promise<NginxSyncEvent> {
     const pipeline = this.#pipeline
     this.#next = undefined
     const hasNewPatterns = await this.#refresh(() => this.#port.beforeUpdate())
@@ -211,7 +211,7 @@ export class Synchronizer {
   }
 
   // Reverts to the last good extension until `retest` passes. Returns false if that extension is already in use.
-  #giveUpExtension(message: string, retest?: Check): boolean {
+  #giveUpExtension(message: string, retest?: ConfigCheck): boolean {
     const [pipeline, extension] = [this.#pipeline, this.#newExtension()]
     if (extension === undefined) return false
     const good = pipeline.quarantine.lastGood.extension
@@ -223,7 +223,7 @@ export class Synchronizer {
     return true
   }
 
-  async #adopt(): Promise<SyncEvent> {
+  async #adopt(): Promise<NginxSyncEvent> {
     const { frame, outputs, settings, quarantine } = this.#pipeline
     await this.#port.takeOver()
     this.#running = { frame, classes: outputs.classes.values(), settings, contents: quarantine.usedContents() }
@@ -235,7 +235,7 @@ export class Synchronizer {
    * Has the running nginx compile each new regex, and quarantines the objects whose regex fails. `nginx -t` cannot do
    * this, because it never sees the routing table.
    */
-  async #audit(): Promise<SyncEvent> {
+  async #audit(): Promise<NginxSyncEvent> {
     const pipeline = this.#pipeline
     const { patterns } = pipeline.outputs
     const refused = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
@@ -255,14 +255,14 @@ export class Synchronizer {
     return this.#quarantine(entries) ?? { kind: 'audited' }
   }
 
-  #retestOfPattern(pattern: string): Check {
+  #retestOfPattern(pattern: string): ConfigCheck {
     return async () => {
       const message = (await this.#port.refusedPatterns([pattern])).get(pattern)
       return message === undefined ? undefined : { message }
     }
   }
 
-  #quarantine(entries: readonly RetestableEntry[]): SyncEvent | undefined {
+  #quarantine(entries: readonly RetestableEntry[]): NginxSyncEvent | undefined {
     for (const { retest, ...entry } of new Map(entries.map((one) => [`${one.kind} ${one.key}`, one])).values()) {
       this.#retries.enforce(this.#pipeline.quarantine, entry, retest)
       this.#port.report({ kind: 'quarantined', entry })
@@ -270,7 +270,7 @@ export class Synchronizer {
     return entries.length > 0 ? { kind: 'quarantined' } : undefined
   }
 
-  async #push(scope: PushScope): Promise<SyncEvent> {
+  async #push(scope: PushScope): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
     const files = await this.#writeNewFiles()
     await (scope === 'changes' ? this.#pushChange(pendingChange(outputs), files) : this.#pushAll(scope))
@@ -295,7 +295,7 @@ export class Synchronizer {
   }
 
   /** Pushes the changes that need only these settings classes. */
-  async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<SyncEvent> {
+  async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
     await this.#pushChange(earlyChange(this.#pipeline, classes), files)
     if (this.#running !== undefined) {
@@ -331,7 +331,7 @@ export class Synchronizer {
   }
 
   /** Pushes, during a slow phase, the changes that both the running and the next configuration can serve. */
-  async #pushMeanwhile(loaded: Loaded): Promise<SyncEvent> {
+  async #pushMeanwhile(loaded: Loaded): Promise<NginxSyncEvent> {
     try {
       while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
       const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
@@ -345,7 +345,7 @@ export class Synchronizer {
     return { kind: 'pushed-meanwhile' }
   }
 
-  async #test(): Promise<SyncEvent> {
+  async #test(): Promise<NginxSyncEvent> {
     const { loaded } = this.#state
     this.#next = new NextConfig(this.#pipeline, this.#running)
     this.#reasons =
@@ -357,7 +357,7 @@ export class Synchronizer {
     return rejection === undefined ? { kind: 'tested' } : { kind: 'rejected', message: rejection.message }
   }
 
-  async #isolate(message: string): Promise<SyncEvent> {
+  async #isolate(message: string): Promise<NginxSyncEvent> {
     const { frame, used, classes, files } = this.#next as NextConfig
     const extension = this.#newExtension()
     const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
@@ -383,7 +383,7 @@ export class Synchronizer {
    * Describes the running configuration for the search. Returns `undefined` while nginx is down or runs another
    * controller's configuration, since there is then none to preserve.
    */
-  #runningConfig(): RunningConfig | undefined {
+  #runningConfig(): ServedConfig | undefined {
     if (this.#state.loaded === undefined || this.#running === undefined) return undefined
     return {
       contents: this.#running.contents,
@@ -396,7 +396,7 @@ export class Synchronizer {
     }
   }
 
-  async #reload(): Promise<SyncEvent> {
+  async #reload(): Promise<NginxSyncEvent> {
     const { text, frame, classes, settings, contents, files, data, access } = this.#next as NextConfig
     await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.data.routes.commitAll(data.routes)

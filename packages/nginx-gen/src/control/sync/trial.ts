@@ -6,7 +6,7 @@ import { Pipeline } from '../pipeline/pipeline.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { frozenSnapshot } from '../quarantine/frozen-snapshot.ts'
 import type { SettingTexts } from '../quarantine/left-out-settings.ts'
-import type { Candidate } from './sync-port.ts'
+import type { CandidateConfig } from './sync-port.ts'
 
 /** The subset of the cluster to render. */
 export interface ClusterSubset {
@@ -63,7 +63,7 @@ export class SubsetRenderer {
     return this.#pipeline.quarantine.usedContents()
   }
 
-  render({ ingresses, settings = this.#inUse, without = [], hasGoodExtension }: ClusterSubset): Candidate {
+  render({ ingresses, settings = this.#inUse, without = [], hasGoodExtension }: ClusterSubset): CandidateConfig {
     const pipeline = this.#pipeline
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses

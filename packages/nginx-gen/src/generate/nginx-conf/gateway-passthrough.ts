@@ -16,7 +16,7 @@ import type { ConfigPaths } from './paths.ts'
 import { gatewaySource, renderHopSource } from './real-ip.ts'
 import { renderNotedTarget } from './sessions.ts'
 import { renderHeadlessPass, tableName } from './stream-script.ts'
-import { type Hop, renderChoice, renderPass } from './stream-target.ts'
+import { type PassTarget, renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
 /**
@@ -113,7 +113,11 @@ function renderSecondHop(one: GatewayPassthrough, model: Model, paths: ConfigPat
  * Returns a third hop for a headless Service, in which the njs script picks an endpoint. The script cannot run in the
  * second hop, because a server has only one resolver and the second hop needs its resolver for ExternalName Services.
  */
-function headlessHop({ backend }: StreamTarget, { settings, options }: Model, paths: ConfigPaths): Hop | undefined {
+function headlessHop(
+  { backend }: StreamTarget,
+  { settings, options }: Model,
+  paths: ConfigPaths,
+): PassTarget | undefined {
   if (!backend?.isHeadless || paths.streamScript === undefined) return undefined
   const address = `unix:${paths.streamDir}/${tableName(backend).slice(0, 16)}.sock`
   const server = [

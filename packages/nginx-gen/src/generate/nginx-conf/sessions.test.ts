@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { rangesToken } from '../../read/annotations/admission.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
@@ -10,7 +10,7 @@ const secrets = [secret('shop/users', { auth: 'ann:hash' }), secret('shop/ca', {
 
 function textOf(annotations, data = {}, { flags = { host }, extension = undefined } = {}) {
   const objects = [...tea, ...secrets, site('web', annotations), settings({ ...withSnippets, ...data })]
-  const cluster = new Cluster(objects, flags, { routes: 'static' })
+  const cluster = new SimulatedCluster(objects, flags, { routes: 'static' })
   cluster.pipeline.configure({}, { extension })
   return cluster.updated().frame.textWith([])
 }
@@ -63,7 +63,7 @@ it.each([
 
 it('declares the session variables even if no server has a location', () => {
   const denying = site('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
-  const text = new Cluster([...tea, denying], { host }).updated().frame.textWith([])
+  const text = new SimulatedCluster([...tea, denying], { host }).updated().frame.textWith([])
   expect(['namespace', 'ingress_name', 'location_path'].filter((name) => !text.includes(`set $${name} `))).toEqual([])
 })
 

@@ -7,7 +7,7 @@ import { type Cidr, compareText } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
-  type Admission,
+  type AccessRequirements,
   parseRanges,
   type RangeList,
   rangesToken,
@@ -90,7 +90,7 @@ function mayChangeAddress(context: RenderContext): boolean {
  * table get no token, because changing them must not change the shared location and cause a reload. No snippet affects
  * those ranges, and Lua interprets them as the controller does.
  */
-function listApplied(admission: Admission, context: RenderContext): readonly string[] {
+function listApplied(admission: AccessRequirements, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
   const areData = sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
   const lists: readonly RangeList[] = areData ? ['blocked'] : ['allowed', 'denied', 'blocked']
@@ -108,7 +108,7 @@ function listApplied(admission: Admission, context: RenderContext): readonly str
  * password, then the external auth service. `$kubewire_login` contains that method, or the name of a variable that
  * contains it. lua/kubewire/requests.lua reads it.
  */
-function renderUsedAuthMethod(admission: Admission): readonly Placed[] {
+function renderUsedAuthMethod(admission: AccessRequirements): readonly Placed[] {
   const [first = '', second] = admission.logins
   const byAddress = `kubewire_login_${hashText(JSON.stringify(admission)).slice(0, 16)}`
   const hasList = admission.allowed.length > 0
@@ -130,7 +130,7 @@ export function renderFilterAuthMethod({ options }: Model): readonly ConfigNode[
  */
 function renderAuthMethodByAddress(
   variable: string,
-  { allowed, denied, blocked }: Admission,
+  { allowed, denied, blocked }: AccessRequirements,
   authMethod: string,
 ): ConfigNode {
   const barred = [...parseRanges(blocked), ...parseRanges(denied)]

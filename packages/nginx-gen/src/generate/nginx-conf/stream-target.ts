@@ -25,7 +25,7 @@ export interface StreamMode {
 /**
  * The address that `proxy_pass` connects to, with the `upstream` or `server` block that defines it, if one is needed.
  */
-export interface Hop {
+export interface PassTarget {
   readonly address: string
   readonly upstream?: ConfigNode
 }
@@ -69,7 +69,7 @@ export function renderPass(value: ReturnType<typeof literal>, options: Controlle
 export function renderChoice(
   targets: readonly StreamTarget[],
   options: ControllerOptions,
-  hopOf: (target: StreamTarget) => Hop | undefined = () => undefined,
+  hopOf: (target: StreamTarget) => PassTarget | undefined = () => undefined,
 ): { readonly value: ReturnType<typeof literal>; readonly nodes: readonly ConfigNode[] } {
   const picked = targets.map((one) => ({ ...(hopOf(one) ?? targetOf(one, options)), weight: one.weight }))
   const shares = picked.map(({ address, weight }) => ({ address, weight }))
@@ -94,7 +94,7 @@ export function renderChoice(
   }
 }
 
-function targetOf({ backend }: StreamTarget, options: ControllerOptions): Hop {
+function targetOf({ backend }: StreamTarget, options: ControllerOptions): PassTarget {
   const [first, second] = backend?.endpoints ?? []
   if (backend === undefined || first === undefined) return { address: noEndpoints, upstream: closingUpstream }
   if (second === undefined) return { address: addressOf(first, backend.service.namespace ?? 'default', options) }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { wholeData } from '../../control/sync/pending.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, backend, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
 import { matchGateway } from './gateway-match.ts'
 
@@ -43,7 +43,7 @@ function routesOf(broader = 'shop/edge') {
 
 /** Returns the namespace whose route gets a connection for a host on port 443. */
 function receiverOf(objects, flags, name = host) {
-  const pipeline = new Cluster([...common, ...objects], flags).updated()
+  const pipeline = new SimulatedCluster([...common, ...objects], flags).updated()
   const { ports, streams = [], passthrough = [] } = pipeline.model().gateway
   const passed = [...streams, ...passthrough].flatMap(({ hosts }) => hosts)
   const exact = passed.find(({ hostname }) => hostname === name)
@@ -163,7 +163,7 @@ describe("alongside another namespace's Gateway on the shared address", () => {
 
   it('the host of an invalid listener does not fall through to a catch-all Ingress with a server block', () => {
     const catchAll = site('blog/all', { 'ssl-ciphers': 'HIGH' }, { host: '' })
-    const pipeline = new Cluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updated()
+    const pipeline = new SimulatedCluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updated()
     expect(pipeline.frame.textWith([])).toContain(`server_name ${host};`)
     expect(wholeData(pipeline.outputs).routes).toHaveProperty([`Xhttps ${host}`])
   })
@@ -177,12 +177,12 @@ describe('the status of a listener', () => {
   }
 
   it('reports InvalidCertificateRef for one of two certificates, while the listener still serves', () => {
-    const cluster = new Cluster([...common, gateway('shop/edge', [https('good', 'absent')])])
+    const cluster = new SimulatedCluster([...common, gateway('shop/edge', [https('good', 'absent')])])
     expect(statusOf(cluster)).toEqual(['False', 'InvalidCertificateRef', true])
   })
 
   it('reports InvalidCertificateRef for an invalid renewal, while the last valid certificate is served', () => {
-    const cluster = new Cluster([...common, gateway('shop/edge', [https('good')])])
+    const cluster = new SimulatedCluster([...common, gateway('shop/edge', [https('good')])])
     const sound = ['True', 'ResolvedRefs', true]
     expect(statusOf(cluster)).toEqual(sound)
     expect(statusOf(cluster.put(pair('shop/good', pem.otherKey)))).toEqual(['False', 'InvalidCertificateRef', true])

@@ -6,14 +6,14 @@ import { block, directive, literal, lua, word } from '../../language/syntax/node
 import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/request-headers.ts'
-import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
+import { type RouteUpstreamTls, renderBackendTls, renderPool } from './gateway-upstream.ts'
 import { sentVariable, usualAuthHeaders, valueVariable } from './header-variables.ts'
 
 /** The parts of an ExternalAuth filter that must be written into nginx.conf. */
 export interface AuthTransport {
   /** The filter's `allowedHeaders`, except those in `usualAuthHeaders`. */
   readonly headers: readonly string[]
-  readonly tls: UpstreamTls | undefined
+  readonly tls: RouteUpstreamTls | undefined
 }
 
 /**

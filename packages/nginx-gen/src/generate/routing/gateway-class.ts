@@ -20,20 +20,20 @@ import { renderFilterAuthMethod } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { renderMirrors } from './gateway-mirrors.ts'
 import { setsBuffers, snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
-import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
+import { type RouteUpstreamTls, renderBackendTls, renderPool } from './gateway-upstream.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 
 /** The properties of a rule's target that need directives in nginx.conf, and therefore select its settings class. */
-export interface Transport {
+export interface TargetTransport {
   readonly isHttp2: boolean
   readonly hasAction: boolean
   /** The number of `mirror` directives. Lua ends the subrequests of those that a rule does not use. */
   readonly mirrorSlots: number
   /** The status codes that cause a retry. Set only if Lua counts the attempts. */
   readonly retryCodes?: readonly number[] | undefined
-  readonly tls?: UpstreamTls | undefined
+  readonly tls?: RouteUpstreamTls | undefined
   readonly auth?: AuthTransport | undefined
   /** The Gateway's compression settings. */
   readonly compression?: CompressionSettings | undefined
@@ -47,12 +47,12 @@ export function mirrorSlots(count: number): number {
 }
 
 /** The transports whose classes are always in nginx.conf, so that adding a typical route or filter needs no reload. */
-export const commonTransports: readonly Transport[] = [false, true].flatMap(listCommonTransports)
+export const commonTransports: readonly TargetTransport[] = [false, true].flatMap(listCommonTransports)
 
-function listCommonTransports(isHttp2: boolean): readonly Transport[] {
-  const plain: Transport = { isHttp2, hasAction: false, mirrorSlots: 0 }
-  const withAction: Transport = { ...plain, hasAction: true }
-  const withFilters: Transport[] = [withAction, { ...withAction, mirrorSlots: mirrorSlots(1) }]
+function listCommonTransports(isHttp2: boolean): readonly TargetTransport[] {
+  const plain: TargetTransport = { isHttp2, hasAction: false, mirrorSlots: 0 }
+  const withAction: TargetTransport = { ...plain, hasAction: true }
+  const withFilters: TargetTransport[] = [withAction, { ...withAction, mirrorSlots: mirrorSlots(1) }]
   if (!isHttp2) withFilters.push({ ...withAction, auth: { headers: [], tls: undefined } })
   // For a rule with a timeout or `retry`, Lua counts the attempts.
   const withRetries = withFilters.map((transport) => ({ ...transport, retryCodes: [] }))
@@ -60,7 +60,7 @@ function listCommonTransports(isHttp2: boolean): readonly Transport[] {
 }
 
 /** Splits a route's target into its settings class and its entry in the routing table. */
-export type SplitTarget = (route: Route, features: FeatureValues, transport: Transport) => SplitLocation
+export type SplitTarget = (route: Route, features: FeatureValues, transport: TargetTransport) => SplitLocation
 
 /** Creates a `SplitTarget` function that renders each distinct set of settings only once. */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
@@ -119,7 +119,7 @@ const nothing: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], htt
  */
 function withTransport(
   common: RenderedSettings,
-  transport: Transport,
+  transport: TargetTransport,
   features: FeatureValues,
   render: RenderModel,
 ): RenderedSettings {
@@ -165,7 +165,7 @@ function renderHeaderVariables({ headers }: RenderModel): readonly ConfigNode[] 
 
 /** Renders the directives that proxy a request to the backend, and the upstream that they refer to. */
 function renderPass(
-  { isHttp2, hasAction, retryCodes, tls }: Transport,
+  { isHttp2, hasAction, retryCodes, tls }: TargetTransport,
   features: FeatureValues,
   render: RenderModel,
 ): Pick<RenderedSettings, 'body' | 'http'> {

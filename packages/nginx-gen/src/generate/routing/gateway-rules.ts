@@ -16,7 +16,7 @@ import { targetBackendName } from '../../read/translate/gateway-backends.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { identityHeaders } from './client-identity.ts'
 import { actionOf, unlessEmpty } from './gateway-action.ts'
-import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
+import { commonTransports, mirrorSlots, type SplitTarget, type TargetTransport } from './gateway-class.ts'
 import {
   type ActionEntry,
   foreignKey,
@@ -104,7 +104,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
       const conditions = conditionsOf(match)
       const targets = served.map((target, at) => {
         const { action, key } = ofTargets[at] as StoredAction
-        const entryFor = (change: Partial<Transport>): RouteEntry & { readonly reserved: string } => {
+        const entryFor = (change: Partial<TargetTransport>): RouteEntry & { readonly reserved: string } => {
           const { route: entry, settingsClass, data } = splitTarget(ref, rule, match, target, action, context, change)
           classes.add(settingsClass)
           if (data !== undefined) shared.set(data.key, data.text)
@@ -202,9 +202,9 @@ function splitTarget(
   { target: { backend, filters }, features }: ServedTarget,
   action: ActionEntry | undefined,
   { clientPairFile, policy, split }: RulesContext,
-  change: Partial<Transport>,
+  change: Partial<TargetTransport>,
 ): ReturnType<SplitTarget> {
-  const tlsOf = (tls: BackendTls | undefined): Transport['tls'] => {
+  const tlsOf = (tls: BackendTls | undefined): TargetTransport['tls'] => {
     if (tls === undefined) return undefined
     if (tls.isUnverified) return 'unverified'
     const caFile = tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name

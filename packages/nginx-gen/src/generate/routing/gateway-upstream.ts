@@ -18,7 +18,7 @@ import { renderKeepalive } from '../nginx-conf/upstreams.ts'
  * The settings of a BackendTLSPolicy, or `'unverified'` for TLS that accepts any server certificate and presents no
  * client certificate.
  */
-export type UpstreamTls =
+export type RouteUpstreamTls =
   | { readonly hostname: string; readonly caFile: string | undefined; readonly pairFile: string | undefined }
   | 'unverified'
 
@@ -28,7 +28,7 @@ export type UpstreamTls =
  */
 export function renderPool(
   module: string,
-  tls: UpstreamTls | undefined,
+  tls: RouteUpstreamTls | undefined,
   { model }: RenderModel,
 ): { readonly name: string; readonly node: ConfigNode } {
   const keepalive = renderKeepalive(model)
@@ -37,7 +37,11 @@ export function renderPool(
 }
 
 /** Renders the `proxy_ssl_*` or `grpc_ssl_*` directives, depending on `module`. */
-export function renderBackendTls(module: string, tls: UpstreamTls, { filePath }: RenderModel): readonly Directive[] {
+export function renderBackendTls(
+  module: string,
+  tls: RouteUpstreamTls,
+  { filePath }: RenderModel,
+): readonly Directive[] {
   const ssl = (name: string, ...args: readonly ArgumentLike[]): Directive => directive(`${module}_ssl_${name}`, ...args)
   if (tls === 'unverified') return [ssl('verify', 'off'), ssl('protocols', 'TLSv1.2', 'TLSv1.3')]
   const { hostname, caFile, pairFile } = tls

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { configMap } from '../../testing/objects.ts'
 import { withFullTranslation } from '../../testing/sync-checks.ts'
-import { Cluster } from '../../testing/sync-cluster.ts'
+import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { around, backend, httpRoute } from '../../testing/sync-objects.ts'
 
 const backendRefs = [{ name: 'tea', port: 80 }]
@@ -50,7 +50,7 @@ const cases = [
   ['an HTTPRoute of another namespace', 'team', {}, {}, 'is in another namespace'],
 ].map(([title, namespace, http, grpc, reason], at) => ({ title, namespace, http, grpc, reason, name: `r${at}` }))
 const model = modelOf(
-  new Cluster([
+  new SimulatedCluster([
     ...basics,
     ...cases.flatMap(({ namespace, name, http, grpc }) => [
       route(`${namespace}/${name}`, `${name}.test`, http),
@@ -85,7 +85,7 @@ it.each([
 
 it('updates the winner and the condition when the HTTPRoute or its ConfigMap changes', () => {
   const guarded = route('web', 'a.test', filtered('large'))
-  const cluster = new Cluster([...basics, grpcRoute('calls', 'a.test'), guarded])
+  const cluster = new SimulatedCluster([...basics, grpcRoute('calls', 'a.test'), guarded])
   const state = () => {
     const current = modelOf(cluster)
     return [kindOfWinner(current, 'a.test', 'application/grpc'), conditionOf(current, 'calls') !== undefined]

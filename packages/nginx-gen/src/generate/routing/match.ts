@@ -6,7 +6,7 @@
 
 import { compilePattern } from '../../language/values/pattern.ts'
 import { catchAllHost } from '../../read/model/server.ts'
-import { type Candidate, candidateRoutes } from './path-index.ts'
+import { candidateRoutes, type RouteCandidate } from './path-index.ts'
 import type { HostEntry, HostRoutes, RouteEntry } from './route.ts'
 import { fillTemplate, type TemplatePart } from './template.ts'
 
@@ -67,7 +67,7 @@ function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: '
 /** Returns the nginx variables that the router sets for a matched route. */
 export function variablesOf(
   entry: Pick<HostRoutes, 'name'>,
-  { route, lacksSlash }: Candidate<RouteEntry>,
+  { route, lacksSlash }: RouteCandidate<RouteEntry>,
   request: RoutedRequest,
 ): { readonly [name: string]: string } {
   const set: { [name: string]: string } = { route_host: entry.name }

@@ -51,7 +51,7 @@ export function indexPaths(paths: readonly IndexedPath[]): Paths {
 }
 
 /** A route whose path matches the request. */
-export interface Candidate<R> {
+export interface RouteCandidate<R> {
   readonly route: R
   /** Whether the URI matches only after a trailing slash is added, in which case nginx redirects. */
   readonly lacksSlash: boolean
@@ -61,9 +61,12 @@ export interface Candidate<R> {
  * Yields the routes whose path matches a URI, in order of precedence: exact paths, then regexes, then prefixes from
  * longest to shortest.
  */
-export function* candidateRoutes<R extends IndexedRoute>(index: PathIndex<R>, uri: string): Generator<Candidate<R>> {
+export function* candidateRoutes<R extends IndexedRoute>(
+  index: PathIndex<R>,
+  uri: string,
+): Generator<RouteCandidate<R>> {
   const { routes, exact, prefix } = index
-  function* from(first: number | undefined): Generator<Candidate<R>> {
+  function* from(first: number | undefined): Generator<RouteCandidate<R>> {
     for (let route = routes[first ?? -1]; route !== undefined; route = routes[route.next ?? -1])
       yield { route, lacksSlash: false }
   }

@@ -7,7 +7,7 @@
  * One statement: a directive (`simple`), the start or end of a block, a comment, the end of the text, or an error.
  * `next` is the offset at which to continue.
  */
-export interface Statement {
+export interface ConfigStatement {
   readonly kind: 'simple' | 'open' | 'close' | 'comment' | 'end' | 'error'
   /** The directive's name and arguments, unquoted. For a comment or an error, its text. */
   readonly words: readonly string[]
@@ -16,7 +16,7 @@ export interface Statement {
 }
 
 /** Reads the statement that begins at or after `offset`. */
-export function lexStatement(text: string, offset: number): Statement {
+export function lexStatement(text: string, offset: number): ConfigStatement {
   const words: string[] = []
   let at = offset
   let start = -1
@@ -94,6 +94,6 @@ function endOfLine(text: string, from: number): number {
   return end === -1 ? text.length : end
 }
 
-function failure(message: string, start: number, next: number): Statement {
+function failure(message: string, start: number, next: number): ConfigStatement {
   return { kind: 'error', words: [message], start, next }
 }

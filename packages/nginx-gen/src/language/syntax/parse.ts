@@ -3,7 +3,7 @@
 
 import type { Problem, WithProblems } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
-import { lexStatement, type Statement } from './lex.ts'
+import { type ConfigStatement, lexStatement } from './lex.ts'
 import { endOfLua } from './lex-lua.ts'
 import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, interpolated } from './node.ts'
 
@@ -51,7 +51,7 @@ function parseChildren(reading: Reading): { readonly children: ConfigNode[]; rea
   }
 }
 
-function parseStatement(reading: Reading, statement: Statement): ConfigNode {
+function parseStatement(reading: Reading, statement: ConfigStatement): ConfigNode {
   const position = positionAt(reading, statement.start)
   const [name = '', ...words] = statement.words
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
@@ -80,7 +80,7 @@ function parseLua(reading: Reading, name: string, position: ConfigPosition): Con
 
 // Strips the parentheses from an `if` condition. `if ($a = b)` is lexed as `($a`, `=` and `b)`. If the last token is
 // quoted, `)` is a separate token.
-function conditionOf(reading: Reading, statement: Statement): Argument[] {
+function conditionOf(reading: Reading, statement: ConfigStatement): Argument[] {
   const words = statement.words.slice(1)
   if (!words[0]?.startsWith('(') || !words.at(-1)?.endsWith(')')) {
     report(reading, 'expected a condition in parentheses behind if', statement.start)

@@ -19,7 +19,7 @@ import { sourceRanges } from './source-ranges.ts'
 export type AuthKind = 'basic' | 'external'
 
 /** The access requirements of one rule. */
-export interface Admission {
+export interface AccessRequirements {
   /** CIDRs and addresses. An empty list allows every client. */
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
@@ -36,7 +36,7 @@ export function readAdmission(
   path: string,
   settings: Settings,
   serverSnippet?: string,
-): Admission {
+): AccessRequirements {
   const isExempt = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
   const rule: ProtectedRule = { settings, isExempt, readFile: () => '' }
   const logins: AuthKind[] = []
@@ -54,7 +54,7 @@ function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {
   return texts.flatMap(snippetDirectives).find(({ name }) => name === 'satisfy')?.args[0]
 }
 
-/** The name of one of the address lists of `Admission`. */
+/** The name of one of the address lists of `AccessRequirements`. */
 export type RangeList = 'allowed' | 'denied' | 'blocked'
 
 /** Returns the token with which an nginx worker reports that it applied an address list: the list's name and a hash. */
@@ -74,7 +74,7 @@ export function subjectWord(pattern: string): string {
  * allow list.
  */
 export function checkAddress(
-  { allowed, denied, blocked }: Pick<Admission, RangeList>,
+  { allowed, denied, blocked }: Pick<AccessRequirements, RangeList>,
   address: string,
 ): 'allowed' | 'denied' | 'unlisted' {
   // nginx treats an IPv4-mapped address as IPv4 only if it has an IPv4 rule, such as the `deny all` after an allow

@@ -40,7 +40,7 @@ import { withKnownVariables } from './variables.ts'
  * The proxy settings of a location, with defaults applied. Timeouts are in seconds, and sizes in nginx syntax, such as
  * `8k`.
  */
-export interface Proxy {
+export interface ProxyAnnotations {
   readonly connectTimeout: number
   readonly sendTimeout: number
   readonly readTimeout: number
@@ -197,7 +197,7 @@ const redirectFrom = proxyAnnotation(
 const redirectTo = proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', 2, 'Medium')
 
 /** The annotation family for proxy settings. */
-export const proxy: BuiltInFamily<Proxy> = {
+export const proxy: BuiltInFamily<ProxyAnnotations> = {
   name: 'proxy',
   annotations: [
     connectTimeout,
@@ -225,7 +225,7 @@ export const proxy: BuiltInFamily<Proxy> = {
   protections: (value) => ({ limits: { 'proxy-body-size': bytesOf(value.bodySize) } }),
   resolve: (read, context) => {
     const { settings } = context
-    const value: Proxy = {
+    const value: ProxyAnnotations = {
       connectTimeout: notNegative(read(connectTimeout), settings['proxy-connect-timeout']),
       sendTimeout: notNegative(read(sendTimeout), settings['proxy-send-timeout']),
       readTimeout: notNegative(read(readTimeout), settings['proxy-read-timeout']),
@@ -267,7 +267,7 @@ export const proxy: BuiltInFamily<Proxy> = {
 /** Returns the timeouts from the ConfigMap. */
 function usualTimeouts(
   settings: RenderContext['settings'],
-): Pick<Proxy, 'connectTimeout' | 'sendTimeout' | 'readTimeout'> {
+): Pick<ProxyAnnotations, 'connectTimeout' | 'sendTimeout' | 'readTimeout'> {
   return {
     connectTimeout: Math.max(settings['proxy-connect-timeout'], 0),
     sendTimeout: Math.max(settings['proxy-send-timeout'], 0),
@@ -280,7 +280,7 @@ function usualTimeouts(
  * they equal the defaults or must stay directives: the balancer does not accept 0, and would also apply them to
  * FastCGI.
  */
-function timeoutsAsData(value: Proxy, context: RenderContext): RouteData | undefined {
+function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
   const isUsual = deepEqual(timeoutSeconds, Object.values(usualTimeouts(context.settings)))
   if (isUsual || timeoutSeconds.includes(0) || featureOf(context.location.features, upstreaming).protocol === 'FCGI')
@@ -292,7 +292,7 @@ function timeoutsAsData(value: Proxy, context: RenderContext): RouteData | undef
  * Rejects an Ingress whose buffer sizes contradict each other. nginx would reject the whole configuration, which would
  * block every later reload (ngx_http_upstream.c, merge of buffers).
  */
-function refuseBuffers(value: Proxy, context: ResolveContext): void {
+function refuseBuffers(value: ProxyAnnotations, context: ResolveContext): void {
   const own = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((one) => context.has(one))
   if (own === undefined) return
   const contradiction = contradictionOf(value)
@@ -305,7 +305,7 @@ function contradictionOf({
   bufferSize,
   busyBuffersSize,
   maxTempFileSize,
-}: Proxy): string | undefined {
+}: ProxyAnnotations): string | undefined {
   const one = bytesOf(bufferSize)
   if (one === 0) return 'expected a proxy-buffer-size of at least one byte'
   const busy = busyBuffersSize === '' ? 2 * one : bytesOf(busyBuffersSize)
@@ -320,14 +320,14 @@ function contradictionOf({
 }
 
 /** Renders the request body directives. The internal auth location uses them too. */
-export function renderBody(value: Proxy): ConfigNode[] {
+export function renderBody(value: ProxyAnnotations): ConfigNode[] {
   return [
     directive('client_max_body_size', literal(value.bodySize)),
     directive('client_body_buffer_size', literal(value.clientBodyBufferSize)),
   ]
 }
 
-function renderProxy(value: Proxy): ConfigNode[] {
+function renderProxy(value: ProxyAnnotations): ConfigNode[] {
   return [
     directive('proxy_connect_timeout', `${value.connectTimeout}s`),
     directive('proxy_send_timeout', `${value.sendTimeout}s`),
@@ -345,7 +345,7 @@ function renderProxy(value: Proxy): ConfigNode[] {
 }
 
 /** Renders the response buffer directives. The internal auth location uses them too. */
-export function renderBuffers(value: Proxy): ConfigNode[] {
+export function renderBuffers(value: ProxyAnnotations): ConfigNode[] {
   return [
     directive('proxy_buffering', value.buffering),
     directive('proxy_buffer_size', literal(value.bufferSize)),
@@ -354,7 +354,7 @@ export function renderBuffers(value: Proxy): ConfigNode[] {
   ]
 }
 
-function renderGrpcTimeouts(value: Proxy): ConfigNode[] {
+function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
   return [
     directive('grpc_connect_timeout', `${value.connectTimeout}s`),
     directive('grpc_send_timeout', `${value.sendTimeout}s`),
@@ -367,7 +367,7 @@ function renderGrpcTimeouts(value: Proxy): ConfigNode[] {
  * it has no variables (`isConstant`). Otherwise the equivalent is written out.
  */
 function renderRedirect(
-  { redirectFrom: from, redirectTo: to }: Proxy,
+  { redirectFrom: from, redirectTo: to }: ProxyAnnotations,
   { protocol }: Upstreaming,
   isConstant: boolean,
 ): ConfigNode[] {

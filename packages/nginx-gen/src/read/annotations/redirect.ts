@@ -9,7 +9,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
 /** The redirect that a location returns for every request. `target` is `undefined` if there is none. */
-export interface Redirect {
+export interface RedirectAnnotations {
   readonly target: string | undefined
   readonly code: number
   readonly relative: boolean
@@ -92,7 +92,7 @@ const relativeRedirects = defineAnnotation({
 })
 
 /** The annotation family for redirects. */
-export const redirect: BuiltInFamily<Redirect> = {
+export const redirect: BuiltInFamily<RedirectAnnotations> = {
   name: 'redirect',
   annotations: [permanentRedirect, permanentRedirectCode, temporalRedirect, temporalRedirectCode, relativeRedirects],
   gatewayApi: 'HTTPRoute: RequestRedirect filter',

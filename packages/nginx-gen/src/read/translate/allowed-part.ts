@@ -7,7 +7,7 @@ import { claimProblem, ingressWithout } from '../claims/without-claims.ts'
 import { blockLimit } from './block-budget.ts'
 import { denialOf } from './denial.ts'
 import type { ReadIngress } from './drafts.ts'
-import type { Base } from './model-parts.ts'
+import type { TranslationBase } from './model-parts.ts'
 
 /**
  * The decisions about one Ingress: its host names that another namespace owns, and whether it exceeds the server block
@@ -25,7 +25,7 @@ export interface Decisions {
 export function allowedPart(
   reading: ReadIngress,
   { rejected, isOverBudget }: Decisions,
-  { context, reader }: Base,
+  { context, reader }: TranslationBase,
   problems: Problem[],
 ): ReadIngress | undefined {
   if (rejected.length === 0 && !isOverBudget) return reading

@@ -25,13 +25,13 @@ import { endpointsOf, type SlicesOf } from './endpoints.ts'
 import { parametersOf } from './gateway-parameters.ts'
 import { acceptedPolicy, authenticates } from './gateway-policy.ts'
 import { type AssignedSocket, assignedSockets, passthroughSocket } from './gateway-ports.ts'
-import type { Base } from './model-parts.ts'
+import type { TranslationBase } from './model-parts.ts'
 import { streamBackend } from './stream-backend.ts'
 
 /** Gives the routes of a listener in order of precedence. */
 type RoutesOf = (listener: ResolvedListener) => readonly ResolvedRoute[]
 
-type StreamsBase = Pick<Base, 'context' | 'reader'>
+type StreamsBase = Pick<TranslationBase, 'context' | 'reader'>
 
 /** Returns an error for a TLS, TCP or UDP listener whose Gateway requires authentication, which only HTTP supports. */
 export function streamListenerError(

@@ -26,7 +26,7 @@ import { buildServers } from './servers.ts'
 import { type CertificateStore, createCertificateStore, tlsModel } from './tls.ts'
 
 /** The part of a translation that depends only on the flags and the main ConfigMap. */
-export interface Base {
+export interface TranslationBase {
   readonly context: ReadContext
   readonly reader: IngressReader
   /** A model without hosts and backends. */
@@ -41,7 +41,7 @@ export function translateBase(
   snapshot: ClusterSnapshot,
   options: ExtendedOptions,
   data: { readonly [key: string]: string } | undefined,
-): Base {
+): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const { value: given, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
   // By default, old workers get no shutdown timeout, because the controller limits them by their memory use instead.
@@ -61,7 +61,7 @@ export function translateBase(
 }
 
 /** The servers and www redirects that a set of Ingresses produces. */
-export interface Hosts {
+export interface TranslatedHosts {
   readonly ingresses: readonly ReadIngress[]
   readonly servers: readonly FinishedServer[]
   readonly redirects: readonly {
@@ -76,10 +76,10 @@ export interface Hosts {
  */
 export function translateHosts(
   accepted: readonly ReadIngress[],
-  { context, reader }: Base,
+  { context, reader }: TranslationBase,
   { fallback, slicesOf }: { readonly fallback: Backend; readonly slicesOf: SlicesOf },
   problems: Problem[],
-): Hosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
+): TranslatedHosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
   const ingresses = withDistinctBackends(accepted)
   const backends = collectBackends(ingresses, fallback, context, slicesOf, problems)
   const drafts = buildServers(ingresses, backends, reader(undefined), problems)
@@ -95,7 +95,7 @@ export function translateHosts(
 /** Removes the aliases that are already the source of a www redirect, or an alias of an earlier server. */
 function withDistinctAliases(
   servers: readonly FinishedServer[],
-  redirects: Hosts['redirects'],
+  redirects: TranslatedHosts['redirects'],
 ): readonly FinishedServer[] {
   const taken = new Set(redirects.map(({ redirect }) => redirect.from))
   return servers.map((one) => {
@@ -105,7 +105,10 @@ function withDistinctAliases(
 }
 
 /** Combines the base with translated hosts into a model. The servers must already be sorted. */
-export function modelOf({ model, context }: Base, { ingresses, servers, redirects }: Hosts): Model {
+export function modelOf(
+  { model, context }: TranslationBase,
+  { ingresses, servers, redirects }: TranslatedHosts,
+): Model {
   const tls = tlsModel(servers, redirects, model.tls.defaultCertificate)
   return {
     ...model,

@@ -14,7 +14,7 @@ import type { FeatureValues } from '../model/location.ts'
 import { denialIn, type HostGuard } from './denial.ts'
 import type { ReadContext, ReadIngress } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
-import { namespaceOf, Reading } from './reading.ts'
+import { AnnotationReading, namespaceOf } from './reading.ts'
 import { ruleParts } from './rule-parts.ts'
 
 /**
@@ -34,8 +34,8 @@ const spareFeatures = 100
  * object, so that equal settings are rendered once. Pass `undefined` to read the built-in catch-all location.
  */
 export function createIngressReader(context: ReadContext): IngressReader {
-  const defaults = resolveAll(new Reading({}, context))
-  const catchAll = new Reading(undefined, context)
+  const defaults = resolveAll(new AnnotationReading({}, context))
+  const catchAll = new AnnotationReading(undefined, context)
   const builtIn = resultOf(undefined, resolveAll(catchAll), catchAll)
   const byValues = new Map<string, FeatureValues>()
   /** Caches values by annotation text. It holds only those that depend on nothing else. */
@@ -46,7 +46,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
     const alike = hasCaptures ? undefined : byText.get(annotations)
     if (alike !== undefined && whyIngressTooLarge(ingress, byteLength(annotations)) === undefined)
       return resultOf(ingress, alike, cleanReading)
-    const reading = new Reading(ingress, context)
+    const reading = new AnnotationReading(ingress, context)
     if (!isLastGood) {
       reading.checkRisks()
       reading.checkBlockedWords()
@@ -108,7 +108,7 @@ export function readIngress(ingress: Ingress | undefined, context: ReadContext):
   return createIngressReader(context)(ingress)
 }
 
-function resolveAll(reading: Reading): FeatureValues {
+function resolveAll(reading: AnnotationReading): FeatureValues {
   return Object.fromEntries(reading.allFamilies.map((family) => [family.name, reading.resolve(family)]))
 }
 

@@ -42,7 +42,7 @@ const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
  * Provides the `AnnotationReader` and `ResolveContext` for one Ingress, and collects the problems and files that
  * result.
  */
-export class Reading {
+export class AnnotationReading {
   readonly problems: Problem[] = []
   readonly files: ConfigFile[] = []
   denied: string | undefined

@@ -128,7 +128,7 @@ const hostile: readonly RegExp[] = [
 const controlCharacter = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/
 
 /** An invalid field that `inspect` found. */
-export interface Finding {
+export interface InvalidField {
   readonly path: string
   readonly message: string
 }
@@ -137,7 +137,7 @@ export interface Finding {
  * Returns the first host, path or name of an Ingress that is malformed or looks malicious, or `undefined` if there is
  * none.
  */
-export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): Finding | undefined {
+export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): InvalidField | undefined {
   if (isPlain(ingress)) return undefined
   for (const { path, text, kind } of inspected(ingress)) {
     const message = (what: string): string => `expected a plain host, path or name, got ${quoteFound(text)}: ${what}`
