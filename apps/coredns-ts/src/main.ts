@@ -42,12 +42,12 @@ async function main(argv: readonly string[]): Promise<void> {
   if (flags.workers < 1) fail(`invalid value "${flags.workers}" for flag -workers: expected 1 or more`)
   const log = createDaemonLog(flags.isJsonLog)
   const number = Number(process.env[workerNumberVariable] ?? 0)
-  if (number > 0) await workAsOne(number, flags, log)
+  if (number > 0) await runAsWorker(number, flags, log)
   else {
     const onRunning = handleSignals(process, log, () => {
       if (flags.pidFile !== '') rmSync(flags.pidFile, { force: true })
     })
-    const running = flags.workers === 1 ? await serveAlone(flags, log) : await startWorkers(flags.workers, log)
+    const running = flags.workers === 1 ? await serveInProcess(flags, log) : await startWorkers(flags.workers, log)
     if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
     onRunning(running)
     watchThrottling(() => throttledPeriods(readText), log)
@@ -59,7 +59,7 @@ async function main(argv: readonly string[]): Promise<void> {
 /**
  * Runs the server in this process, either as the only process or as a worker of `group`. Exits if the startup fails.
  */
-async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): Promise<Running> {
+async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group): Promise<Running> {
   const fatal = (message: string): void => {
     log.fatal(message)
     process.exit(1)
@@ -77,7 +77,7 @@ async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): P
     // and counted.
     process.on('uncaughtException', (cause) => boundary.report('callback', cause))
     process.on('unhandledRejection', (cause) => boundary.report('promise', cause))
-    return { startText, reload, shutDown: () => endOf(serving) }
+    return { startText, reload, shutDown: () => shutDownWithExitCode(serving) }
   } catch (error) {
     const message = describeStartError(error)
     if (log.isJson) fatal(message)
@@ -97,7 +97,7 @@ function tuneV8(): void {
 }
 
 /** Shuts the server down and returns the exit code: 0, or 3 if the shutdown failed, as in CoreDNS. */
-async function endOf(serving: Serving): Promise<number> {
+async function shutDownWithExitCode(serving: Serving): Promise<number> {
   try {
     await serving.shutDown()
     return 0
@@ -121,7 +121,7 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
  * Runs this process as a worker. A worker ignores SIGTERM and SIGINT, and exits when the primary process tells it to or
  * is gone.
  */
-async function workAsOne(number: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
+async function runAsWorker(number: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => {})
   let running: Running | undefined
   const group = joinGroup(number === 1, () => {
@@ -130,7 +130,7 @@ async function workAsOne(number: number, flags: CorednsFlags, log: DaemonLog): P
       process.exit(exitCode)
     })
   })
-  running = await serveAlone(flags, log, group)
+  running = await serveInProcess(flags, log, group)
   group.reportServing(running.startText)
 }
 

@@ -6,7 +6,7 @@ import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
 import { Subject } from 'rxjs'
 import { readCorefile } from './config/corefile-files.ts'
 import { createCorefileWatch } from './config/watch-corefile.ts'
-import { createProcessParts } from './process/process-parts.ts'
+import { createProcessServices } from './process/process-parts.ts'
 import type { DnsServeOptions } from './serve-options.ts'
 import { createFrontend } from './server/frontend.ts'
 import { type Instance, startInstance } from './server/instance.ts'
@@ -31,7 +31,7 @@ export interface Serving {
 }
 
 /** The prefix of the error that is logged when a changed Corefile fails to load. */
-const changed = 'plugin/reload: Corefile changed but reload failed'
+const reloadFailedPrefix = 'plugin/reload: Corefile changed but reload failed'
 
 /**
  * Starts the server and resolves once it is listening. If the startup fails, rejects with a message for the operator.
@@ -42,9 +42,9 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
   // Watch the Corefile, and the Kubernetes objects that its plugins need.
-  const parts = createProcessParts(options)
+  const services = createProcessServices(options)
   const corefileChanges$ = new Subject<void>()
-  const countFailure = (): void => parts.metrics.add('coredns_reload_failed_total', [])
+  const countFailure = (): void => services.metrics.add('coredns_reload_failed_total', [])
   const onUnreadable = (reason: string): void => {
     countFailure()
     log.error(`Restart failed: ${reason}`)
@@ -52,11 +52,11 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
   const corefileWatch = createCorefileWatch({ ...options, conf, onUnreadable }, () => corefileChanges$.next())
 
   // Generate a server from the Corefile. Its plugins receive cluster changes directly, without being regenerated.
-  const generate = async (): Promise<Instance> => startInstance(readCorefile(conf, defaultPort), parts)
+  const generate = async (): Promise<Instance> => startInstance(readCorefile(conf, defaultPort), services)
   const first = await generate()
 
   // Apply: serve that configuration on the ports until a reload replaces it.
-  const frontend = createFrontend(first, parts, options)
+  const frontend = createFrontend(first, services, options)
   options.onLoaded?.()
   const reload = createReload({
     log,
@@ -70,23 +70,23 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
     onStart: corefileWatch.stop,
     onFailure() {
       countFailure()
-      corefileWatch.goOn()
+      corefileWatch.resume()
     },
     retry: () => (group === undefined ? corefileChanges$.next() : group.reportChange()),
   })
-  corefileChanges$.subscribe(() => void reload(changed))
+  corefileChanges$.subscribe(() => void reload(reloadFailedPrefix))
 
   // Report metrics and readiness to the other workers, even while the initial lists are still loading.
   group?.answerWith({
-    tell: (fact) => (fact === 'metrics' ? parts.metricsText() : frontend.running().server.notReady()),
-    reload: () => reload(changed),
+    tell: (fact) => (fact === 'metrics' ? services.metricsText() : frontend.running().server.notReady()),
+    reload: () => reload(reloadFailedPrefix),
   })
 
   await frontend.open()
   corefileWatch.enter(frontend.running())
   return {
     startText: options.isQuiet ? '' : `${startLines(frontend.running().server)}${versionText}\n`,
-    boundary: parts.boundary,
+    boundary: services.boundary,
     server: () => frontend.running().server,
     reload: (cause = 'SIGUSR1') => reload(cause),
     shutDown() {

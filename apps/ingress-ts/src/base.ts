@@ -32,7 +32,11 @@ export interface DaemonContext {
 }
 
 /** Connects to the API server and creates the shared services. */
-export async function createBase(flags: IngressFlags, pod: DaemonContext['pod'], log: Log): Promise<DaemonContext> {
+export async function createDaemonContext(
+  flags: IngressFlags,
+  pod: DaemonContext['pod'],
+  log: Log,
+): Promise<DaemonContext> {
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()
   const trackContact = createContactMetric(metrics)

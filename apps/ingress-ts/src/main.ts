@@ -7,7 +7,7 @@ import { checkIngressFlags, ingressFlags } from '@kubewire/nginx-gen'
 import { runWebhookCertificate } from './certificates/webhook-certificate.ts'
 import { runDbg } from './dbg.ts'
 import { serve } from './serve.ts'
-import { originalVersion, version } from './version.ts'
+import { ingressNginxVersion, version } from './version.ts'
 
 // Delay V8's optimising compiler (the default budget is 67,584 bytes of bytecode). With thousands of Ingresses, it
 // spent half of the startup time on code that runs once. Hot code is still optimised, a little later. Three times this
@@ -28,7 +28,7 @@ async function main(argv: readonly string[]): Promise<number> {
     return 0
   }
   if (flags.version) {
-    process.stdout.write(`ingress-ts ${version}, in place of ingress-nginx ${originalVersion}\n`)
+    process.stdout.write(`ingress-ts ${version}, in place of ingress-nginx ${ingressNginxVersion}\n`)
     return 0
   }
   const log = createLog({ format: 'klog', level: flags.v >= 3 ? 'debug' : 'info', name: 'ingress-ts' })
@@ -37,7 +37,7 @@ async function main(argv: readonly string[]): Promise<number> {
     for (const error of errors) log.error(error)
     return 1
   }
-  log.info('starting ingress-ts', { version, replaces: `ingress-nginx ${originalVersion}` })
+  log.info('starting ingress-ts', { version, replaces: `ingress-nginx ${ingressNginxVersion}` })
   try {
     return await serve(flags, process.env, log)
   } catch (error) {

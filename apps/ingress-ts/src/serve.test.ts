@@ -40,7 +40,7 @@ import { ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { withoutConfigId } from './nginx/config-id.ts'
-import { endOf, findRunningNginx, killGroup } from './nginx/running-nginx.ts'
+import { findRunningNginx, killGroup, waitForExit } from './nginx/running-nginx.ts'
 import { serve } from './serve.ts'
 
 // These ports are below the ephemeral range.
@@ -404,7 +404,7 @@ it('restarts a crashed TCP/UDP nginx, and reports a stream that nginx rejects', 
   const crashed = Number(read('run/streams/nginx.pid'))
   rmSync(at('run/logs/stdout'))
   killGroup(crashed)
-  await endOf(crashed)
+  await waitForExit(crashed)
   await eventually(async () => [lines('masters').length, await health()]).toEqual([3, '200 ok'])
   expect(lstatSync(at('run/logs/stdout')).isSymbolicLink()).toBe(true)
   await eventually(progress).toMatchObject({ versions: { configmaps: '1' } })

@@ -8,20 +8,20 @@ import { wallMs } from '@kubewire/daemon-kit/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { type Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
-import { createBase, type DaemonContext } from './base.ts'
+import { createDaemonContext, type DaemonContext } from './base.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { wantedTempDirectory } from './config/controller-options.ts'
 import { serveDbg } from './dbg.ts'
 import { createFeedback, type Feedback } from './feedback.ts'
 import { serveHealth } from './health/health.ts'
-import { geoip2Folder } from './nginx/installed-modules.ts'
+import { geoip2Directory } from './nginx/installed-modules.ts'
 import { createNginxFiles, type NginxFiles } from './nginx/nginx-files.ts'
 import { nginxVersionOf } from './nginx/nginx-process.ts'
-import { endOf, findRunningNginx, killGroup, type RunningNginx } from './nginx/running-nginx.ts'
+import { findRunningNginx, killGroup, type RunningNginx, waitForExit } from './nginx/running-nginx.ts'
 import { streamDirectoryOf } from './nginx/stream-files.ts'
 import { type Applying, startApplying, stopNginx } from './startup/start-applying.ts'
 import { checkCluster, checkPorts, ownPod, StartError } from './startup/start-checks.ts'
-import { firstExtension, useExtension } from './startup/start-extension.ts'
+import { loadInitialExtension, useExtension } from './startup/start-extension.ts'
 import { startPipeline } from './startup/start-pipeline.ts'
 import { startReporting } from './startup/start-reporting.ts'
 import { type Sessions, startSessions } from './startup/start-sessions.ts'
@@ -41,7 +41,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     return 1
   }
   const fallbackCertificate = createFakeCertificate(wallMs()) // Slow, so it runs in the background.
-  const base = await createBase(flags, pod, log)
+  const base = await createDaemonContext(flags, pod, log)
   try {
     const { signal, done } = base.shutdown
     await Promise.race([checkCluster(base.cluster, flags, log, { signal }), done])
@@ -57,15 +57,15 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
 }
 
 /** The nginx instances to take over (HTTP and TCP/UDP), and the default certificate that is being generated. */
-interface Beginning {
+interface StartupState {
   readonly found: RunningNginx | undefined
   readonly foundStreams: RunningNginx | undefined
   readonly fallbackCertificate: Promise<string>
 }
 
-async function run(base: DaemonContext, { found, foundStreams, fallbackCertificate }: Beginning): Promise<void> {
+async function run(base: DaemonContext, { found, foundStreams, fallbackCertificate }: StartupState): Promise<void> {
   const { flags, log, shutdown } = base
-  const extension = flags.extension === '' ? undefined : await firstExtension(flags.extension)
+  const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
   const files = await prepareRunDirectory(base, found !== undefined)
   const feedback = createFeedback()
@@ -112,7 +112,7 @@ async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | und
   if (!found?.isQuitting) return found
   log.warn('the nginx of an earlier controller is quitting, closing its last connections', { pid: found.pid })
   killGroup(found.pid)
-  await endOf(found.pid)
+  await waitForExit(found.pid)
   return undefined
 }
 
@@ -123,17 +123,17 @@ async function prepareRunDirectory({ flags, log }: DaemonContext, isTakeover: bo
   const files = await createNginxFiles(flags['run-directory'], user, tempDir)
   if (tempDir !== undefined && files.tempDir !== resolve(tempDir))
     log.warn('the temporary directory is not writable, buffering bodies in the run directory', { directory: tempDir })
-  if (files.closedFolder !== undefined) {
+  if (files.inaccessibleDirectory !== undefined) {
     const lost = 'passwords, large bodies, request metrics and the ending of refused sessions do not work'
-    const logFields = { folder: files.closedFolder, user }
+    const logFields = { folder: files.inaccessibleDirectory, user }
     log.error(`nginx workers lack execute permission on a parent of --run-directory: ${lost}`, logFields)
   }
   if (flags['maxmind-license-key'] !== '' || flags['maxmind-mirror'] !== '')
-    log.warn('MaxMind databases are not downloaded; mount them to use use-geoip2', { folder: geoip2Folder })
+    log.warn('MaxMind databases are not downloaded; mount them to use use-geoip2', { folder: geoip2Directory })
   return files
 }
 
-interface Inspected extends Applying {
+interface InspectionParts extends Applying {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
   readonly sessions: Sessions
@@ -141,7 +141,10 @@ interface Inspected extends Applying {
 }
 
 /** Starts the socket for `/dbg`, and the health and metrics server. */
-async function serveInspection({ flags, log, metrics, shutdown }: DaemonContext, parts: Inspected): Promise<void> {
+async function serveInspection(
+  { flags, log, metrics, shutdown }: DaemonContext,
+  parts: InspectionParts,
+): Promise<void> {
   const { pipeline, controller } = parts
   const { synchronizer } = controller
   await serveDbg(parts.files.runDir, {
@@ -164,13 +167,16 @@ async function serveInspection({ flags, log, metrics, shutdown }: DaemonContext,
   shutdown.defer('health endpoint', () => endpoints.close())
 }
 
-type Following = WatchedInputs & Applying & { readonly pipeline: Pipeline; readonly feedback: Feedback }
+type FollowParts = WatchedInputs & Applying & { readonly pipeline: Pipeline; readonly feedback: Feedback }
 
 /**
  * Waits for the informer caches to sync, then triggers the first sync and forwards all later changes to the controller.
  * Also starts the admission webhook.
  */
-async function followCluster(base: DaemonContext, { state, controller, pipeline, feedback }: Following): Promise<void> {
+async function followCluster(
+  base: DaemonContext,
+  { state, controller, pipeline, feedback }: FollowParts,
+): Promise<void> {
   const { flags, log, shutdown } = base
   log.info('waiting for informer caches to sync')
   try {

@@ -4,4 +4,4 @@
 export const version = '0.4.0'
 
 /** The ingress-nginx release whose flags, annotations and metrics ingress-ts implements. */
-export const originalVersion = 'v1.15.1'
+export const ingressNginxVersion = 'v1.15.1'

@@ -4,7 +4,7 @@
 import { hostname } from 'node:os'
 import { connectCluster, createMetrics, systemClock } from '@kubewire/daemon-kit'
 import { apiServerHost, clientIdentity, createContactMetric } from '@kubewire/daemon-kit/internal'
-import { nodeBasis } from '@kubewire/iptables-gen/internal'
+import { nodeBaseline } from '@kubewire/iptables-gen/internal'
 import { awaitNode, watchNode } from './cluster/node.ts'
 import { watchObjects } from './cluster/watch-objects.ts'
 import { exitOnNodeChange, followConfigFile } from './config/restart-triggers.ts'
@@ -12,7 +12,7 @@ import { initialHealth } from './health/proxy-health.ts'
 import { familyName, setOomScore } from './kernel/platform.ts'
 import { createProxyMetrics } from './metrics/metrics.ts'
 import { createRestClientMetrics } from './metrics/rest-client-metrics.ts'
-import { clusterOptions, type ProxyServeOptions, type Shared } from './shared.ts'
+import { clusterOptions, type ProxyContext, type ProxyServeOptions } from './shared.ts'
 import { prepareNode } from './startup/prepare-node.ts'
 import { startProxying } from './startup/start-proxying.ts'
 import { startServers } from './startup/start-servers.ts'
@@ -46,8 +46,8 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   const familyNames = families.map(({ family }) => familyName(family))
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
   const state = { health: initialHealth, hasSynced: false }
-  const shared: Shared = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, state }
-  exitOnNodeChange(shared, nodeBasis(node))
+  const shared: ProxyContext = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, state }
+  exitOnNodeChange(shared, nodeBaseline(node))
   followConfigFile(shared)
   await startServers(shared)
 

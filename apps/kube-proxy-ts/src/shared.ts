@@ -28,7 +28,7 @@ export interface ProxyServeOptions {
 }
 
 /** The services and state that both IP families and the HTTP servers share. */
-export interface Shared {
+export interface ProxyContext {
   readonly options: ProxyServeOptions
   readonly cluster: Cluster
   readonly clock: Clock

@@ -63,7 +63,7 @@ export function parseFlags<const T extends FlagTable>(
   argv: readonly string[],
   options: FlagOptions = {},
 ): ParsedFlags<T> {
-  const reading = newReading(table, options)
+  const parser = createParserState(table, options)
   const args: string[] = []
   const queue = [...argv]
   for (let arg = queue.shift(); arg !== undefined; arg = queue.shift()) {
@@ -72,18 +72,18 @@ export function parseFlags<const T extends FlagTable>(
     } else if (arg === '-' || !arg.startsWith('-')) {
       args.push(arg)
       // Go's `flag` package stops at the first positional argument, whereas pflag continues.
-      if (reading.dialect === 'flag') args.push(...queue.splice(0))
-    } else if (reading.dialect === 'pflag' && !arg.startsWith('--')) {
-      readShorthands(reading, arg.slice(1), queue)
+      if (parser.dialect === 'flag') args.push(...queue.splice(0))
+    } else if (parser.dialect === 'pflag' && !arg.startsWith('--')) {
+      readShorthands(parser, arg.slice(1), queue)
     } else {
-      readLong(reading, arg.replace(/^--?/, ''), queue)
+      readLong(parser, arg.replace(/^--?/, ''), queue)
     }
   }
-  const { values, given, problems } = reading
-  return { values: values as FlagValues<T>, given, args, isHelp: reading.isHelp, problems }
+  const { values, given, problems } = parser
+  return { values: values as FlagValues<T>, given, args, isHelp: parser.isHelp, problems }
 }
 
-interface Reading {
+interface ParserState {
   readonly table: FlagTable
   readonly dialect: 'flag' | 'pflag'
   readonly hasWordSeparators: boolean
@@ -93,7 +93,7 @@ interface Reading {
   isHelp: boolean
 }
 
-function newReading(table: FlagTable, options: FlagOptions): Reading {
+function createParserState(table: FlagTable, options: FlagOptions): ParserState {
   return {
     table,
     dialect: options.dialect ?? 'flag',
@@ -106,39 +106,39 @@ function newReading(table: FlagTable, options: FlagOptions): Reading {
 }
 
 /** Parses `name` or `name=value`. A non-boolean flag without `=` takes its value from the next argument in `queue`. */
-function readLong(reading: Reading, body: string, queue: string[]): void {
+function readLong(parser: ParserState, body: string, queue: string[]): void {
   const equals = body.indexOf('=')
   const written = equals < 0 ? body : body.slice(0, equals)
   const inline = equals < 0 ? undefined : body.slice(equals + 1)
-  const name = reading.hasWordSeparators ? written.replaceAll('_', '-') : written
-  const flag = flagOf(reading.table, name)
+  const name = parser.hasWordSeparators ? written.replaceAll('_', '-') : written
+  const flag = flagOf(parser.table, name)
   if (flag === undefined) {
-    noteUnknown(reading, name, queue)
+    noteUnknown(parser, name, queue)
     return
   }
   const text = inline ?? (flag.kind === 'bool' ? 'true' : queue.shift())
-  if (text === undefined) noteProblem(reading, name, 'KIT_FLAG_VALUE', needsArgument(reading, name))
-  else setFlag(reading, name, flag, text)
+  if (text === undefined) noteProblem(parser, name, 'KIT_FLAG_VALUE', needsArgument(parser, name))
+  else setFlag(parser, name, flag, text)
 }
 
 // Parses pflag shorthands: `-v5`, `-v=5`, `-v 5`, and combined boolean flags such as `-ab`.
-function readShorthands(reading: Reading, letters: string, queue: string[]): void {
+function readShorthands(parser: ParserState, letters: string, queue: string[]): void {
   for (let rest = letters; rest !== ''; ) {
     const letter = rest.charAt(0)
     rest = rest.slice(1)
-    const [name, flag] = Object.entries(reading.table).find(([key, f]) => (f.shorthand ?? key) === letter) ?? []
+    const [name, flag] = Object.entries(parser.table).find(([key, f]) => (f.shorthand ?? key) === letter) ?? []
     if (name === undefined || flag === undefined) {
-      if (letter === 'h') reading.isHelp = true
-      else noteProblem(reading, letter, 'KIT_FLAG_UNKNOWN', `unknown shorthand flag: '${letter}' in -${letters}`)
+      if (letter === 'h') parser.isHelp = true
+      else noteProblem(parser, letter, 'KIT_FLAG_UNKNOWN', `unknown shorthand flag: '${letter}' in -${letters}`)
       return
     }
     if (flag.kind === 'bool' && !rest.startsWith('=')) {
-      setFlag(reading, name, flag, 'true')
+      setFlag(parser, name, flag, 'true')
       continue
     }
     const text = rest === '' ? queue.shift() : rest.replace(/^=/, '')
-    if (text !== undefined) setFlag(reading, name, flag, text)
-    else noteProblem(reading, name, 'KIT_FLAG_VALUE', `flag needs an argument: '${letter}' in -${letters}`)
+    if (text !== undefined) setFlag(parser, name, flag, text)
+    else noteProblem(parser, name, 'KIT_FLAG_VALUE', `flag needs an argument: '${letter}' in -${letters}`)
     return
   }
 }
@@ -147,14 +147,14 @@ function flagOf(table: FlagTable, name: string): FlagDefinition | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function noteUnknown(reading: Reading, name: string, queue: string[]): void {
+function noteUnknown(parser: ParserState, name: string, queue: string[]): void {
   if (name === 'help' || name === 'h') {
-    reading.isHelp = true
+    parser.isHelp = true
     return
   }
-  const isPflag = reading.dialect === 'pflag'
+  const isPflag = parser.dialect === 'pflag'
   noteProblem(
-    reading,
+    parser,
     name,
     'KIT_FLAG_UNKNOWN',
     isPflag ? `unknown flag: --${name}` : `flag provided but not defined: -${name}`,
@@ -163,33 +163,33 @@ function noteUnknown(reading: Reading, name: string, queue: string[]): void {
   if (isPflag && queue[0] !== undefined && !queue[0].startsWith('-')) queue.shift()
 }
 
-function needsArgument(reading: Reading, name: string): string {
-  return reading.dialect === 'pflag' ? `flag needs an argument: --${name}` : `flag needs an argument: -${name}`
+function needsArgument(parser: ParserState, name: string): string {
+  return parser.dialect === 'pflag' ? `flag needs an argument: --${name}` : `flag needs an argument: -${name}`
 }
 
-function noteProblem(reading: Reading, name: string, code: string, message: string): void {
+function noteProblem(parser: ParserState, name: string, code: string, message: string): void {
   const object = { kind: 'Flag', name }
-  reading.problems.push({ code, severity: 'error', object, path: '', message, fallback: '' })
+  parser.problems.push({ code, severity: 'error', object, path: '', message, fallback: '' })
 }
 
-function setFlag(reading: Reading, name: string, flag: FlagDefinition, text: string): void {
-  const before = reading.given.has(name) ? reading.values[name] : undefined
+function setFlag(parser: ParserState, name: string, flag: FlagDefinition, text: string): void {
+  const before = parser.given.has(name) ? parser.values[name] : undefined
   const result = flagParsers[flag.kind](text, before)
-  const wrong = result.error ?? (flag.check as ((value: unknown) => string | undefined) | undefined)?.(result.value)
-  if (wrong !== undefined) {
-    noteProblem(reading, name, 'KIT_FLAG_VALUE', invalidValue(reading, name, flag, text, wrong))
+  const reason = result.error ?? (flag.check as ((value: unknown) => string | undefined) | undefined)?.(result.value)
+  if (reason !== undefined) {
+    noteProblem(parser, name, 'KIT_FLAG_VALUE', invalidValue(parser, name, flag, text, reason))
     return
   }
-  reading.values[name] = result.value
-  reading.given.add(name)
+  parser.values[name] = result.value
+  parser.given.add(name)
 }
 
-function invalidValue(reading: Reading, name: string, flag: FlagDefinition, text: string, wrong: string): string {
+function invalidValue(parser: ParserState, name: string, flag: FlagDefinition, text: string, reason: string): string {
   const quoted = JSON.stringify(text)
-  if (reading.dialect === 'pflag') {
+  if (parser.dialect === 'pflag') {
     const short = flag.shorthand === undefined ? '' : `-${flag.shorthand}, `
-    return `invalid argument ${quoted} for "${short}--${name}" flag: ${wrong}`
+    return `invalid argument ${quoted} for "${short}--${name}" flag: ${reason}`
   }
   const what = flag.kind === 'bool' ? 'boolean value' : 'value'
-  return `invalid ${what} ${quoted} for ${flag.kind === 'bool' ? '' : 'flag '}-${name}: ${wrong.replace(/^strconv\.\w+: parsing .*: /, '')}`
+  return `invalid ${what} ${quoted} for ${flag.kind === 'bool' ? '' : 'flag '}-${name}: ${reason.replace(/^strconv\.\w+: parsing .*: /, '')}`
 }

@@ -80,7 +80,7 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
     maxHeaderSize: 16 * 1024,
   }
   const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
-    void answer(options, request, response)
+    void handleRequest(options, request, response)
   const tlsServer = options.tls ? createTlsServer({ ...limits, ...options.tls }, onRequest) : undefined
   const server: Server = tlsServer ?? createServer(limits, onRequest)
   server.maxConnections = options.maxConnections ?? 256
@@ -105,7 +105,11 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
   }
 }
 
-async function answer(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(
+  options: EndpointOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const reply = await replyTo(options, request).catch((error: unknown): EndpointReply => {
     options.log?.error(`http endpoint ${request.url ?? ''}: ${error instanceof Error ? error.message : String(error)}`)
     return { status: 500, body: 'internal error\n' }

@@ -32,9 +32,9 @@ export interface ManifestClusterOptions extends WatchFileOptions {
  */
 export async function manifestCluster(folder: string, options: ManifestClusterOptions = {}): Promise<Cluster> {
   const state: FolderState = { folder: emptyManifestFolder, history: [], changed: new Subject() }
-  let shown = ''
+  let reportedProblems = ''
   let ready: () => void = () => {}
-  const firstLook = new Promise<void>((resolve) => {
+  const firstScan = new Promise<void>((resolve) => {
     ready = resolve
   })
   const subscription = watchDirectory(folder, { ...options, match: isManifestName }).subscribe((files) => {
@@ -43,12 +43,12 @@ export async function manifestCluster(folder: string, options: ManifestClusterOp
     state.folder = read.folder
     state.history = [...state.history, ...read.changes].slice(-historySize)
     const problems = JSON.stringify(read.folder.problems)
-    if (problems !== shown) options.onProblems?.(read.folder.problems)
-    shown = problems
+    if (problems !== reportedProblems) options.onProblems?.(read.folder.problems)
+    reportedProblems = problems
     ready()
     state.changed.next()
   })
-  await firstLook
+  await firstScan
   return {
     source: (resource, scope) => manifestSource(state, resource, scope ?? {}),
     request: ({ method, path }) =>
@@ -81,9 +81,9 @@ function manifestSource<T extends KubeObject>(
   resource: Resource<T>,
   scope: Scope,
 ): ResourceSource<T> {
-  const holds = selection(resource, scope)
+  const matches = selection(resource, scope)
   const select = (object: KubeObject | undefined): T | undefined => {
-    if (object === undefined || !holds(object)) return undefined
+    if (object === undefined || !matches(object)) return undefined
     const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
     return transform === undefined ? (object as T) : transform(object)
   }
@@ -91,13 +91,13 @@ function manifestSource<T extends KubeObject>(
   return {
     list: async (_options: ListOptions) => ({ items: current(), resourceVersion: String(state.folder.version) }),
     watch: async (options: WatchOptions, signal) =>
-      endable(signal, (end) => frames(state, select, current, options, end)),
+      cancellable(signal, (end) => frames(state, select, current, options, end)),
   }
 }
 
 // Makes a generator cancellable. A generator's own `return` cannot interrupt a pending `await`, so this wrapper first
 // aborts the signal that the generator waits on.
-function endable<T>(
+function cancellable<T>(
   signal: AbortSignal,
   generate: (end: AbortSignal) => AsyncGenerator<T, void, undefined>,
 ): AsyncIterable<T> {
@@ -181,12 +181,12 @@ function selection<T extends KubeObject>(resource: Resource<T>, scope: Scope): (
     (object.apiVersion ?? '').startsWith(group) &&
     (scope.namespace === undefined || object.metadata?.namespace === scope.namespace) &&
     matchesSelector(labels, object.metadata?.labels) &&
-    fields.every((field) => holdsField(field, object))
+    fields.every((field) => matchesField(field, object))
 }
 
 // Evaluates one field selector term: `a.b.c=x`, `a.b.c==x` or `a.b.c!=x`. Any path to a string or a number is
 // supported.
-function holdsField(field: string, object: KubeObject): boolean {
+function matchesField(field: string, object: KubeObject): boolean {
   const [, path = '', operator, wanted] = /^([^=!]+)(==|=|!=)(.*)$/.exec(field) ?? []
   const found = path
     .split('.')

@@ -59,10 +59,10 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
     if (!state.isRunning && !state.isDirty) releaseWaiters()
   }
   const sleepUntil = async (atMs: number): Promise<void> => {
-    const mine = new AbortController()
-    sleeping = mine
-    await clock.sleep(atMs - clock.nowMs(), mine.signal)
-    if (!mine.signal.aborted) dispatch({ type: 'tick' })
+    const controller = new AbortController()
+    sleeping = controller
+    await clock.sleep(atMs - clock.nowMs(), controller.signal)
+    if (!controller.signal.aborted) dispatch({ type: 'tick' })
   }
   const run = async (): Promise<void> => {
     // Let the caller of `markDirty` finish first, so that a synchronous burst of events causes only one run.

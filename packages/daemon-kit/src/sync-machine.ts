@@ -60,10 +60,10 @@ export function syncStep(
   nowMs: number,
   limits: SyncLimits,
 ): { readonly state: SyncState; readonly command: SyncCommand } {
-  return decide(absorb(state, event, nowMs, limits), nowMs, limits)
+  return decide(applyEvent(state, event, nowMs, limits), nowMs, limits)
 }
 
-function absorb(state: SyncState, event: SyncEvent, nowMs: number, limits: SyncLimits): SyncState {
+function applyEvent(state: SyncState, event: SyncEvent, nowMs: number, limits: SyncLimits): SyncState {
   const ended = { isRunning: false, ...(limits.countsFromEnd ? { lastEndMs: nowMs } : {}) }
   switch (event.type) {
     case 'tick':

@@ -31,7 +31,7 @@ export function watchFile(path: string, options: WatchFileOptions = {}): Observa
     return {
       value: state,
       identity: state.kind === 'missing' ? 'missing' : state.bytes.toString('latin1'),
-      folders: [dirname(path), await realFolder(path)],
+      folders: [dirname(path), await realDirectory(path)],
     }
   })
 }
@@ -70,7 +70,7 @@ export function watchDirectory(
 }
 
 /** The result of one read of the watched files. */
-interface Look<T> {
+interface Scan<T> {
   readonly value: T
   /** A string that changes whenever the content does. */
   readonly identity: string
@@ -78,7 +78,7 @@ interface Look<T> {
   readonly folders: readonly string[]
 }
 
-function observeChanges<T>(options: WatchFileOptions, look: () => Promise<Look<T>>): Observable<T> {
+function observeChanges<T>(options: WatchFileOptions, scan: () => Promise<Scan<T>>): Observable<T> {
   const { pollMs = 2000, settleMs = 50 } = options
   return new Observable((subscriber) => {
     let identity: string | undefined
@@ -91,7 +91,7 @@ function observeChanges<T>(options: WatchFileOptions, look: () => Promise<Look<T
         return () => clearTimeout(timer)
       },
       async read() {
-        const seen = await look()
+        const seen = await scan()
         return { value: seen, directories: seen.folders }
       },
       onRead(seen) {
@@ -113,7 +113,7 @@ async function readState(path: string): Promise<FileState> {
 }
 
 /** Returns the directory that contains the file once symlinks are resolved. */
-async function realFolder(path: string): Promise<string> {
+async function realDirectory(path: string): Promise<string> {
   return realpath(path).then(dirname, () => dirname(path))
 }
 

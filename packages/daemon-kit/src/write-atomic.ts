@@ -15,18 +15,18 @@ export async function writeAtomic(
   options: { readonly mode?: number } = {},
 ): Promise<void> {
   counter += 1
-  const beside = join(dirname(path), `.${basename(path)}.${process.pid}.${counter}`)
+  const tempPath = join(dirname(path), `.${basename(path)}.${process.pid}.${counter}`)
   try {
-    const file = await open(beside, 'wx', options.mode ?? 0o644)
+    const file = await open(tempPath, 'wx', options.mode ?? 0o644)
     try {
       await file.writeFile(data)
       await file.sync()
     } finally {
       await file.close()
     }
-    await rename(beside, path)
+    await rename(tempPath, path)
   } catch (error) {
-    await rm(beside, { force: true })
+    await rm(tempPath, { force: true })
     throw error
   }
 }

@@ -75,7 +75,7 @@ const optionNames: readonly string[] =
   nodePortAddresses localhostNodePorts dropsInvalid nfacct allowsExternalIps largeClusterEndpoints digest`.split(/\s+/)
 
 /** The parsed input and the engine behind each result, for reuse when the result is passed as `previous`. */
-const memories = new WeakMap<GeneratedRules, { readonly input: ReadObjects; readonly engine: RulesEngine }>()
+const previousState = new WeakMap<GeneratedRules, { readonly input: ReadObjects; readonly engine: RulesEngine }>()
 
 /**
  * Generates kube-proxy's rules for Services and EndpointSlices, including the jumps from the built-in chains. It does
@@ -104,15 +104,16 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
     ...keptOptions(rest, optionNames),
   })
-  const before = previous && memories.get(previous)
+  const before = previous && previousState.get(previous)
   const input = readObjects(objects, options, { findProtections: sourceRanges }, before?.input)
   const snapshot = indexObjects(input.objects)
   const serviceCidrs = [...snapshot.serviceCidrs]
     .flatMap(({ spec }) => spec?.cidrs ?? [])
     .flatMap((text) => parseCidr(String(text)) ?? [])
     .filter((cidr) => cidr.family === family)
-  const terms = { ...proxy, serviceCidrs }
-  const engine = before && deepEqual(before.engine.options, terms) ? before.engine : createRulesEngine(terms)
+  const engineOptions = { ...proxy, serviceCidrs }
+  const engine =
+    before && deepEqual(before.engine.options, engineOptions) ? before.engine : createRulesEngine(engineOptions)
   const built = engine.build(snapshot)
   const printed = mode === 'nftables' ? forNftables(engine, built, installed) : forIptables(engine, built, installed)
   const problems = completeProblems(input, [
@@ -125,7 +126,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...printed.problems,
   ])
   const result = { ...printed, problems }
-  memories.set(result, { input, engine })
+  previousState.set(result, { input, engine })
   return result
 }
 
@@ -137,7 +138,7 @@ function forIptables(engine: RulesEngine, built: BuiltRuleset, installed: string
 
 function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
   const isOtherFormat = installed.trim() !== '' && !isNftRuleset(installed)
-  const problems = isOtherFormat ? forgottenAffinity(built.ports) : []
+  const problems = isOtherFormat ? lostAffinityWarnings(built.ports) : []
   return { text: engine.printNftables(built, installed), command: ['nft', '-f', '-'], problems }
 }
 
@@ -211,7 +212,7 @@ function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSn
 }
 
 /** Warns about each Service with session affinity, which is lost when the table is replaced. */
-function forgottenAffinity(ports: readonly PortView[]): Problem[] {
+function lostAffinityWarnings(ports: readonly PortView[]): Problem[] {
   return [...byService(ports).values()]
     .filter(({ affinitySeconds }) => affinitySeconds !== undefined)
     .map(({ service }) => ({

@@ -3,8 +3,8 @@
 export { type IpvsChange, ipvsChanges } from './config/ipvs-changes.ts'
 export { loopbackWarnings } from './config/loopback-warnings.ts'
 export {
-  type NodeBasis,
-  nodeBasis,
+  type NodeBaseline,
+  nodeBaseline,
   nodeRestartMessages,
   nodeRestartReason,
   untriedChanges,

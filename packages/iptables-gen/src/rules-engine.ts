@@ -3,9 +3,9 @@
 // a Service's rules and their text are cached until the Service changes.
 
 import type { WithProblems } from '@kubewire/kube-model'
-import { keepingNftTables } from './nftables/build-table.ts'
+import { createCachingTableBuilder } from './nftables/build-table.ts'
 import type { NftOptions } from './nftables/nft-options.ts'
-import { keepingNftLoads } from './nftables/plan-load.ts'
+import { createCachingLoadPrinter } from './nftables/plan-load.ts'
 import { planNftReload } from './nftables/plan-reload.ts'
 import { oncePer } from './once-per.ts'
 import { planRestore } from './plan/plan.ts'
@@ -29,12 +29,12 @@ export interface RulesEngine {
 export function createRulesEngine(options: NftOptions): RulesEngine {
   const { family } = options
   const builder = createRulesetBuilder()
-  const [tableOf, printLoad] = [keepingNftTables(options), keepingNftLoads(family)]
+  const [tableOf, printLoad] = [createCachingTableBuilder(options), createCachingLoadPrinter(family)]
   // Use `join`, because a string built by appending retains all its pieces in memory.
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
-  const keeping = oncePer((maker: PartMaker<Part>) => ({
+  const cachingMaker = oncePer((maker: PartMaker<Part>) => ({
     ...maker,
     own: oncePer(maker.own),
     shared: oncePer(maker.shared),
@@ -57,7 +57,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
       const saved = parseSave(installed, { family })
       const tables = Object.entries(ruleset.tables).map(([name, table]) => [
         name,
-        table instanceof PartTable ? new PartTable(keeping(table.maker), table.frame, table.parts) : table,
+        table instanceof PartTable ? new PartTable(cachingMaker(table.maker), table.frame, table.parts) : table,
       ])
       // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
       const [step] = planRestore(saved.value, { family, tables: Object.fromEntries(tables) }, { backend: 'legacy' })

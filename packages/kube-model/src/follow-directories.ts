@@ -8,7 +8,7 @@ interface Watcher {
 }
 
 /** The options of `followDirectories`. */
-export interface Following<T> {
+export interface FollowOptions<T> {
   /** Reads the files, and returns the directories to watch until the next read. Calls never overlap. */
   read(): Promise<{ readonly value: T; readonly directories: readonly string[] }>
   /** Receives the result of each read. It is not called after `close`. */
@@ -23,8 +23,8 @@ export interface Following<T> {
 }
 
 /** Starts the read loop. `started` settles after the first read. */
-export function followDirectories<T>(following: Following<T>): { readonly started: Promise<void>; close(): void } {
-  const { pollMs, settleMs } = following
+export function followDirectories<T>(options: FollowOptions<T>): { readonly started: Promise<void>; close(): void } {
+  const { pollMs, settleMs } = options
   const watchers = new Map<string, Watcher>()
   let cancel: (() => void) | undefined
   let isReading = false
@@ -33,7 +33,7 @@ export function followDirectories<T>(following: Following<T>): { readonly starte
 
   function readAfter(delayMs: number): void {
     cancel?.()
-    if (!isClosed) cancel = following.schedule(() => void read(), delayMs)
+    if (!isClosed) cancel = options.schedule(() => void read(), delayMs)
   }
 
   // Further changes do not postpone a scheduled read. Otherwise a directory that changes constantly would never be
@@ -46,12 +46,12 @@ export function followDirectories<T>(following: Following<T>): { readonly starte
   async function read(): Promise<void> {
     isReading = true
     hasChanged = false
-    const { value, directories } = await following.read()
+    const { value, directories } = await options.read()
     isReading = false
     if (isClosed) return
     watchOnly(directories)
     readAfter(hasChanged ? settleMs : pollMs)
-    following.onRead(value)
+    options.onRead(value)
   }
 
   function unwatch(directory: string): void {
@@ -64,7 +64,7 @@ export function followDirectories<T>(following: Following<T>): { readonly starte
     for (const directory of directories) {
       if (watchers.has(directory)) continue
       try {
-        const watcher = following.watch(directory, noteChange)
+        const watcher = options.watch(directory, noteChange)
         // A watcher fails when its directory is removed. The next read starts a new one.
         watcher.on('error', () => unwatch(directory))
         watchers.set(directory, watcher)

@@ -6,12 +6,12 @@
  */
 export function nearestWord(word: string, known: readonly string[], maxEdits = 2): string | undefined {
   let best: string | undefined
-  let least = maxEdits + 1
+  let minDistance = maxEdits + 1
   for (const candidate of known) {
-    if (Math.abs(word.length - candidate.length) >= least) continue
+    if (Math.abs(word.length - candidate.length) >= minDistance) continue
     const distance = editDistance(word, candidate)
-    if (distance < least && distance < candidate.length) {
-      least = distance
+    if (distance < minDistance && distance < candidate.length) {
+      minDistance = distance
       best = candidate
     }
   }

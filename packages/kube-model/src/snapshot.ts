@@ -70,7 +70,7 @@ export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } =
  * Reports whether a custom resource could be mistaken for a built-in object of a snapshot, such as a Knative Service.
  * Custom workloads such as a third-party StatefulSet are excluded, because they do create Pods.
  */
-export function isNamesake(object: KubeObject): boolean {
+export function isLookalikeResource(object: KubeObject): boolean {
   return isOtherGroup(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
 }
 

@@ -9,7 +9,7 @@ export interface Clock {
 }
 
 /** The system clock. Its timers do not keep the process alive. */
-export const machineClock: Clock = {
+export const systemClock: Clock = {
   nowMs: () => Date.now(),
   after: (delayMs, run) => {
     const timer = setTimeout(run, delayMs)

@@ -2,7 +2,7 @@
 // Namespaces and Service.
 
 import { ipOf, parseCidr } from '@kubewire/kube-model'
-import { type Clock, machineClock } from './clock.ts'
+import { type Clock, systemClock } from './clock.ts'
 import { createFirstObjects } from './first-objects.ts'
 import { createKindRegistry } from './kinds/kind-registry.ts'
 import { builtInKinds } from './kinds/registry.ts'
@@ -34,7 +34,7 @@ export function createState(options: StateOptions, tokens: Tokens): ServerState 
   const state: ServerState = {
     storage,
     kinds: createKindRegistry(builtInKinds),
-    clock: options.clock ?? machineClock,
+    clock: options.clock ?? systemClock,
     random,
     pools: createServicePools(storage, { serviceCidrs, firstPort: 30000, lastPort: 32767, random }),
     tokens,

@@ -1,4 +1,4 @@
-// Connects to the API server that a plugin's Corefile directive names. `createProcessParts` calls this for each new
+// Connects to the API server that a plugin's Corefile directive names. `createProcessServices` calls this for each new
 // connection.
 
 import { existsSync } from 'node:fs'

@@ -8,7 +8,7 @@ import { type ClusterAccess, createZoneIndex, type Ports, type WatchRequest, typ
 import type { ObjectWatch, PluginObjectSink, PluginResource } from './watch-objects.ts'
 
 /** Factories for connections and watches. `C` is the type of a connection. */
-export interface ClusterMakers<C> {
+export interface ClusterFactories<C> {
   connect(access: ClusterAccess): Promise<C>
   watch(cluster: C, request: WatchRequest, index: ZoneIndex): { close(): void }
   watchObjects(cluster: C, resource: PluginResource): ObjectWatch
@@ -46,7 +46,9 @@ interface Connection<C> {
 }
 
 /** Returns a function that opens a new lease. Calls to `connect` must not overlap, even on different leases. */
-export function shareClusters<C extends { close(): Promise<void> }>(makers: ClusterMakers<C>): () => ClusterLease {
+export function shareClusters<C extends { close(): Promise<void> }>(
+  factories: ClusterFactories<C>,
+): () => ClusterLease {
   const connections = new Map<string, Connection<C>>()
   return () => {
     const held = new Map<string, Connection<C>>()
@@ -61,7 +63,7 @@ export function shareClusters<C extends { close(): Promise<void> }>(makers: Clus
         const key = JSON.stringify([access, credentialsOf(access)])
         const connection = connections.get(key) ?? {
           key,
-          cluster: await makers.connect(access),
+          cluster: await factories.connect(access),
           indexes: new Map(),
           objectWatches: new Map(),
           leases: 0,
@@ -70,8 +72,8 @@ export function shareClusters<C extends { close(): Promise<void> }>(makers: Clus
         connections.set(key, connection)
         held.set(JSON.stringify(access), connection)
       },
-      sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, makers),
-      watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, makers),
+      sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, factories),
+      watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, factories),
       async close() {
         const unused = [...held.values()].filter((connection) => --connection.leases === 0)
         held.clear()
@@ -87,7 +89,7 @@ function useIndex<C>(
   { cluster, indexes }: Connection<C>,
   request: WatchRequest,
   keepsZones: boolean,
-  makers: ClusterMakers<C>,
+  factories: ClusterFactories<C>,
 ): ReturnType<ClusterLease['sharedIndex']> {
   const key = JSON.stringify([request.kinds, keepsZones])
   const start = (): SharedIndex => {
@@ -96,7 +98,7 @@ function useIndex<C>(
     index.onChange((changed) => {
       for (const listeners of users) for (const listener of listeners) listener(changed)
     })
-    return { index, users, watch: makers.watch(cluster, request, index) }
+    return { index, users, watch: factories.watch(cluster, request, index) }
   }
   const shared = indexes.get(key) ?? start()
   const listeners: Listener[] = []
@@ -119,10 +121,10 @@ function useObjects<C>(
   { cluster, objectWatches }: Connection<C>,
   resource: PluginResource,
   sink: PluginObjectSink,
-  makers: ClusterMakers<C>,
+  factories: ClusterFactories<C>,
 ): { close(): void } {
   const key = JSON.stringify(resource)
-  const watch = objectWatches.get(key) ?? makers.watchObjects(cluster, resource)
+  const watch = objectWatches.get(key) ?? factories.watchObjects(cluster, resource)
   objectWatches.set(key, watch)
   const unsubscribe = watch.subscribe(sink)
   return {

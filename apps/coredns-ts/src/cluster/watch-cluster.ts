@@ -1,6 +1,6 @@
 // Runs the watches of a `kubernetes` plugin, and applies their events to the zone index, from which the plugin answers
 // queries. There is no informer cache in between: the index keeps the fields that DNS needs, and this file keeps only
-// object keys, to detect deletions after a relist. `createProcessParts` passes `watchCluster` to `shareClusters`.
+// object keys, to detect deletions after a relist. `createProcessServices` passes `watchCluster` to `shareClusters`.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
@@ -27,7 +27,7 @@ const resources: { readonly [kind in WatchedKind]: Resource<never> } = {
 }
 
 /** The log, metrics and exception handler that the watches report to. */
-export interface WatchWorld {
+export interface WatchReporters {
   readonly log: Pick<Log, 'info' | 'warn'>
   readonly metrics: MetricsPort
   readonly boundary: ErrorBoundary
@@ -41,16 +41,16 @@ export function watchCluster(
   cluster: Cluster,
   request: WatchRequest,
   index: ZoneIndex,
-  world: WatchWorld,
+  reporters: WatchReporters,
 ): { close(): void } {
   const kinds = Object.keys(request.kinds) as WatchedKind[]
   const unsynced = new Set(kinds)
   const subscriptions: Subscription[] = kinds.map((kind) =>
-    followKind(cluster, kind, request, index, world, () => {
+    watchKind(cluster, kind, request, index, reporters, () => {
       unsynced.delete(kind)
       if (unsynced.size > 0 || index.hasSynced()) return
       index.markSynced()
-      world.log.info('plugin/kubernetes: synced with the Kubernetes API')
+      reporters.log.info('plugin/kubernetes: synced with the Kubernetes API')
     }),
   )
   return {
@@ -61,12 +61,12 @@ export function watchCluster(
 }
 
 /** Watches one kind and applies its events to the index. Calls `synced` after each complete list. */
-function followKind(
+function watchKind(
   cluster: Cluster,
   kind: WatchedKind,
   request: WatchRequest,
   index: ZoneIndex,
-  { log, metrics, boundary }: WatchWorld,
+  { log, metrics, boundary }: WatchReporters,
   synced: () => void,
 ): Subscription {
   const { labelSelector = '', fieldSelector = '' } = request.kinds[kind] ?? {}

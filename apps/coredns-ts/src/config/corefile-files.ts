@@ -36,7 +36,7 @@ export function readCorefile(path: string | CorefileText, defaultPort: number): 
  * Resolves `{$VAR}` and `import` for the Corefile parser. `files.read` throws if a file or directory exists but cannot
  * be read.
  */
-export const processSurroundings: CorefileSurroundings = {
+export const processEnvironment: CorefileSurroundings = {
   environment: (name) => process.env[name],
   files: {
     read(pattern, importingFile) {
@@ -65,24 +65,24 @@ function expandGlob(path: string): string[] {
   return expandGlob(dirname(path)).flatMap((directory) => matchesIn(directory, basename(path)))
 }
 
-function matchesIn(folder: string, pattern: string): string[] {
+function matchesIn(directoryPath: string, pattern: string): string[] {
   const escaped = pattern
     .replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
     .replaceAll('*', '[^/]*')
     .replaceAll('?', '[^/]')
   const expression = new RegExp(`^${escaped}$`)
-  return namesIn(folder)
+  return namesIn(directoryPath)
     .filter((name) => expression.test(name))
     .sort()
-    .map((name) => join(folder, name))
+    .map((name) => join(directoryPath, name))
 }
 
-function namesIn(folder: string): string[] {
+function namesIn(directoryPath: string): string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directoryPath)
   } catch (cause) {
-    const { isAbsent, message } = fileErrorOf(folder, cause)
+    const { isAbsent, message } = fileErrorOf(directoryPath, cause)
     if (isAbsent) return []
-    throw new Error(`Could not import from ${folder}: ${message}`)
+    throw new Error(`Could not import from ${directoryPath}: ${message}`)
   }
 }

@@ -29,7 +29,7 @@ function setUp(text: string) {
   const watch = createCorefileWatch({ conf, defaultPort: 53, log }, () => {
     told.count++
     watch.stop()
-    watch.goOn()
+    watch.resume()
   })
   write(text)
   const { value: plans } = planCorefile({ text, fileName: conf }, 53)

@@ -30,7 +30,7 @@ export interface CorefileWatch {
   enter(instance: Instance): void
   stop(): void
   /** Resumes polling after a failed reload, without treating the same contents as a new change. */
-  goOn(): void
+  resume(): void
 }
 
 /** The minimum delay before a valid Corefile that failed to load is tried again. */
@@ -50,15 +50,15 @@ export function createCorefileWatch(
   const isFirst = group?.isFirst !== false
   const isDue = (): boolean => {
     const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loaded)
-    const ofExtension = extensionHash(extension)
-    const hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + ofExtension
+    const currentExtensionHash = extensionHash(extension)
+    const hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + currentExtensionHash
     const isNew = hash !== seen
     seen = hash
     // A changed extension may define the plugin whose absence makes the Corefile invalid.
-    const mayBeValid = problems.length === 0 || ofExtension !== (loaded?.hash ?? '')
+    const mayBeValid = problems.length === 0 || currentExtensionHash !== (loaded?.hash ?? '')
     return (isNew && isFirst) || (mayBeValid && hash !== served && (sinceFailureMs ?? 0) >= retryMs)
   }
-  const look = (): void => {
+  const poll = (): void => {
     if (sinceFailureMs !== undefined) sinceFailureMs += everyMs ?? 0
     try {
       if (!isDue()) return
@@ -74,7 +74,7 @@ export function createCorefileWatch(
     stop()
     if (everyMs === undefined || conf === 'stdin') return
     // Workers other than the first poll only after their own reload has failed.
-    if (isFirst || sinceFailureMs !== undefined) timer = setInterval(look, everyMs)
+    if (isFirst || sinceFailureMs !== undefined) timer = setInterval(poll, everyMs)
   }
   return {
     enter(instance) {
@@ -89,7 +89,7 @@ export function createCorefileWatch(
       start()
     },
     stop,
-    goOn() {
+    resume() {
       sinceFailureMs = 0
       start()
     },

@@ -5,7 +5,7 @@ import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
 import { readWebConfig } from '../metrics/web-config.ts'
 import { type HttpRoute, type HttpState, httpRoutes } from './http-routes.ts'
-import { canonicalAddress, failAs, type HttpSite, httpSitesOf } from './http-sites.ts'
+import { canonicalAddress, type HttpSite, httpSitesOf, rethrowWithPlugins } from './http-sites.ts'
 import { probeHealth } from './probe-health.ts'
 
 export interface HttpServers {
@@ -29,7 +29,7 @@ interface OpenSite {
 }
 
 // How often the web configuration file is reread. CoreDNS reads it for every connection.
-const followMs = 1000
+const webConfigPollMs = 1000
 
 /** Creates the set of servers, which is empty until the first `switchTo`. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
@@ -37,16 +37,16 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
   const open = new Map<string, OpenSite>()
   let stopProbing: (() => void) | undefined
   const closeWhere = async (isDue: (site: HttpSite, key: string) => boolean): Promise<void> => {
-    for (const [key, one] of open) {
-      if (!isDue(one.site, key)) continue
+    for (const [key, openSocket] of open) {
+      if (!isDue(openSocket.site, key)) continue
       open.delete(key)
-      await one.close()
+      await openSocket.close()
     }
   }
   const openMissing = async (sites: ReadonlyMap<string, HttpSite>): Promise<void> => {
     // Open the sockets that conflict with no open one first, so that a failure is found before anything is closed.
     const displaces = (site: HttpSite): number =>
-      Number([...open.values()].some((one) => conflictsWith(one.site, site)))
+      Number([...open.values()].some((openSocket) => conflictsWith(openSocket.site, site)))
     for (const [key, site] of [...sites].sort(([, a], [, b]) => displaces(a) - displaces(b))) {
       await closeWhere((other) => conflictsWith(other, site))
       if (!open.has(key)) open.set(key, await openSite(site, routes, log))
@@ -106,9 +106,9 @@ async function openSite(site: HttpSite, routes: readonly HttpRoute[], log: Log):
     log,
     routes: Object.fromEntries(routes.map((route) => [route.path, handlerOf(route)])),
     ...(web?.tls && { tls: web.tls }),
-  }).catch(failAs(site.routes.map(({ plugin }) => plugin)))
+  }).catch(rethrowWithPlugins(site.routes.map(({ plugin }) => plugin)))
   const refresh = (): void => web?.refresh(endpoints.setTls, log)
-  const timer = web && setInterval(refresh, followMs)
+  const timer = web && setInterval(refresh, webConfigPollMs)
   const opened: OpenSite = {
     site,
     update(next) {

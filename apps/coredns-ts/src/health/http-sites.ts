@@ -30,7 +30,12 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
     const plugin = definition.name
     if (plugin !== 'health' && plugin !== 'ready' && plugin !== 'prometheus') continue
     const { address: text, tlsConfig } = config as PrometheusConfig
-    wanted.push({ plugin, tlsConfig, text, ...(await resolveAddress(text).catch(failAs([plugin]))) } as const)
+    wanted.push({
+      plugin,
+      tlsConfig,
+      text,
+      ...(await resolveAddress(text).catch(rethrowWithPlugins([plugin]))),
+    } as const)
   }
   const sites = new Map<string, HttpSite>()
   const seen = new Set<string>()
@@ -53,7 +58,7 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
  * Returns a rejection handler that prefixes an error's message with the plugin names, and keeps its `code` and other
  * fields.
  */
-export function failAs(plugins: readonly HttpPlugin[]): (cause: Error) => never {
+export function rethrowWithPlugins(plugins: readonly HttpPlugin[]): (cause: Error) => never {
   return (cause) => {
     const names = [...new Set(plugins)].map((plugin) => `plugin/${plugin}`).join(', ')
     throw Object.assign(new Error(`${names}: ${cause.message}`, { cause }), cause)

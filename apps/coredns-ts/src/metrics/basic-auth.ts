@@ -12,7 +12,7 @@ type Compare = (password: string, hash: string) => Promise<boolean>
  * The pause after a bcrypt check, as a multiple of its duration. Guessing one user's password can thus take at most 5%
  * of the thread's time.
  */
-const restPerCheck = 19
+const pauseFactor = 19
 
 const compareBcrypt: Compare = async (password, hash) => (await import('bcryptjs')).compare(password, hash)
 
@@ -49,7 +49,7 @@ function passwordCheck(hash: string, nowMs: () => number, compare: Compare): (pa
       if (startMs < notBeforeMs) return 'busy'
       notBeforeMs = Number.POSITIVE_INFINITY
       const isRight = compare(password, hash).finally(() => {
-        notBeforeMs = nowMs() + restPerCheck * (nowMs() - startMs)
+        notBeforeMs = nowMs() + pauseFactor * (nowMs() - startMs)
       })
       latest = { digest, isRight }
     }

@@ -2,7 +2,7 @@
 // gauges of resource usage are summed. For other gauges (versions, settings, timestamps), the maximum is used.
 
 /** Gauges that measure resource usage, and are therefore summed across processes. */
-const heldGauges =
+const summedGauges =
   /^(?:coredns_cache_entries|process_(?:resident|virtual|heap)_.*|process_open_fds|nodejs_(?:heap|external|active)_.*)$/
 
 /** Merges texts in the Prometheus exposition format. Metrics and series keep the order of their first appearance. */
@@ -38,6 +38,6 @@ function addSample(
   const key = line.slice(0, space)
   const value = Number(line.slice(space + 1))
   const known = series.get(key)
-  const isAdded = !head.some((one) => one.endsWith(' gauge')) || heldGauges.test(name)
+  const isAdded = !head.some((one) => one.endsWith(' gauge')) || summedGauges.test(name)
   series.set(key, known === undefined ? value : isAdded ? known + value : Math.max(known, value))
 }

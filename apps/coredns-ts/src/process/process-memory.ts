@@ -1,4 +1,4 @@
-// Reads the memory limit, which `createProcessParts` divides among caches and buffers.
+// Reads the memory limit, which `createProcessServices` divides among caches and buffers.
 
 import { totalmem } from 'node:os'
 

@@ -17,14 +17,14 @@ import { monotonicMs } from './clock.ts'
 import { memoryLimitBytes } from './process-memory.ts'
 
 /** The process-wide services that every loaded configuration is started with. */
-export interface ProcessParts extends InstanceOptions {
+export interface ProcessServices extends InstanceOptions {
   readonly boundary: ErrorBoundary
   /** Returns all metrics of this process in the Prometheus text format. */
   metricsText(): Promise<string>
 }
 
 /** Creates the services. No socket or connection is opened until a configuration needs it. */
-export function createProcessParts(options: DnsServeOptions): ProcessParts {
+export function createProcessServices(options: DnsServeOptions): ProcessServices {
   const { log, defaultPort, extension, plugins = [], fatal } = options
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()

@@ -19,7 +19,7 @@ import type { CountRequest } from '../metrics/count-requests.ts'
 import type { InFlight } from './in-flight.ts'
 
 /** The state needed to answer the queries of one listener. Each reload creates a new one. */
-export interface Answering {
+export interface QueryHandler {
   readonly listener: Listener
   readonly hot: HotAnswers
   readonly count: CountRequest
@@ -43,7 +43,7 @@ export interface ReplyTarget {
  * Answers one DNS message. If an exception is thrown, the client gets SERVFAIL. The caller may reuse `bytes` as soon as
  * the call returns.
  */
-export function answerBytes(answering: Answering, bytes: Uint8Array, arrival: Arrival, target: ReplyTarget): void {
+export function answerBytes(answering: QueryHandler, bytes: Uint8Array, arrival: Arrival, target: ReplyTarget): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind !== 'query') {
     if (decoded.kind === 'refuse') target.send(decoded.bytes)
@@ -68,7 +68,7 @@ export function answerBytes(answering: Answering, bytes: Uint8Array, arrival: Ar
 }
 
 interface Request {
-  readonly answering: Answering
+  readonly answering: QueryHandler
   readonly query: Query
   readonly target: ReplyTarget
   readonly startMs: number

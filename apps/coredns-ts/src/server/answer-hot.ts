@@ -4,7 +4,7 @@
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
 import type { QueryTransport } from '../metrics/count-requests.ts'
-import type { Answering } from './answer-bytes.ts'
+import type { QueryHandler } from './answer-bytes.ts'
 
 /** The value of `performance.now()` at the end of the previous lookup. */
 let lastMs = 0
@@ -17,7 +17,7 @@ let lastMs = 0
  * this query's start time, which saves a clock read.
  */
 export function answerHot(
-  answering: Answering,
+  answering: QueryHandler,
   bytes: Uint8Array,
   requestBytes: number,
   queryTransport: QueryTransport,
@@ -36,7 +36,7 @@ export function answerHot(
 }
 
 /** Passes the query that `answerHot` has just answered to the `log` plugin. Only needed when `hot.logger` is set. */
-export function logHot({ hot }: Answering, bytes: Uint8Array, arrival: Arrival): void {
+export function logHot({ hot }: QueryHandler, bytes: Uint8Array, arrival: Arrival): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind === 'query') hot.logger?.(decoded.query)
 }

@@ -6,11 +6,11 @@
 
 import type { StreamSocket } from '../sockets/stream-socket.ts'
 import type { ConnectionBounds } from '../streams/listen-bounded.ts'
-import type { Answering } from './answer-bytes.ts'
+import type { QueryHandler } from './answer-bytes.ts'
 
 /** One listener of the Corefile, with its query handler, connection limits and connection handler. */
 export interface Site {
-  readonly answering: Answering
+  readonly answering: QueryHandler
   readonly bounds: ConnectionBounds
   /**
    * A fingerprint of the scheme and the TLS client authentication settings. If a reload changes it, open connections

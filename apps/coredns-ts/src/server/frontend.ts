@@ -7,7 +7,7 @@ import { createHttpServers } from '../health/http-servers.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import { recordInstance } from '../metrics/record-instance.ts'
 import { sumExpositions } from '../metrics/sum-expositions.ts'
-import type { ProcessParts } from '../process/process-parts.ts'
+import type { ProcessServices } from '../process/process-parts.ts'
 import type { DnsServeOptions } from '../serve-options.ts'
 import { onUnusedPorts } from './free-port.ts'
 import { InFlight } from './in-flight.ts'
@@ -34,22 +34,22 @@ export interface Frontend {
 /** Creates the frontend for the initial configuration. No port is opened until `open` is called. */
 export function createFrontend(
   first: Instance,
-  parts: ProcessParts,
+  services: ProcessServices,
   { group, isExclusive }: DnsServeOptions,
 ): Frontend {
-  const { log, metrics } = parts
+  const { log, metrics } = services
   let running = first
   const state: HttpState = {
     server: first.server,
     isListening: false,
     isShuttingDown: false,
-    metricsText: group === undefined ? parts.metricsText : async () => sumExpositions(await group.gather('metrics')),
+    metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
     ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
   }
-  const socketOptions = { backend: parts.udpBackend(), checksPorts: group === undefined || group.isFirst }
-  const inFlight = new InFlight(parts.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
+  const socketOptions = { backend: services.udpBackend(), checksPorts: group === undefined || group.isFirst }
+  const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
-    ...parts,
+    ...services,
     ways: socketOptions,
     inFlight,
     count: createRequestCounter(metrics),

@@ -18,7 +18,7 @@ import {
 import { printCorefileProblem, type ServerPlan, serverPlans } from '@kubewire/dns-core/corefile'
 import { connectPlugins } from '../cluster/connect-plugins.ts'
 import type { ClusterLease } from '../cluster/shared-clusters.ts'
-import { type CorefileText, processSurroundings } from '../config/corefile-files.ts'
+import { type CorefileText, processEnvironment } from '../config/corefile-files.ts'
 import { type LoadedExtension, loadExtension } from '../config/extension-file.ts'
 import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
@@ -193,7 +193,7 @@ export function planCorefile(
     fileName,
     root: '',
     defaultPort,
-    surroundings: processSurroundings,
+    surroundings: processEnvironment,
     plugins: extension?.plugins,
   })
 }

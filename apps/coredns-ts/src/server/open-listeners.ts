@@ -22,7 +22,7 @@ import { acceptHttps } from '../streams/listen-https.ts'
 import { acceptTcp, type StreamOptions } from '../streams/listen-tcp.ts'
 import { admissionOf } from '../streams/server-tls.ts'
 import { type ListenSocketOptions, listenUdp } from '../udp/listen-udp.ts'
-import type { Answering } from './answer-bytes.ts'
+import type { QueryHandler } from './answer-bytes.ts'
 import { endpointsOf, type ListenEndpoint, type OpenEndpoint, type Site } from './endpoint.ts'
 import type { InFlight } from './in-flight.ts'
 
@@ -37,7 +37,7 @@ export interface OpenListeners {
 }
 
 /** The process-wide services that all listeners share. */
-interface Shared {
+interface ListenerServices {
   readonly ways: ListenSocketOptions
   readonly count: CountRequest
   readonly metrics: MetricStore
@@ -51,7 +51,7 @@ interface Shared {
 const defaultHttpsConnections = 200
 
 /** Creates the set of sockets, which is empty until the first `switchTo`. */
-export function createOpenListeners(shared: Shared): OpenListeners {
+export function createOpenListeners(shared: ListenerServices): OpenListeners {
   const open = new Map<string, OpenEndpoint>()
   let active = new Map<string, ListenEndpoint>()
   const closeOne = async (key: string): Promise<void> => {
@@ -128,7 +128,11 @@ function conflicts(a: ListenEndpoint, b: ListenEndpoint): boolean {
  * Builds the connection handler and limits of one listener. Certificates are read here, so that a reload picks up
  * renewed ones, and fails on bad ones before any socket changes.
  */
-function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'], { metrics, limits }: Shared): Site {
+function siteOf(
+  answering: QueryHandler,
+  answeringAt: StreamOptions['answeringAt'],
+  { metrics, limits }: ListenerServices,
+): Site {
   const { listener } = answering
   // COMPAT: without the `tls` plugin, a `tls://` or `https://` listener speaks plaintext, for use behind a proxy that
   // terminates TLS.
@@ -142,16 +146,16 @@ function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'],
     onShed: () => metrics.add('kubewire_dns_shed_total', ['connection']),
   }
   const admission = `${listener.scheme} ${admissionOf(tls)}`
-  const fitting = tls === undefined ? limits.clientConnections : limits.tlsConnections
+  const connectionLimit = tls === undefined ? limits.clientConnections : limits.tlsConnections
   if (listener.scheme !== 'https')
-    return { answering, admission, bounds: boundsOf(fitting), accept: acceptTcp(options) }
+    return { answering, admission, bounds: boundsOf(connectionLimit), accept: acceptTcp(options) }
   const { maxConnections = defaultHttpsConnections, maxStreams = 0 } = configOf<HttpsConfig>(listener, 'https') ?? {}
   const countStatus = (status: number): void =>
     metrics.add('coredns_dns_https_responses_total', [nameOf(listener), String(status)])
   return {
     answering,
     admission,
-    bounds: boundsOf(maxConnections === 0 ? fitting : maxConnections),
+    bounds: boundsOf(maxConnections === 0 ? connectionLimit : maxConnections),
     accept: acceptHttps(options, maxStreams, countStatus),
   }
 }
@@ -159,7 +163,7 @@ function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'],
 /** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
 async function listenStreams(
   first: ListenEndpoint,
-  { metrics, log, boundary, ways: socketOptions }: Shared,
+  { metrics, log, boundary, ways: socketOptions }: ListenerServices,
 ): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)

@@ -17,7 +17,7 @@ function linesOf({ scheme, port, zones }: Listener, address: string): string[] {
   const addressSuffix = address === '' ? '' : ` on ${address}`
   return [...zones]
     .sort()
-    .map((zone) => `${isUsual(zone) ? '' : warningOf(zone)}${protocol}${zone}:${port}${addressSuffix}\n`)
+    .map((zone) => `${hasPreferredSyntax(zone) ? '' : warningOf(zone)}${protocol}${zone}:${port}${addressSuffix}\n`)
 }
 
 function warningOf(zone: string): string {
@@ -27,7 +27,7 @@ function warningOf(zone: string): string {
 /**
  * Reports whether a zone follows the preferred name syntax of RFC 1035 §2.3.1. The root and reverse zones always pass.
  */
-function isUsual(zone: string): boolean {
+function hasPreferredSyntax(zone: string): boolean {
   if (zone === '.' || /(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone)) return true
   return /^(?:[A-Za-z](?:[A-Za-z0-9-]*[A-Za-z0-9])?\.)+$/.test(zone)
 }

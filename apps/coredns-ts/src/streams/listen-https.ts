@@ -90,15 +90,15 @@ async function answerRequest(
   const write = (status: number, headers: { readonly [name: string]: string | number }, body: string | Uint8Array) => {
     countStatus(status)
     // Both response types have these methods, but TypeScript cannot unify their overloads.
-    const one = response as ServerResponse
-    one.writeHead(status, { ...headers, 'content-length': body.length }).end(body)
+    const httpResponse = response as ServerResponse
+    httpResponse.writeHead(status, { ...headers, 'content-length': body.length }).end(body)
   }
-  const refuse = (status: number, text: string): void =>
+  const sendError = (status: number, text: string): void =>
     write(status, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' }, `${text}\n`)
   const url = new URL(request.url ?? '/', 'https://localhost')
-  if (url.pathname !== '/dns-query') return refuse(404, '')
+  if (url.pathname !== '/dns-query') return sendError(404, '')
   const message = await readMessage(request, url, options)
-  if (message === undefined) return refuse(400, 'invalid request')
+  if (message === undefined) return sendError(400, 'invalid request')
   touch()
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = request.socket
   const client = { address: plainAddress(remoteAddress), port: remotePort }
@@ -115,7 +115,7 @@ async function answerRequest(
       { send: keepFirst, done: resolve },
     )
   })
-  if (reply === undefined) return refuse(500, 'No response')
+  if (reply === undefined) return sendError(500, 'No response')
   write(200, { 'content-type': contentType, 'cache-control': `max-age=${maxAgeSeconds(reply)}` }, reply)
 }
 

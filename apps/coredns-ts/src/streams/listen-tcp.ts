@@ -4,7 +4,7 @@
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
 import { type QueryTransport, queryTransportOf } from '../metrics/count-requests.ts'
-import { type Answering, answerBytes, type ReplyTarget } from '../server/answer-bytes.ts'
+import { answerBytes, type QueryHandler, type ReplyTarget } from '../server/answer-bytes.ts'
 import { answerHot, logHot } from '../server/answer-hot.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
@@ -29,7 +29,7 @@ const readAheadBytes = 64 * 1024
  * connections share it.
  */
 const gathered = Buffer.alloc(256 * 1024)
-const nothing = Buffer.alloc(0)
+const emptyBuffer = Buffer.alloc(0)
 
 // Scratch buffers for a query and its pre-encoded response. Copying is cheaper than creating a view of the chunk for
 // each query.
@@ -42,8 +42,8 @@ export interface StreamOptions {
    * The fallback handler, used while `answeringAt` finds no active listener for the local address, such as before this
    * configuration is activated.
    */
-  readonly answering: Answering
-  answeringAt(local: PeerAddress): Answering | undefined
+  readonly answering: QueryHandler
+  answeringAt(local: PeerAddress): QueryHandler | undefined
   readonly timeouts: TimeoutsConfig
   readonly tls: TlsConfig | undefined
   readonly buffers: ByteBudget
@@ -76,7 +76,7 @@ class ClientConnection implements ReplyTarget {
   /** Processes the buffered input. If that throws, the exception is reported and the connection is destroyed. */
   private readonly advance: () => void
   private readonly waitingWriters: (() => void)[] = []
-  private input: Buffer = nothing
+  private input: Buffer = emptyBuffer
   private queriesLeft: number
   private pending = 0
   private reservedBytes = 0
@@ -121,7 +121,7 @@ class ClientConnection implements ReplyTarget {
     })
     socket.on('close', () => {
       clearTimeout(this.readTimer)
-      this.input = nothing
+      this.input = emptyBuffer
       this.reserve(0)
       this.wakeWriters()
     })
@@ -144,17 +144,17 @@ class ClientConnection implements ReplyTarget {
   whenWritable(): Promise<boolean> {
     const { socket } = this
     return new Promise((resolve) => {
-      const look = (): void => {
-        if (socket.writableLength > maxBacklogBytes && !socket.destroyed) this.waitingWriters.push(look)
+      const checkWritable = (): void => {
+        if (socket.writableLength > maxBacklogBytes && !socket.destroyed) this.waitingWriters.push(checkWritable)
         else resolve(socket.writable)
       }
       // Yield to the event loop, so that other clients are served between the messages of a zone transfer.
-      setImmediate(look)
+      setImmediate(checkWritable)
     })
   }
 
   private wakeWriters(): void {
-    for (const look of this.waitingWriters.splice(0)) look()
+    for (const checkWritable of this.waitingWriters.splice(0)) checkWritable()
   }
 
   private answerInput(): void {
@@ -174,7 +174,7 @@ class ClientConnection implements ReplyTarget {
     this.flush()
     this.isGathering = false
     if (socket.destroyed) return
-    this.input = at === input.length ? nothing : input.subarray(at)
+    this.input = at === input.length ? emptyBuffer : input.subarray(at)
     this.applyLimits(at > 0)
   }
 
@@ -214,7 +214,7 @@ class ClientConnection implements ReplyTarget {
   }
 
   /** Answers the message at offset `at` of the input. Returns whether a pre-encoded response was used. */
-  private answerMessage(answering: Answering, at: number, length: number, isFollowing: boolean): boolean {
+  private answerMessage(answering: QueryHandler, at: number, length: number, isFollowing: boolean): boolean {
     let written = 0
     if (length <= queryBuffer.length) {
       copyBytes(this.input, at, length, queryBuffer, 0)

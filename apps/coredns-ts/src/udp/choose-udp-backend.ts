@@ -1,5 +1,5 @@
 // Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. Called by
-// `createProcessParts`.
+// `createProcessServices`.
 
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'

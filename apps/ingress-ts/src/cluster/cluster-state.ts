@@ -91,8 +91,8 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   factory.errors$.subscribe(options.onError)
   const scope = namespace === undefined ? {} : { namespace }
   const period = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}
-  const always = {
-    ingresses: factory.informer(leanIngresses, { ...scope, ...period }),
+  const baseInformers = {
+    ingresses: factory.informer(ingressesWithKind, { ...scope, ...period }),
     services: factory.informer(Services, scope),
     endpointslices: factory.informer(EndpointSlices, scope),
     configmaps: factory.informer(ConfigMaps, { ...scope, labelSelector: 'OWNER!=TILLER' }),
@@ -104,7 +104,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
   const hasIngressClasses = await mayList(cluster, 3)
-  const informers: typeof always & { ingressclasses?: Informer<IngressClass> } = { ...always }
+  const informers: typeof baseInformers & { ingressclasses?: Informer<IngressClass> } = { ...baseInformers }
   const classChanges = new Subject<StateChange>()
   const watchClasses = (): Informer<IngressClass> => {
     const informer = factory.informer(IngressClasses)
@@ -120,7 +120,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
     void untilListable(cluster, closing.signal)
       .then(() => watchClasses().synced())
       .then(options.onIngressClasses, () => {})
-  const slices = always.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
+  const slices = baseInformers.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
   return {
     slicesOf: (service) => slices.byIndex('service', service),
     snapshot: () => ({
@@ -140,7 +140,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       informers.ingresses.changes$.pipe(map(ingressChange)),
       changesOf('services', informers.services),
       changesOf('configMaps', informers.configmaps),
-      always.namespaces === undefined ? EMPTY : changesOf('namespaces', always.namespaces),
+      baseInformers.namespaces === undefined ? EMPTY : changesOf('namespaces', baseInformers.namespaces),
       classChanges,
       gateways?.changes$ ?? EMPTY,
     ),
@@ -191,7 +191,7 @@ function endpointChanges(event: InformerEvent<EndpointSlice>): readonly StateCha
 }
 
 // Items of a list response lack `apiVersion` and `kind`, which an Event needs to refer to the Ingress.
-const leanIngresses = transformed(
+const ingressesWithKind = transformed(
   Ingresses,
   (one): Ingress => ({ ...one, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )

@@ -4,13 +4,13 @@
 /** Runs a task as soon as a slot is free. */
 export type ParallelLimit = <T>(task: () => Promise<T>) => Promise<T>
 
-/** Creates a limit of `most` concurrent tasks. */
-export function limitParallel(most: number): ParallelLimit {
+/** Creates a limit of `max` concurrent tasks. */
+export function limitParallel(max: number): ParallelLimit {
   const waiting: (() => void)[] = []
   let running = 0
   return async (task) => {
     // A finishing task passes its slot directly to the first waiting one, so a new task cannot jump the queue.
-    if (running >= most) await new Promise<void>((resolve) => waiting.push(resolve))
+    if (running >= max) await new Promise<void>((resolve) => waiting.push(resolve))
     else running++
     try {
       return await task()
@@ -26,14 +26,14 @@ export function limitParallel(most: number): ParallelLimit {
 export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => Promise<T>
 
 /**
- * Creates a limit of `most` concurrent tasks in total and `mostEach` per namespace, so that one namespace's backlog
+ * Creates a limit of `max` concurrent tasks in total and `maxPerNamespace` per namespace, so that one namespace's backlog
  * cannot delay the others.
  */
-export function limitByNamespace(mostEach: number, most: number): NamespaceLimit {
-  const all = limitParallel(most)
+export function limitByNamespace(maxPerNamespace: number, max: number): NamespaceLimit {
+  const all = limitParallel(max)
   const lanes = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()
   return async (namespace, task) => {
-    const lane = lanes.get(namespace) ?? { limit: limitParallel(mostEach), tasks: 0 }
+    const lane = lanes.get(namespace) ?? { limit: limitParallel(maxPerNamespace), tasks: 0 }
     lanes.set(namespace, lane)
     lane.tasks++
     try {

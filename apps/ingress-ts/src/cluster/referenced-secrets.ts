@@ -11,7 +11,7 @@ import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type
 import { type Observable, Subject } from 'rxjs'
 import { limitByNamespace } from './limit-parallel.ts'
 import { type SecretMetadata, watchSecretMetadata } from './secret-metadata.ts'
-import { countsAsMissing, type FailedReading } from './unreadable-secret.ts'
+import { countsAsMissing, type FailedRead } from './unreadable-secret.ts'
 
 export interface ReferencedSecretsOptions {
   readonly cluster: Cluster
@@ -55,9 +55,9 @@ interface Entry {
 
 // `settle` waits no longer than this, so that a slow read does not hold back other changes.
 const settleLimitMs = 2000
-const mostRetryMs = 30_000
+const maxRetryMs = 30_000
 /** The limit on concurrent reads, so that thousands of them at startup do not overload the API server. */
-const mostParallel = 16
+const maxParallel = 16
 
 /** Creates an empty cache and starts the metadata watch. */
 export function createReferencedSecrets(options: ReferencedSecretsOptions): ReferencedSecrets {
@@ -92,7 +92,7 @@ class SecretReader {
   readonly #timers = new Set<NodeJS.Timeout>()
   /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
   readonly #left: Promise<void>
-  readonly #limit = limitByNamespace(mostParallel / 2, mostParallel)
+  readonly #limit = limitByNamespace(maxParallel / 2, maxParallel)
   /** The namespaces where RBAC allows `list` but not `get` on Secrets. */
   readonly #listed = new Set<string>()
   /** The first reads that no `settle` call has waited for yet. */
@@ -129,10 +129,10 @@ class SecretReader {
     this.#first = []
     if (first.length === 0) return false
     let limit: NodeJS.Timeout | undefined
-    const late = new Promise((resolve) => {
+    const timeout = new Promise((resolve) => {
       limit = setTimeout(resolve, settleLimitMs)
     })
-    await Promise.race([Promise.all(first), late])
+    await Promise.race([Promise.all(first), timeout])
     clearTimeout(limit)
     return true
   }
@@ -229,7 +229,7 @@ class SecretReader {
     }
   }
 
-  #listingOf({ name, namespace }: Entry): FailedReading['listing'] {
+  #listingOf({ name, namespace }: Entry): FailedRead['listing'] {
     if (this.#isByName) return 'forbidden'
     const { hasSynced, store } = this.#metadata.informer
     if (!hasSynced) return 'pending'
@@ -264,7 +264,7 @@ class SecretReader {
         this.#timers.delete(timer)
         if (this.entries.get(objectKey(entry.namespace, entry.name)) === entry) void this.#read(entry, failures + 1)
       },
-      Math.min(1000 * 2 ** failures, mostRetryMs),
+      Math.min(1000 * 2 ** failures, maxRetryMs),
     )
     this.#timers.add(timer)
   }

@@ -24,8 +24,8 @@ export interface SecretMetadata {
 }
 
 /** After this many 403s in a row, a watch that had already synced counts as forbidden. */
-const patience = 4
-const longestRetryMs = 60_000
+const maxDenials = 4
+const maxRetryMs = 60_000
 
 /** Starts the watch. While it is forbidden, it is restarted with exponential back-off. */
 export function watchSecretMetadata({
@@ -49,12 +49,12 @@ export function watchSecretMetadata({
     next.errors$.subscribe((error) => {
       onError(error)
       if (error.status?.code !== 403) return
-      denials = systemClock.nowMs() - deniedAtMs > 2 * longestRetryMs ? 1 : denials + 1
+      denials = systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs ? 1 : denials + 1
       deniedAtMs = systemClock.nowMs()
-      if (next.hasSynced && denials < patience) return
+      if (next.hasSynced && denials < maxDenials) return
       void next.close()
       onAccess(false)
-      retryMs = Math.min(2 * retryMs, longestRetryMs)
+      retryMs = Math.min(2 * retryMs, maxRetryMs)
       clearTimeout(timer)
       timer = setTimeout(() => {
         informer = start()

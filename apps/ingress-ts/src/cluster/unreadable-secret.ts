@@ -2,7 +2,7 @@
 // hosts that use the Secret wait for it, and a new controller Pod is not ready.
 
 /** A failed attempt to read a Secret. */
-export interface FailedReading {
+export interface FailedRead {
   /** The HTTP status, if the API server responded. */
   readonly status: number | undefined
   readonly earlierFailures: number
@@ -14,6 +14,6 @@ export interface FailedReading {
  * Reports whether to treat the Secret as missing. If the metadata watch is forbidden, that takes three failures, the
  * last a 400, 403 or 422: a Secret that RBAC hides, or whose name is invalid, must not block startup.
  */
-export function countsAsMissing({ status = 0, earlierFailures, listing }: FailedReading): boolean {
+export function countsAsMissing({ status = 0, earlierFailures, listing }: FailedRead): boolean {
   return listing === 'forbidden' ? [400, 403, 422].includes(status) && earlierFailures >= 2 : listing === 'absent'
 }

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { createMetrics, parseFlags } from '@kubewire/daemon-kit'
 import { defaultConfigPaths, ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createBase } from '../base.ts'
+import { createDaemonContext } from '../base.ts'
 import { createSelfSigned } from '../certificates/self-signed.ts'
 import { restoreLinks } from '../nginx/restore-links.ts'
 import { createStaticPush } from '../nginx/static-push.ts'
@@ -54,7 +54,7 @@ it('verifies the API server with --certificate-authority, and authenticates with
   )
   const userWith = async (...argv) => {
     const flags = flagsOf(`--apiserver-host=https://localhost:${server.address().port}`, ...argv)
-    const { cluster, shutdown } = await createBase(flags, { namespace: 'edge', name: 'edge-0' }, { info() {} })
+    const { cluster, shutdown } = await createDaemonContext(flags, { namespace: 'edge', name: 'edge-0' }, { info() {} })
     onTestFinished(() => shutdown.begin('test'))
     return (await cluster.request({ method: 'GET', path: '/version' })).user
   }
@@ -117,7 +117,10 @@ it('creates no metric series for an unknown host or method', async () => {
 it('uses njs for streams only if it is installed and the workers can enter the run directory', () => {
   const runDir = runDirectory()
   const hasScript = (closedFolder) =>
-    streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder }).script !== undefined
+    streamNginxOptions(
+      { flags: { 'nginx-modules-directory': runDir } },
+      { runDir, inaccessibleDirectory: closedFolder },
+    ).script !== undefined
   expect(hasScript()).toBe(false)
   writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
   expect([hasScript(), hasScript('/root')]).toEqual([true, false])

@@ -33,10 +33,10 @@ export function followExtension(
       log.error('the extension file is missing, keeping the previous version', { file })
       return
     }
-    const mine = version
-    loadExtension(file, mine).then(
+    const loadingVersion = version
+    loadExtension(file, loadingVersion).then(
       (extension) => {
-        if (mine === version) onChange(extension)
+        if (loadingVersion === version) onChange(extension)
       },
       (error: unknown) =>
         log.error('failed to load the extension, keeping the previous version', { file, error: String(error) }),

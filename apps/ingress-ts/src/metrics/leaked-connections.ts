@@ -16,11 +16,11 @@ export interface LeakCorrection {
   apply(gauges: Gauges, masterPid: number | undefined): Gauges
 }
 
-const nothing: Gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
+const noLeak: Gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
 
 /** Creates the correction for the nginx that runs `configFile`, whose `listen` directives identify its sockets. */
 export function createLeakCorrection(configFile: string, read: (path: string) => string = readText): LeakCorrection {
-  let leaked = nothing
+  let leaked = noLeak
   let measuredMaster: number | undefined
   let isDue = false
   return {
@@ -30,11 +30,16 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
     apply: (gauges, masterPid) => {
       if (isDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
       // A new master process has fresh shared memory, so nothing has leaked.
-      else if (masterPid !== measuredMaster) leaked = nothing
+      else if (masterPid !== measuredMaster) leaked = noLeak
       isDue = false
       measuredMaster = masterPid
-      const less = (name: keyof Gauges): number => Math.max(gauges[name] - leaked[name], 0)
-      return { active: less('active'), reading: less('reading'), writing: less('writing'), waiting: less('waiting') }
+      const corrected = (name: keyof Gauges): number => Math.max(gauges[name] - leaked[name], 0)
+      return {
+        active: corrected('active'),
+        reading: corrected('reading'),
+        writing: corrected('writing'),
+        waiting: corrected('waiting'),
+      }
     },
   }
 }
@@ -47,7 +52,7 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
 function leakedShare(gauges: Gauges, real: number): Gauges {
   const others = gauges.active - 1
   const active = others - real
-  if (active <= 0) return nothing
+  if (active <= 0) return noLeak
   const shareOf = (count: number): number => Math.round((count * active) / others)
   return {
     active,

@@ -1,5 +1,5 @@
 // The Prometheus metrics of the controller itself: reloads, admission, leadership, certificates. Names, types and
-// labels follow ingress-nginx 1.15.1 (internal/ingress/metric/collectors). `createBase` registers them. See
+// labels follow ingress-nginx 1.15.1 (internal/ingress/metric/collectors). `createDaemonContext` registers them. See
 // request-metrics.ts for the metrics of requests, and nginx-metrics.ts for those of the nginx processes.
 
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
@@ -88,7 +88,7 @@ export function createControllerMetrics(
   className: string,
 ): ControllerMetrics {
   const series = registerSeries(metrics)
-  const { hash, build, successful, successTime, success, errors, because } = series
+  const { hash, build, successful, successTime, success, errors, because: reloadReasons } = series
   const { checks, cost, leader, orphan, quarantine, expire, info } = series
   build.set({ ...labels, release: version, build: 'kubewire', repository: 'kubewire' }, 1)
   success.inc({ ...labels }, 0)
@@ -98,7 +98,7 @@ export function createControllerMetrics(
     help: 'Whether nginx rejected the last update of this kind of data (backends, routes, servers).',
     labelNames: [...common, 'kind'],
   })
-  const rejected = wholeGauge(
+  const rejected = lazyGauge(
     metrics,
     'rejected_setting',
     'ConfigMap keys whose value is invalid or rejected by nginx.',
@@ -125,7 +125,7 @@ export function createControllerMetrics(
     rejectedSettings: (keys) => rejected(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
     reloaded: (isAccepted, causes, nginx = 'http') => {
       setCurrent(nginx, isAccepted)
-      if (isAccepted) for (const reason of new Set(causes)) because.inc({ ...labels, reason })
+      if (isAccepted) for (const reason of new Set(causes)) reloadReasons.inc({ ...labels, reason })
       if (!isAccepted) return errors.inc({ ...labels })
       successTime.set({ ...labels }, Math.floor(Date.now() / 1000))
       success.inc({ ...labels })
@@ -176,10 +176,10 @@ function namesOf({ host, namespace, secretName, identifier }: CertificateDetails
 type Labels = { readonly [name: string]: string }
 
 /** Replaces all series of a gauge. `list` is not called until the next scrape. */
-type WholeGauge = (list: () => readonly { readonly labels: Labels; readonly value: number }[]) => void
+type LazyGauge = (list: () => readonly { readonly labels: Labels; readonly value: number }[]) => void
 
-function wholeGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): WholeGauge {
-  let waiting: Parameters<WholeGauge>[0] | undefined
+function lazyGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): LazyGauge {
+  let waiting: Parameters<LazyGauge>[0] | undefined
   metrics.gauge({
     name: prefix + name,
     help,
@@ -218,7 +218,7 @@ function registerSeries(metrics: Metrics) {
   )
   const success = counter('success', 'Cumulative number of Ingress controller reload operations')
   const errors = counter('errors', 'Cumulative number of Ingress controller errors during reload operations')
-  const because = counter('reload_reasons', 'Reloads by cause.', ['reason'])
+  const reloadReasons = counter('reload_reasons', 'Reloads by cause.', ['reason'])
   const checks = {
     success: counter('check_success', 'Cumulative number of Ingress controller syntax check operations', [
       'namespace',
@@ -235,26 +235,26 @@ function registerSeries(metrics: Metrics) {
     'Gauge reporting status of the leader election, 0 indicates follower, 1 indicates leader.',
     ['name'],
   )
-  const orphan = wholeGauge(
+  const orphan = lazyGauge(
     metrics,
     'orphan_ingress',
     'Gauge reporting status of ingress orphanity, 1 indicates orphaned ingress.',
     [...common, 'namespace', 'ingress', 'type'],
   )
-  const quarantine = wholeGauge(
+  const quarantine = lazyGauge(
     metrics,
     'quarantined_ingress',
     'Ingresses that are quarantined because nginx rejects their configuration.',
     [...common, 'namespace', 'ingress'],
   )
   const secret = ['class', 'host', 'namespace', 'secret_name', 'identifier']
-  const expire = wholeGauge(
+  const expire = lazyGauge(
     metrics,
     'ssl_expire_time_seconds',
     'Number of seconds since 1970 to the SSL Certificate expire.',
     secret,
   )
-  const info = wholeGauge(metrics, 'ssl_certificate_info', 'Hold all labels associated to a certificate', [
+  const info = lazyGauge(metrics, 'ssl_certificate_info', 'Hold all labels associated to a certificate', [
     ...secret,
     ...['issuer_common_name', 'issuer_organization', 'serial_number', 'public_key_algorithm'],
   ])
@@ -265,7 +265,7 @@ function registerSeries(metrics: Metrics) {
     successTime,
     success,
     errors,
-    because,
+    because: reloadReasons,
     checks,
     cost,
     leader,

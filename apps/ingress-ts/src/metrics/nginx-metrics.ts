@@ -31,7 +31,7 @@ export function registerNginxMetrics(
 ): void {
   const labelNames = Object.keys(labels)
   const sumStatuses = createStatusSum()
-  const collect = atOnce(async () => {
+  const collect = singleFlight(async () => {
     beforeReading()
     const status = sumStatuses(await Promise.all(sources.map(fetchStatus)))
     if (status === undefined) return
@@ -72,7 +72,7 @@ async function fetchStatus({ status, masterPid, leak }: NginxSources): Promise<S
 
 function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {
   const labelNames = Object.keys(labels)
-  const collect = atOnce(async () => {
+  const collect = singleFlight(async () => {
     const usage = processUsage(sources.flatMap((one) => one.masterPid() ?? []))
     count.set({ ...labels }, usage.count)
     resident.set({ ...labels }, usage.residentBytes)
@@ -103,7 +103,7 @@ function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sour
  * Makes concurrent calls share one run of `read`. A scrape calls `collect` on every metric at once, and the source
  * should be read only once.
  */
-function atOnce(read: () => Promise<void>): () => Promise<void> {
+function singleFlight(read: () => Promise<void>): () => Promise<void> {
   let reading: Promise<void> | undefined
   return () => {
     reading ??= read().finally(() => {
@@ -167,7 +167,7 @@ const pageBytes = 4096
 
 // Sums the resource usage of the master processes and their children, from /proc (proc(5): stat, io).
 function processUsage(masters: readonly number[]): ProcessUsage {
-  const stats = masters.length === 0 ? [] : familyOf(masters)
+  const stats = masters.length === 0 ? [] : processTreeStats(masters)
   const sum = (read: (one: ProcessStat) => number): number => stats.reduce((total, one) => total + read(one), 0)
   const bootSeconds = Number(/^btime (\d+)/m.exec(readText('/proc/stat'))?.[1] ?? 0)
   return {
@@ -192,7 +192,7 @@ interface ProcessStat {
   readonly writeBytes: number
 }
 
-function familyOf(masters: readonly number[]): readonly ProcessStat[] {
+function processTreeStats(masters: readonly number[]): readonly ProcessStat[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
   const stats = pids.flatMap((pid) => {
     const stat = statOf(pid)

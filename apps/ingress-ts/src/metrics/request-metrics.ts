@@ -174,7 +174,7 @@ function countedHost(
   hosts: KnownHosts,
 ): string | undefined {
   if (hosts.has(host) || perUndefinedHost) return host
-  const mask = host.replace(/^[^.]+/, '*')
+  const wildcard = host.replace(/^[^.]+/, '*')
   // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname.
-  return hosts.has(mask) ? mask : isRouted ? coveringHostnames(host).find((name) => hosts.has(name)) : undefined
+  return hosts.has(wildcard) ? wildcard : isRouted ? coveringHostnames(host).find((name) => hosts.has(name)) : undefined
 }

@@ -40,7 +40,7 @@ interface Entry {
  * One namespace's cache of on-demand names, least recently used first. It is bounded, because a name may come from a
  * client's `Host` header.
  */
-interface Share {
+interface NamespaceCache {
   readonly entries: Map<string, Entry>
   inFlight: number
 }
@@ -60,7 +60,7 @@ export function createNameResolver(
   clock: Clock = systemClock,
 ): NameResolver {
   const followed = new Map<string, Entry & { readonly ending: AbortController }>()
-  const shares = new Map<string, Share>()
+  const caches = new Map<string, NamespaceCache>()
   const closing = new AbortController()
   const refresh = (entry: Entry, host: string, isAbsoluteFirst: boolean): Promise<void> => {
     entry.lookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasFailed }) => {
@@ -86,10 +86,10 @@ export function createNameResolver(
   const forgetUnused = async (): Promise<void> => {
     while (!closing.signal.aborted) {
       await clock.sleep(60_000, closing.signal)
-      for (const [namespace, { entries }] of shares) {
+      for (const [namespace, { entries }] of caches) {
         for (const [key, { expiresMs, lookup }] of entries)
           if (lookup === undefined && expiresMs + keepMs < clock.nowMs()) entries.delete(key)
-        if (entries.size === 0) shares.delete(namespace)
+        if (entries.size === 0) caches.delete(namespace)
       }
     }
   }
@@ -112,16 +112,16 @@ export function createNameResolver(
       if (lookups.length > 0) await waitFor(Promise.all(lookups), 2000)
     },
     query: async ({ host, use, namespace }) => {
-      const share = shares.get(namespace) ?? { entries: new Map<string, Entry>(), inFlight: 0 }
-      shares.set(namespace, share)
+      const cache = caches.get(namespace) ?? { entries: new Map<string, Entry>(), inFlight: 0 }
+      caches.set(namespace, cache)
       // If the search list came first, a Service in a namespace such as `com` could impersonate the host of an auth
       // URL.
       const isAbsoluteFirst = use === 'auth'
-      const entry = touch(share.entries, `${isAbsoluteFirst} ${host}`)
+      const entry = touch(cache.entries, `${isAbsoluteFirst} ${host}`)
       if (entry.expiresMs <= clock.nowMs()) {
-        if (entry.lookup === undefined && share.inFlight < maxLookupsPerNamespace) {
-          share.inFlight++
-          void refresh(entry, host, isAbsoluteFirst).then(() => share.inFlight--)
+        if (entry.lookup === undefined && cache.inFlight < maxLookupsPerNamespace) {
+          cache.inFlight++
+          void refresh(entry, host, isAbsoluteFirst).then(() => cache.inFlight--)
         }
         if (entry.lookup !== undefined)
           await (entry.addresses.length === 0 ? entry.lookup : waitFor(entry.lookup, staleAfterMs))

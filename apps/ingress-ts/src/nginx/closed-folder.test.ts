@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { closedFolder, type FolderMode } from './closed-folder.ts'
+import { type DirectoryMode, inaccessibleDirectory } from './closed-folder.ts'
 
 const root = { uid: 0, gid: 0 }
-const folders: { readonly [path: string]: FolderMode } = {
+const folders: { readonly [path: string]: DirectoryMode } = {
   '/': { ...root, mode: 0o755 },
   '/run': { ...root, mode: 0o755 },
   '/run/ours': { uid: 0, gid: 33, mode: 0o750 },
@@ -18,6 +18,6 @@ describe('the search for an inaccessible directory', () => {
     ['finds a 0750 directory of another group', '/run/ours', { uid: 34, gid: 34 }, '/run/ours'],
     ['finds an inaccessible parent directory', '/tmp/x/run', { uid: 33, gid: 33 }, '/tmp/x'],
   ] as const)('%s', (_, path, user, closed) => {
-    expect(closedFolder(path, user, (one) => folders[one] as FolderMode)).toBe(closed)
+    expect(inaccessibleDirectory(path, user, (one) => folders[one] as DirectoryMode)).toBe(closed)
   })
 })

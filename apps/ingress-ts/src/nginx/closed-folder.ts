@@ -4,7 +4,7 @@
 import { dirname } from 'node:path'
 
 /** The owner and mode of a directory, as `stat` returns them. */
-export interface FolderMode {
+export interface DirectoryMode {
   readonly uid: number
   readonly gid: number
   readonly mode: number
@@ -14,13 +14,13 @@ export interface FolderMode {
  * Returns the first directory from the root down to `path` on which `user` lacks execute permission, or `undefined` if
  * there is none.
  */
-export function closedFolder(
+export function inaccessibleDirectory(
   path: string,
-  user: Pick<FolderMode, 'uid' | 'gid'>,
-  stat: (path: string) => FolderMode,
+  user: Pick<DirectoryMode, 'uid' | 'gid'>,
+  stat: (path: string) => DirectoryMode,
 ): string | undefined {
   const parent = dirname(path)
-  const above = parent === path ? undefined : closedFolder(parent, user, stat)
+  const above = parent === path ? undefined : inaccessibleDirectory(parent, user, stat)
   if (above !== undefined) return above
   const { uid, gid, mode } = stat(path)
   const bit = uid === user.uid ? 0o100 : gid === user.gid ? 0o010 : 0o001

@@ -100,7 +100,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
         if (!isEmpty(backends)) await post('/configuration/backends', { backends })
         return
       }
-      const [present, gone] = parted(backends)
+      const [present, gone] = splitDeletions(backends)
       if (!isEmpty(present)) await post('/configuration/backends', { backends: present })
       await post('/configuration/routes', { hosts: routes })
       if (!isEmpty(gone)) await post('/configuration/backends', { backends: gone })
@@ -122,19 +122,19 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
   }
 }
 
-interface Answer {
+interface ControlResponse {
   readonly status: number
   readonly body: string
 }
 
-const answerLimitMs = 30_000
+const responseTimeoutMs = 30_000
 
 function sendRequest(
   { path: socketPath, token }: ControlSocket,
   method: string,
   path: string,
   body: string,
-): Promise<Answer> {
+): Promise<ControlResponse> {
   return new Promise((resolve, reject) => {
     const fail = (cause: unknown): void =>
       reject(new PushError(`the control socket does not answer ${path}`, undefined, cause))
@@ -153,14 +153,14 @@ function sendRequest(
         response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }))
       },
     )
-    sent.setTimeout(answerLimitMs, () => sent.destroy(new Error(`no answer within ${answerLimitMs} ms`)))
+    sent.setTimeout(responseTimeoutMs, () => sent.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)))
     sent.on('error', fail)
     sent.end(body)
   })
 }
 
 /** Splits a change into the backends to set and those to delete, whose value is `null`. */
-function parted(entries: DataChange['backends']): readonly [DataChange['backends'], DataChange['backends']] {
+function splitDeletions(entries: DataChange['backends']): readonly [DataChange['backends'], DataChange['backends']] {
   const all = Object.entries(entries)
   return [
     Object.fromEntries(all.filter(([, text]) => text !== null)),

@@ -10,7 +10,7 @@ const ruleFiles = [imageModsecurity.rules, '/etc/nginx/modsecurity.conf']
 const coreRuleFiles = [imageModsecurity.coreRules, '/usr/share/modsecurity-crs/owasp-crs.load']
 
 /** The directory of the MaxMind databases in the ingress-nginx image. */
-export const geoip2Folder = '/etc/ingress-controller/geoip'
+export const geoip2Directory = '/etc/ingress-controller/geoip'
 
 /**
  * Returns the modules that are installed together with the files that they need.
@@ -26,7 +26,7 @@ export function installedModules(
 ): InstalledModules {
   const has = (name: string): boolean => exists(join(modulesDir, `ngx_http_${name}_module.so`))
   const rules = has('modsecurity') ? ruleFiles.find(exists) : undefined
-  const databases = editions.map((edition) => join(geoip2Folder, `${edition}.mmdb`))
+  const databases = editions.map((edition) => join(geoip2Directory, `${edition}.mmdb`))
   const hasDatabases = databases.length > 0 && databases.every(exists)
   const coreRules = coreRuleFiles.find(exists)
   return {

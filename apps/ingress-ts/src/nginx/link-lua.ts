@@ -13,23 +13,23 @@ const linkName = /^lua-[0-9a-f]{12}$/
 /**
  * Creates the link, and removes those of other versions. nginx has already loaded their code, and no longer needs them.
  *
- * @param folder - the directory that contains the files listed in `luaFiles`
+ * @param directory - the directory that contains the files listed in `luaFiles`
  * @param keepsOthers - keeps the other links; used to restore this link while a controller of another version may be
  * running
  * @returns the path of the link
  */
-export function linkLua(runDir: string, folder: string, keepsOthers = false): string {
+export function linkLua(runDir: string, directory: string, keepsOthers = false): string {
   const hash = createHash('sha256')
-  for (const name of luaFiles) hash.update(`${name}\n`).update(readFileSync(join(folder, name)))
+  for (const name of luaFiles) hash.update(`${name}\n`).update(readFileSync(join(directory, name)))
   const link = join(resolve(runDir), `lua-${hash.digest('hex').slice(0, 12)}`)
   for (const name of readdirSync(runDir))
     if (keepsOthers ? name === basename(link) : linkName.test(name)) rmSync(join(runDir, name), { force: true })
-  symlinkSync(resolve(folder), link)
+  symlinkSync(resolve(directory), link)
   return link
 }
 
 /** Returns the directory of the Lua files: next to the bundle, or in the source tree. */
-export function luaFolder(): string {
+export function luaDirectory(): string {
   const here = dirname(fileURLToPath(import.meta.url))
   const candidates = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]
   const found = candidates.find((candidate) => existsSync(join(candidate, luaFiles[0] ?? '')))

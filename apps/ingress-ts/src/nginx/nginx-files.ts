@@ -28,7 +28,7 @@ import { join, resolve } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import type { NamedFile } from '@kubewire/nginx-gen/quarantine'
 import { StartError } from '../startup/start-checks.ts'
-import { closedFolder } from './closed-folder.ts'
+import { inaccessibleDirectory } from './closed-folder.ts'
 import { userIds } from './user-ids.ts'
 
 /** The paths in the run directory, and the operations on its files. */
@@ -56,7 +56,7 @@ export interface NginxFiles {
    * A parent directory that the workers cannot traverse, if there is one. They then cannot use `files/`, `temp/` or the
    * metrics socket.
    */
-  readonly closedFolder: string | undefined
+  readonly inaccessibleDirectory: string | undefined
   /** Writes files into `files/`. An existing file is skipped, because its name is a hash of its content. */
   writeFiles(files: readonly NamedFile[]): Promise<void>
   /** Removes everything in `files/` except the given names. */
@@ -80,7 +80,11 @@ export async function createNginxFiles(
   wantedTemp: string = 'temp',
 ): Promise<NginxFiles> {
   const worker = process.getuid?.() === 0 ? await userIds(workerUser) : undefined
-  const folder = (name: string, mode: number, owner?: { readonly uid: number; readonly gid: number }): string => {
+  const makeDirectory = (
+    name: string,
+    mode: number,
+    owner?: { readonly uid: number; readonly gid: number },
+  ): string => {
     const path = resolve(runDir, name)
     mkdirSync(path, { recursive: true, mode })
     chmodSync(path, mode)
@@ -91,18 +95,18 @@ export async function createNginxFiles(
   // Workers must traverse the directory to reach `files/`, `temp/` and the metrics socket. A Pod's volume has another
   // owner, so its mode cannot be changed, but it is already accessible.
   if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
-  const control = folder('control', 0o700)
-  const filesDir = folder('files', 0o750, worker && { uid: 0, gid: worker.gid })
+  const control = makeDirectory('control', 0o700)
+  const filesDir = makeDirectory('files', 0o750, worker && { uid: 0, gid: worker.gid })
   const isInside = wantedTemp === 'temp' || !isWritableDirectory(wantedTemp)
-  const tempDir = isInside ? folder('temp', 0o700, worker) : resolve(wantedTemp)
-  const streamDir = folder('stream', 0o750, worker && { uid: 0, gid: worker.gid })
+  const tempDir = isInside ? makeDirectory('temp', 0o700, worker) : resolve(wantedTemp)
+  const streamDir = makeDirectory('stream', 0o750, worker && { uid: 0, gid: worker.gid })
   const seedFile = join(control, 'seed.json')
   const routesFile = join(control, 'routes')
   for (const file of [seedFile, routesFile]) rmSync(file, { force: true })
-  folder('logs', 0o755)
+  makeDirectory('logs', 0o755)
   // COMPAT: nginx's default root contains an index file, so a snippet's `location = /` without a handler redirects
   // internally to /index.html.
-  writeFileSync(join(folder('html', 0o755), 'index.html'), '', { mode: 0o644 })
+  writeFileSync(join(makeDirectory('html', 0o755), 'index.html'), '', { mode: 0o644 })
   const controlSocket = join(control, 'control.sock')
   const configFile = join(runDir, 'nginx.conf')
   const candidateFile = join(runDir, 'nginx.conf.candidate')
@@ -110,16 +114,16 @@ export async function createNginxFiles(
     runDir,
     tempDir,
     streamDir,
-    sessionsDir: folder('sessions', 0o700, worker),
+    sessionsDir: makeDirectory('sessions', 0o700, worker),
     seedFile,
     routesFile,
     configFile,
     candidateFile,
     controlSocket,
-    controlToken: await keptToken(join(control, 'token')),
+    controlToken: await readOrCreateToken(join(control, 'token')),
     filesDir,
     pidFile: join(runDir, 'nginx.pid'),
-    closedFolder: worker && closedFolder(resolve(runDir), worker, statSync),
+    inaccessibleDirectory: worker && inaccessibleDirectory(resolve(runDir), worker, statSync),
     writeFiles: async (files) => {
       for (const { name, content, isSecret, encoding = 'utf8' } of files) {
         const path = join(filesDir, name)
@@ -144,7 +148,7 @@ export async function createNginxFiles(
  * Returns the token in `file`, creating it if needed. A running nginx has already read the token, so a controller that
  * takes over must reuse it.
  */
-async function keptToken(file: string): Promise<string> {
+async function readOrCreateToken(file: string): Promise<string> {
   const found = existsSync(file) ? readFileSync(file, 'utf8') : ''
   if (/^[0-9a-f]{64}$/.test(found)) return found
   const token = randomBytes(32).toString('hex')

@@ -5,7 +5,7 @@ import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandError, type Log, runCommand } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
-import { endOf, hasWorker, killGroup, watchReload, workersOf } from './running-nginx.ts'
+import { hasWorker, killGroup, waitForExit, watchReload, workersOf } from './running-nginx.ts'
 
 /** How to run nginx. */
 export interface NginxOptions {
@@ -18,7 +18,7 @@ export interface NginxOptions {
 }
 
 /** The error message of a failed `nginx -t`, and the line number in it, if there is one. */
-export interface NginxRefusal {
+export interface NginxTestError {
   readonly message: string
   readonly line: number | undefined
 }
@@ -27,7 +27,7 @@ export interface NginxRefusal {
 export interface NginxProcess {
   readonly pid: number | undefined
   /** Runs `nginx -t` on a file. Returns the error, or `undefined` if the test passes. */
-  test(file: string): Promise<NginxRefusal | undefined>
+  test(file: string): Promise<NginxTestError | undefined>
   /**
    * Starts the master with this configuration file. Resolves when the process is spawned, which is before it serves.
    */
@@ -87,7 +87,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       options.onExit(status)
     })
   }
-  if (found !== undefined) follow({ pid: found, unref: () => {}, ended: endOf(found) })
+  if (found !== undefined) follow({ pid: found, unref: () => {}, ended: waitForExit(found) })
   return {
     get pid() {
       return master?.pid
@@ -170,7 +170,7 @@ function baseArgs(options: NginxOptions, file: string): string[] {
   return ['-p', options.runDir, '-c', file, '-e', 'stderr']
 }
 
-async function testFile(options: NginxOptions, file: string): Promise<NginxRefusal | undefined> {
+async function testFile(options: NginxOptions, file: string): Promise<NginxTestError | undefined> {
   // Capture the output in a file. `nginx -t` opens the logs by path, and opening /dev/stdout or /dev/stderr fails if
   // they are the sockets that Node uses as pipes.
   const outputFile = `${file}.log`

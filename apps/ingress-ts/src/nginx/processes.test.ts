@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
 import { createNginxProcess, nginxVersionOf } from './nginx-process.ts'
 import { createOldWorkerCheck } from './old-workers.ts'
-import { endOf, findRunningNginx, killGroup, workersOf } from './running-nginx.ts'
+import { findRunningNginx, killGroup, waitForExit, workersOf } from './running-nginx.ts'
 
 // The code under test reads /proc.
 const it = test.runIf(process.platform === 'linux')
@@ -55,7 +55,7 @@ it('reports a crashed master, and kills its workers', async () => {
   const { nginx, pid, workers, onExit } = await start(current)
   expect(nginx.hasOldWorkers()).toBe(false)
   process.kill(pid, 'SIGKILL')
-  await endOf(workers[0])
+  await waitForExit(workers[0])
   expect([nginx.pid, onExit.mock.calls]).toEqual([undefined, [['SIGKILL']]])
 })
 
@@ -63,7 +63,7 @@ it('quit kills nginx at the time limit, and does not report an unexpected exit',
   const { nginx, workers, onExit } = await start(old, current)
   expect(nginx.hasOldWorkers()).toBe(true)
   await nginx.quit(10)
-  await Promise.all(workers.map(endOf))
+  await Promise.all(workers.map(waitForExit))
   expect([nginx.pid, onExit.mock.calls]).toEqual([undefined, []])
 })
 
@@ -96,7 +96,7 @@ it('keeps old workers until they exceed the memory budget, then stops one with a
     limit.mockReturnValue(bytes)
     check([pid], '0')
   }
-  await endOf(workers[0])
+  await waitForExit(workers[0])
   check([], '0')
   expect(workersOf(pid).map((one) => one.pid)).toEqual(workers.slice(1))
   expect(warn.mock.calls).toMatchObject([[expect.any(String), { pid: workers[0], budgetBytes: 0 }]])

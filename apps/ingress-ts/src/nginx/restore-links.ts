@@ -7,9 +7,9 @@ import { linkLua } from './link-lua.ts'
 import { linkStandardOutput } from './standard-output.ts'
 
 /** Recreates the links to the Lua code and to standard output. A failure is only logged. */
-export function restoreLinks(runDir: string, luaFolder: string, log: Log): void {
+export function restoreLinks(runDir: string, luaDirectory: string, log: Log): void {
   try {
-    linkLua(runDir, luaFolder, true)
+    linkLua(runDir, luaDirectory, true)
     linkStandardOutput(runDir)
   } catch (error) {
     log.warn('failed to restore the links in the run directory, starting nginx anyway', { error: String(error) })

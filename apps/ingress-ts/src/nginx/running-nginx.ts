@@ -32,7 +32,7 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
  * Polls until a process that is not a child of the controller has exited. A zombie counts as exited, because its
  * command line is empty.
  */
-export async function endOf(pid: number): Promise<string> {
+export async function waitForExit(pid: number): Promise<string> {
   while (ifReadable(() => readOr(`/proc/${pid}/cmdline`, '')) !== '') await systemClock.sleep(200)
   return 'not there any more'
 }

@@ -50,12 +50,12 @@ export function createStreamFiles(parent: string): StreamFiles {
     configFile: join(runDir, 'nginx.conf'),
     statusSocket: join(control, 'status.sock'),
     writeTables: (tables) => {
-      const beside = join(directory, `.${process.pid}`)
+      const tempFile = join(directory, `.${process.pid}`)
       for (const [name, content] of tables) {
         if (written.get(name) === content) continue
-        writeWithReserve(beside, content, reserve)
-        chmodSync(beside, 0o644)
-        renameSync(beside, join(directory, name))
+        writeWithReserve(tempFile, content, reserve)
+        chmodSync(tempFile, 0o644)
+        renameSync(tempFile, join(directory, name))
         written.set(name, content)
       }
       // Keep a removed backend's file until the next call, because a worker may just have read a row that refers to it.

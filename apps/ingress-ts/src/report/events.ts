@@ -24,7 +24,7 @@ export interface EventWriter {
 const waitingLimit = 1000
 /** How many recent Events are remembered to suppress duplicates. */
 const rememberedLimit = 2000
-const silenceMs = 10 * 60 * 1000
+const suppressMs = 10 * 60 * 1000
 
 /** Creates a writer. `host` becomes the Events' `source.host`. Failures are logged at debug level only. */
 export function createEventWriter(cluster: Cluster, host: string, log: Log): EventWriter {
@@ -44,7 +44,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
       ].join('\n')
       const nowMs = systemClock.nowMs()
       for (const [old, atMs] of recorded) {
-        if (nowMs - atMs < silenceMs && recorded.size <= rememberedLimit) break
+        if (nowMs - atMs < suppressMs && recorded.size <= rememberedLimit) break
         recorded.delete(old)
       }
       const { namespace = '' } = metadata ?? {}

@@ -214,7 +214,7 @@ function dueWrites(
 }
 
 /** The clusters where RBAC allows `update` but not `patch` on Ingress statuses, as the roles of ingress-nginx do. */
-const replacing = new WeakSet<Cluster>()
+const clustersWithoutPatch = new WeakSet<Cluster>()
 
 async function writeOne(
   parts: StatusWriterParts,
@@ -225,7 +225,7 @@ async function writeOne(
   const path = resourcePath(Ingresses, { namespace, name, subresource: 'status' })
   const status = { loadBalancer: { ingress: addresses } }
   try {
-    if (!replacing.has(parts.cluster)) {
+    if (!clustersWithoutPatch.has(parts.cluster)) {
       const contentType = 'application/merge-patch+json'
       try {
         return await parts.cluster.request({ method: 'PATCH', path, contentType, body: { status } })
@@ -238,10 +238,10 @@ async function writeOne(
       path: resourcePath(Ingresses, { namespace, name }),
     })
     await parts.cluster.request({ method: 'PUT', path, body: { ...current, status } })
-    replacing.add(parts.cluster)
+    clustersWithoutPatch.add(parts.cluster)
   } catch (error) {
     // The 403 for PATCH may have been temporary, so try PATCH again next time.
-    replacing.delete(parts.cluster)
+    clustersWithoutPatch.delete(parts.cluster)
     throw error
   }
 }

@@ -5,7 +5,12 @@
 
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
-import { decodeWorkerQuery, type SessionRules, WorkerAnswers, type WorkerOrders } from '@kubewire/nginx-gen/internal'
+import {
+  decodeWorkerQuery,
+  type SessionRules,
+  WorkerAnswers,
+  type WorkerInstructions,
+} from '@kubewire/nginx-gen/internal'
 import { listenForWorkers } from '../nginx/listen-for-workers.ts'
 import type { SessionReport } from './session-report.ts'
 import { isRunning } from './worker-files.ts'
@@ -17,7 +22,7 @@ export interface SessionParts {
    */
   readonly rules: () => SessionRules | undefined
   /** Returns the additional instructions for a worker, such as to end all its sessions. */
-  readonly ordersFor: (pid: number) => WorkerOrders
+  readonly ordersFor: (pid: number) => WorkerInstructions
   readonly report: SessionReport
   readonly log: Log
 }
@@ -26,7 +31,7 @@ export interface SessionParts {
 const maxRequestBytes = 64 * 2 ** 20
 const requestTimeoutMs = 5000
 /** How long one request may block the event loop. The worker resubmits the sessions that were not checked in time. */
-const turnMs = 25
+const timeSliceMs = 25
 const sweepIntervalMs = 2000
 
 /** Listens on `path`. A worker that gets no response keeps its previous decisions, and tries again. */
@@ -40,7 +45,7 @@ export async function serveSessions(path: string, { rules, ordersFor, report, lo
     report.noteRequest(request)
     const current = rules()
     if (current === undefined) return ''
-    const endMs = performance.now() + turnMs
+    const endMs = performance.now() + timeSliceMs
     const answered = answers.answer(request, ordersFor(request.pid), current, () => performance.now() < endMs)
     report.noteResponse(answered)
     return `${JSON.stringify(answered.answer)}\n`

@@ -19,7 +19,7 @@ export interface SessionReport {
  * them all.
  */
 const gatherMs = 4000
-const mostCauses = 5
+const maxCauses = 5
 
 /** Creates the report and registers its metrics. */
 export function createSessionReport({
@@ -74,7 +74,7 @@ export function createSessionReport({
 function describeGrace(byCause: ReadonlyMap<string, number>, end: Date): string {
   const total = sumOf(byCause)
   const causes = [...byCause].sort(([, a], [, b]) => b - a).map(([cause, count]) => `${cause} (${count})`)
-  const rest = causes.splice(mostCauses)
+  const rest = causes.splice(maxCauses)
   if (rest.length > 0) causes.push(`and ${rest.length} more`)
   const sessions = total === 1 ? '1 session' : `${total} sessions`
   return `${sessions} will end at ${end.toUTCString()} unless the change is undone: ${causes.join('; ')}`

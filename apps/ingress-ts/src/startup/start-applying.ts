@@ -6,7 +6,7 @@ import { type Observable, Subject } from 'rxjs'
 import type { DaemonContext } from '../base.ts'
 import type { Feedback } from '../feedback.ts'
 import { createDataPush, type DataPush } from '../nginx/data-push.ts'
-import { luaFolder } from '../nginx/link-lua.ts'
+import { luaDirectory } from '../nginx/link-lua.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { createNginxProcess, type NginxProcess } from '../nginx/nginx-process.ts'
 import { restoreLinks } from '../nginx/restore-links.ts'
@@ -46,7 +46,7 @@ export function startApplying(base: DaemonContext, parts: ApplyingParts): Applyi
   const { flags, log } = base
   const { files, feedback } = parts
   const [reports$, streamPorts$] = [new Subject<SyncReport>(), new Subject<void>()]
-  const beforeRestart = (): void => restoreLinks(files.runDir, luaFolder(), log)
+  const beforeRestart = (): void => restoreLinks(files.runDir, luaDirectory(), log)
   const onExit = (status: string): void => {
     log.error('nginx exited, restarting it', { status })
     beforeRestart()

@@ -77,7 +77,7 @@ export async function checkCluster(
   for (let left = serverTries - 1; ; left--) {
     const error = await cluster.request<ServerVersion>({ method: 'GET', path: '/version' }).then(
       (version) => mustBeRecent(version),
-      (reason: unknown) => (isAnswer(reason) ? undefined : textOf(reason)),
+      (reason: unknown) => (isHttpResponse(reason) ? undefined : textOf(reason)),
     )
     if (signal?.aborted) return
     if (error === undefined) break
@@ -153,7 +153,7 @@ export async function zoneOfPod(
 }
 
 // Reports whether the error is an HTTP response. Any response proves that the API server is reachable.
-function isAnswer(error: unknown): boolean {
+function isHttpResponse(error: unknown): boolean {
   return error instanceof WatchError && error.status?.code !== undefined
 }
 

@@ -9,7 +9,7 @@ import type { SyncController } from '../sync/controller.ts'
 import { StartError } from './start-checks.ts'
 
 /** Loads the extension at startup, and throws `StartError` if that fails. */
-export async function firstExtension(file: string): Promise<NamedExtension> {
+export async function loadInitialExtension(file: string): Promise<NamedExtension> {
   try {
     return await loadExtension(file, 0)
   } catch (error) {
@@ -27,7 +27,7 @@ export function useExtension(
   { pipeline, controller }: { readonly pipeline: Pipeline; readonly controller: SyncController },
 ): void {
   pipeline.configure({}, { extension })
-  const extendAnew = (changed: NamedExtension): void => {
+  const replaceExtension = (changed: NamedExtension): void => {
     log.info('the extension has changed', { file: changed.file })
     pipeline.configure({}, { extension: changed })
     controller.synchronizer.dispatch({ kind: 'changed' })
@@ -42,6 +42,6 @@ export function useExtension(
       message,
     })
   }
-  const following = followExtension(extension.file, extendAnew, { error })
+  const following = followExtension(extension.file, replaceExtension, { error })
   shutdown.defer('extension', () => following.close())
 }

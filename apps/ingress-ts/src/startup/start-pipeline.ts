@@ -6,7 +6,7 @@ import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-ge
 import type { DaemonContext } from '../base.ts'
 import { configPaths, controllerOptions } from '../config/controller-options.ts'
 import { serveNames } from '../names/serve-names.ts'
-import { linkLua, luaFolder } from '../nginx/link-lua.ts'
+import { linkLua, luaDirectory } from '../nginx/link-lua.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { reportNginxPackage } from '../nginx/report-package.ts'
 import { zoneOfPod } from './start-checks.ts'
@@ -36,7 +36,7 @@ export async function startPipeline(
   const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, pod, log) : undefined
   // Workers that cannot enter the run directory cannot reach the controller's socket, so their sessions are not
   // re-authorized.
-  const sessionsDirectory = files.closedFolder === undefined ? files.sessionsDir : undefined
+  const sessionsDirectory = files.inaccessibleDirectory === undefined ? files.sessionsDir : undefined
   const options = {
     ...controllerOptions(flags, watched.state.hasIngressClasses, zone, sessionsDirectory),
     nginxVersion: await prepared.nginxVersion,
@@ -53,7 +53,7 @@ export async function startPipeline(
   await serveNames(watched.resolver, options, log)
   return new Pipeline(watched.view, {
     options,
-    paths: configPaths(flags, files, linkLua(files.runDir, luaFolder())),
+    paths: configPaths(flags, files, linkLua(files.runDir, luaDirectory())),
     routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
     filesDir: files.filesDir,
     fallbackCertificate,

@@ -3,7 +3,7 @@
 // corrected after a worker crashes.
 
 import { join } from 'node:path'
-import { graceMs, type Pipeline, type WorkerOrders } from '@kubewire/nginx-gen/internal'
+import { graceMs, type Pipeline, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../base.ts'
 import { createLeakCorrection } from '../metrics/leaked-connections.ts'
 import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
@@ -75,7 +75,7 @@ export async function startSessions(
   await serveSessions(join(files.runDir, 'sessions.sock'), {
     log,
     rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
-    ordersFor: (pid): WorkerOrders => ({
+    ordersFor: (pid): WorkerInstructions => ({
       stop: oldWorkers.isStopping(pid),
       endsShared: performance.now() < endsSharedUntilMs,
     }),

@@ -74,7 +74,10 @@ it.each([
   (isInstalled, closedFolder, expected) => {
     const runDir = createDirectory()
     if (isInstalled) writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
-    const { script } = streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder })
+    const { script } = streamNginxOptions(
+      { flags: { 'nginx-modules-directory': runDir } },
+      { runDir, inaccessibleDirectory: closedFolder },
+    )
     expect(script !== undefined).toBe(expected)
   },
 )

@@ -40,7 +40,7 @@ interface StreamParts {
  */
 export function streamNginxOptions({ flags }: DaemonContext, files: NginxFiles): Pipeline['options']['streamNginx'] {
   const isInstalled = existsSync(join(flags['nginx-modules-directory'], 'ngx_stream_js_module.so'))
-  const script = isInstalled && files.closedFolder === undefined ? streamScript : undefined
+  const script = isInstalled && files.inaccessibleDirectory === undefined ? streamScript : undefined
   return { directory: streamDirectoryOf(files.runDir), script }
 }
 

@@ -33,7 +33,7 @@ const oldWorkersMs = 500
 const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testMs / 1000)
 
 /** The routes and files of the reload in progress. `amendReload` can add to them. */
-interface Handed {
+interface PendingReload {
   /** The lines for the routes file, or `undefined` once that file has been written. */
   lines: string[] | undefined
   readonly files: Set<string>
@@ -50,7 +50,7 @@ export function createHandover(
   const { files, nginx, push } = parts
   const drainConnections = createDrain(parts)
   let previousFiles: ReadonlySet<string> = new Set()
-  let current: Handed | undefined
+  let current: PendingReload | undefined
   /**
    * The configuration that nginx ran before the current attempt. It is kept after a failed reload, when nginx.conf no
    * longer matches it.
@@ -58,7 +58,7 @@ export function createHandover(
   let textBefore: string | undefined
   const load = async (
     { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
-    handed: Handed,
+    pending: PendingReload,
   ): Promise<void> => {
     const loadBy = async (act: () => Promise<void>): Promise<void> => {
       const config = withConfigId(text, files.runDir)
@@ -74,8 +74,8 @@ export function createHandover(
       'push-data': () => push.pushChange({ ...data, routes: {} }),
       'write-files': async () => {
         await files.writeFiles(request.files)
-        writeFileSync(files.routesFile, (handed.lines ?? []).join(''), { mode: 0o600 })
-        handed.lines = undefined
+        writeFileSync(files.routesFile, (pending.lines ?? []).join(''), { mode: 0o600 })
+        pending.lines = undefined
       },
       seed: async () =>
         writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
@@ -93,17 +93,17 @@ export function createHandover(
   }
   return {
     reload: async (request) => {
-      const handed = { lines: linesOf(request.data.routes), files: new Set(request.files.map(({ name }) => name)) }
-      current = handed
+      const pending = { lines: linesOf(request.data.routes), files: new Set(request.files.map(({ name }) => name)) }
+      current = pending
       try {
-        await load(request, handed)
+        await load(request, pending)
       } finally {
         current = undefined
         for (const file of [files.routesFile, files.seedFile]) rmSync(file, { force: true })
       }
       // Keep the files of the previous configuration too, because the old workers may still read a password file.
-      files.removeFilesExcept(new Set([...handed.files, ...previousFiles]))
-      previousFiles = handed.files
+      files.removeFilesExcept(new Set([...pending.files, ...previousFiles]))
+      previousFiles = pending.files
     },
     amendReload: (routes, more) => {
       if (current === undefined) return

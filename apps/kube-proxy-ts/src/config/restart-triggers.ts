@@ -1,9 +1,9 @@
 // Watches for the changes that the proxy cannot apply while it runs: to the Node's addresses and to the configuration
 // file. The process exits on such a change, and its supervisor restarts it. Called by `serve`.
 
-import { type NodeBasis, nodeRestartMessages, nodeRestartReason } from '@kubewire/iptables-gen/internal'
+import { type NodeBaseline, nodeRestartMessages, nodeRestartReason } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 import { watchConfig } from './watch-config.ts'
 
@@ -11,7 +11,7 @@ import { watchConfig } from './watch-config.ts'
  * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `basis`, the values at
  * startup.
  */
-export function exitOnNodeChange({ options, nodeInformer, nodeName }: Shared, basis: NodeBasis): void {
+export function exitOnNodeChange({ options, nodeInformer, nodeName }: ProxyContext, basis: NodeBaseline): void {
   const usesPodCidrs = options.configuration.detectLocalMode === 'NodeCIDR'
   const check = (): void => {
     const reason = nodeRestartReason(basis, nodeInformer.store.getByKey(objectKey(undefined, nodeName)), usesPodCidrs)
@@ -24,7 +24,7 @@ export function exitOnNodeChange({ options, nodeInformer, nodeName }: Shared, ba
 }
 
 /** Exits the process when its configuration file is rewritten in place, unless the restart might fail. */
-export function followConfigFile({ options, metrics, nodeInformer, nodeName }: Shared): void {
+export function followConfigFile({ options, metrics, nodeInformer, nodeName }: ProxyContext): void {
   if (options.configFile === undefined) return
   const subscription = watchConfig({
     file: options.configFile,

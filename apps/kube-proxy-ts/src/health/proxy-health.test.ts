@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { healthAnswer, healthQueued, healthUpdated, initialHealth, isNodeEligible } from './proxy-health.ts'
+import { healthQueued, healthResponse, healthUpdated, initialHealth, isNodeEligible } from './proxy-health.ts'
 
 /**
  * Each step is `synced FAMILY SECOND` for a successful sync, or `asked FAMILY SECOND` for a sync request. The
@@ -12,7 +12,7 @@ function answerAfter(steps, second, isEligible) {
       (state, [what, family, at]) => (what === 'synced' ? healthUpdated : healthQueued)(state, family, at * 1000),
       initialHealth,
     )
-  return healthAnswer(health, second * 1000, 10_000, isEligible)
+  return healthResponse(health, second * 1000, 10_000, isEligible)
 }
 
 it.each([

@@ -21,7 +21,7 @@ export interface ProxyHealth {
 }
 
 /** The HTTP response of a health endpoint. */
-export interface HealthAnswer {
+export interface HealthResponse {
   readonly status: 200 | 503
   readonly headers: { readonly [name: string]: string }
   readonly body: string
@@ -71,13 +71,13 @@ export function isNodeEligible(node: Node | undefined): boolean {
  * @param offsetMs - how far the wall clock is ahead of the monotonic clock of `nowMs` and `health`. It is added to the
  * printed times.
  */
-export function healthAnswer(
+export function healthResponse(
   health: ProxyHealth,
   nowMs: number,
   syncPeriodMs: number,
   isEligible: boolean | undefined,
   offsetMs = 0,
-): HealthAnswer {
+): HealthResponse {
   const healthy = isHealthy(health, nowMs, syncPeriodMs)
   const isOk = healthy && isEligible !== false
   const print = (ms: number | undefined): string => (ms === undefined ? zeroTime : printTime(ms + offsetMs))

@@ -6,7 +6,7 @@ import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { configurationData } from '@kubewire/iptables-gen/config'
 import { splitHostPort } from '@kubewire/iptables-gen/internal'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
-import { type HealthAnswer, healthAnswer, type ProxyHealth } from './proxy-health.ts'
+import { type HealthResponse, healthResponse, type ProxyHealth } from './proxy-health.ts'
 import { flagzReply, type ProcessInfo, statuszReply } from './zpages.ts'
 
 /** The configuration and state that the servers report. */
@@ -27,9 +27,9 @@ export interface ServersOptions {
 /** Starts the server for `/healthz` and `/livez`. Rejects if the address cannot be bound. */
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
-  const answer = (isEligible: boolean | undefined): HealthAnswer =>
-    healthAnswer(health(), clock.nowMs(), configuration.syncPeriodMs, isEligible, options.wallMs() - clock.nowMs())
-  const reply = ({ status, headers, body }: HealthAnswer) => {
+  const answer = (isEligible: boolean | undefined): HealthResponse =>
+    healthResponse(health(), clock.nowMs(), configuration.syncPeriodMs, isEligible, options.wallMs() - clock.nowMs())
+  const reply = ({ status, headers, body }: HealthResponse) => {
     const { 'Content-Type': contentType = '', ...rest } = headers
     return { status, contentType, headers: rest, body }
   }

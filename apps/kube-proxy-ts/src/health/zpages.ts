@@ -65,7 +65,7 @@ interface Page {
 }
 
 function reply(kind: 'Flagz' | 'Statusz', accept: string | undefined, { lines, fields }: Page): EndpointReply {
-  const form = chooseForm(kind, accept)
+  const form = negotiateFormat(kind, accept)
   const name = kind.toLowerCase()
   if (form === undefined) return notAcceptable(accept)
   if (form.kind === 'text') return { body: `\n${component} ${name}\n${note}\n${lines.join('\n')}\n` }
@@ -83,13 +83,13 @@ function print(mediaType: string, value: Readonly<Record<string, unknown>>): str
   return JSON.stringify(value, undefined, 2)
 }
 
-type Form =
+type ResponseFormat =
   | { readonly kind: 'text' }
   | { readonly kind: 'object'; readonly mediaType: string; readonly version: string }
 
 // Negotiates the response format, and returns `undefined` if none is acceptable.
 // COMPAT: plain `application/json` is rejected. The client must also give the group, version and kind.
-function chooseForm(kind: string, accept = ''): Form | undefined {
+function negotiateFormat(kind: string, accept = ''): ResponseFormat | undefined {
   if (accept.trim() === '') return { kind: 'text' }
   const clauses = accept.split(',').map(parseClause)
   clauses.sort((a, b) => b.quality - a.quality)

@@ -10,7 +10,7 @@ import { cleanUpTable, failedRemoval, type Leftover, type OnListed } from './cle
 import { createIptables, type Iptables, type IptablesVariant } from './iptables.ts'
 import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
-import { throwIfUnanswered } from './unanswered.ts'
+import { throwIfInconclusive } from './unanswered.ts'
 
 /** Removes the proxy's jumps and chains from the tables of one IP family and iptables variant (legacy or nft). */
 export async function cleanUpIptables(
@@ -53,7 +53,7 @@ export async function cleanUpNftables(family: IpFamily, onListed?: OnListed): Pr
  */
 async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promise<readonly Leftover[]> {
   const byDefault = createIptables(family)
-  const defaultVariant = (await byDefault.version().catch(throwIfUnanswered))?.backend
+  const defaultVariant = (await byDefault.version().catch(throwIfInconclusive))?.backend
   const leftovers: Leftover[] = []
   for (const variant of ['nft', 'legacy'] as const) {
     const iptables = variant === defaultVariant ? byDefault : createIptables(family, variant)

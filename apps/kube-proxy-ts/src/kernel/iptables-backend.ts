@@ -73,13 +73,13 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       if (await reader.hasNatBecomeReadable()) options.onNatReadable()
       const { due, next } = auditTurn(audited, auditPosition, auditedChains[options.variant])
       auditPosition = next
-      for (const one of due) {
-        const listing = await options.iptables.listChain(one.table, one.chain.name)
+      for (const target of due) {
+        const listing = await options.iptables.listChain(target.table, target.chain.name)
         // A sync ran in the meantime, so the listing may be from before or after it.
         if (installed !== audited) return undefined
         const difference =
-          listing === unprintable ? await auditJumps(one, options) : auditChain(one, listing, options.family)
-        if (difference !== undefined) return `${one.table} ${one.chain.name}: ${difference}`
+          listing === unprintable ? await auditJumps(target, options) : auditChain(target, listing, options.family)
+        if (difference !== undefined) return `${target.table} ${target.chain.name}: ${difference}`
       }
       return undefined
     },

@@ -5,7 +5,7 @@
 import type { IpFamily } from '@kubewire/kube-model'
 import { createIptables, type IptablesVariant } from './iptables.ts'
 import { isMissingLegacyTable, readTable } from './read-table.ts'
-import { throwIfUnanswered } from './unanswered.ts'
+import { throwIfInconclusive } from './unanswered.ts'
 
 const hintChains = ['KUBE-IPTABLES-HINT', 'KUBE-KUBELET-CANARY']
 
@@ -31,7 +31,7 @@ async function hasHint(family: IpFamily, variant: IptablesVariant): Promise<bool
   } catch (error) {
     // The xtables lock may be held, so fall back to iptables-save, which does not need it.
     const mangle = await readTable(iptables, 'mangle')
-    if (mangle.kind === 'unreadable') throwIfUnanswered(error)
+    if (mangle.kind === 'unreadable') throwIfInconclusive(error)
     return mangle.kind === 'read' && hintChains.some((chain) => mangle.saved.includes(`\n:${chain} `))
   }
 }

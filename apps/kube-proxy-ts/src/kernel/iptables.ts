@@ -94,7 +94,7 @@ const answerLimitMs = 2000
 export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
   const name = `${family === 4 ? 'iptables' : 'ip6tables'}${variant === undefined ? '' : `-${variant}`}`
   let turn: Promise<unknown> | undefined
-  const inTurn = <T>(start: () => Promise<T>): Promise<T> => {
+  const serialized = <T>(start: () => Promise<T>): Promise<T> => {
     // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
     // command.
     const next = turn === undefined ? start() : turn.then(start)
@@ -108,12 +108,12 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   }
   const runNow = (program: string, args: readonly string[], more: CommandOptions = {}): Promise<CommandResult> =>
     asIptables(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...more }))
-  const run: typeof runNow = (program, args, more) => inTurn(() => runNow(program, args, more))
+  const run: typeof runNow = (program, args, more) => serialized(() => runNow(program, args, more))
   const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
     doneLine,
     timeoutMs: commandLimitMs,
   })
-  let isStaying: Promise<boolean> | undefined
+  let canReuseProcess: Promise<boolean> | undefined
   const restore = async (pieces: Iterable<string>): Promise<void> => {
     const result = await run(`${name}-restore`, restoreArgs, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
     if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
@@ -161,9 +161,9 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     },
     restore,
     async restoreNext(text) {
-      isStaying ??= inTurn(() => persistentRestore.answers(answerLimitMs))
-      if (!(await isStaying)) return restore([text])
-      const result = await inTurn(() => asIptables(persistentRestore.feed(text)))
+      canReuseProcess ??= serialized(() => persistentRestore.answers(answerLimitMs))
+      if (!(await canReuseProcess)) return restore([text])
+      const result = await serialized(() => asIptables(persistentRestore.feed(text)))
       // The process should keep waiting for input, so an exit is a failure whatever its status.
       if (result.isDone !== true) throw restoreFailure(`${name}-restore`, result, [text], result.linesBefore)
     },

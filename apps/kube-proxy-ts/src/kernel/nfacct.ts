@@ -4,7 +4,7 @@
 import { runCommand } from '@kubewire/daemon-kit'
 import { chainNames, invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
 import type { Iptables } from './iptables.ts'
-import { throwIfUnanswered } from './unanswered.ts'
+import { throwIfInconclusive } from './unanswered.ts'
 
 /** Access to the kernel's nfacct counters. */
 export interface Nfacct {
@@ -43,7 +43,7 @@ export function createNfacct(): Nfacct {
 export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Promise<boolean> {
   const isAccepted = async (rules: string): Promise<boolean> => {
     const restored = iptables.restore([`*filter\n:${chainNames.canary} - [0:0]\n${rules}COMMIT\n`])
-    return (await restored.then(() => true, throwIfUnanswered)) ?? false
+    return (await restored.then(() => true, throwIfInconclusive)) ?? false
   }
   try {
     const withMatch = await isAccepted(`-A ${chainNames.canary} -m nfacct --nfacct-name ${invalidCounter}\n`)

@@ -57,7 +57,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
     emptied: new Map(),
     nextAuditMs: 0,
     lastDifferences: new Set(),
-    spellings: new Set(),
+    ignoredDifferences: new Set(),
   }
   let listing: Promise<string | undefined> | undefined
   let onListed = options.onFirstListing
@@ -131,15 +131,15 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
  * differences were found, throws once so that they are logged.
  */
 function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
-  const found = differences.filter(({ what }) => !state.spellings.has(what))
-  const asBefore = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
+  const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
+  const recurring = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
   state.lastDifferences = new Set(found.map(({ what }) => what))
-  for (const { what } of asBefore) state.spellings.add(what)
-  if (asBefore.length === found.length && asBefore[0] !== undefined)
+  for (const { what } of recurring) state.ignoredDifferences.add(what)
+  if (recurring.length === found.length && recurring[0] !== undefined)
     throw new Error(
-      `the table still differs after a resync (${describeDifferences(asBefore)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
+      `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
     )
-  const rest = found.filter((fault) => !asBefore.includes(fault))
+  const rest = found.filter((fault) => !recurring.includes(fault))
   return rest.length === 0 ? undefined : describeDifferences(rest)
 }
 
@@ -159,10 +159,10 @@ interface State {
   nextAuditMs: number
   /**
    * The differences that the last audit found. Those that recur after the resync and may be only formatting are added
-   * to `spellings`, and then ignored.
+   * to `ignoredDifferences`, and then ignored.
    */
   lastDifferences: ReadonlySet<string>
-  readonly spellings: Set<string>
+  readonly ignoredDifferences: Set<string>
 }
 
 function changesBetween(before: BuiltNftTable, wanted: BuiltNftTable): NftChanges {

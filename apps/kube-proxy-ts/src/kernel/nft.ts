@@ -5,7 +5,7 @@ import { CommandError, type CommandOptions, type CommandResult, type Log, runCom
 import { nftTableName } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import { fitsSession, startNftSession } from './nft-session.ts'
-import { throwIfUnanswered } from './unanswered.ts'
+import { throwIfInconclusive } from './unanswered.ts'
 
 /** Thrown when an nft command fails or cannot be started. */
 class NftError extends Error {
@@ -72,7 +72,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return next
     },
     async hasTable(family) {
-      return (await run(['-t', 'list', ...tableOf(family)]).catch(throwIfUnanswered))?.exitCode === 0
+      return (await run(['-t', 'list', ...tableOf(family)]).catch(throwIfInconclusive))?.exitCode === 0
     },
     async deleteTable(family) {
       const { exitCode, stderr } = await run(['delete', ...tableOf(family)])

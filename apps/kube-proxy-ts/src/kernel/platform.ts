@@ -13,7 +13,7 @@ import { hintedVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
 import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
 import { readSysctl, writeSysctl } from './sysctls.ts'
-import { throwIfUnanswered } from './unanswered.ts'
+import { throwIfInconclusive } from './unanswered.ts'
 
 /** An IP family for which rules can be installed, with the program wrapper to use and its capabilities. */
 export type UsableFamily =
@@ -109,7 +109,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
       log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
       found.push({ kind: 'iptables', family, iptables, variant: backend, keepsProgram })
     } catch (error) {
-      throwIfUnanswered(error)
+      throwIfInconclusive(error)
       reasons.push(messageOf(error))
       log.info('No iptables support for family', { ipFamily: familyName(family), err: messageOf(error) })
     }

@@ -7,7 +7,7 @@ import { CommandError, type CommandResult } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
 
 /** The program's output and status for one input. */
-export interface FedResult extends CommandResult {
+export interface FeedResult extends CommandResult {
   /**
    * The number of lines that the process had read before this input. Subtract it from line numbers in its error
    * messages.
@@ -23,7 +23,7 @@ export interface PersistentProcess {
    *
    * @throws CommandError `KIT_COMMAND_MISSING`, `KIT_COMMAND_TIMEOUT`
    */
-  feed(text: string): Promise<FedResult>
+  feed(text: string): Promise<FeedResult>
   /**
    * Reports whether the program prints `doneLine` within `limitMs` while its input is still open. A program that
    * buffers its output until it exits cannot be used.
@@ -49,33 +49,33 @@ export function createPersistentProcess(
   { doneLine, probeLine = doneLine, timeoutMs, maxTexts = 1000 }: PersistentProcessOptions,
 ): PersistentProcess {
   let running: Running | undefined
-  const feed = (text: string, limitMs: number): Promise<FedResult> =>
+  const feed = (text: string, limitMs: number): Promise<FeedResult> =>
     new Promise((resolve, reject) => {
-      const one = running ?? start(reject)
-      if (one === undefined) return
-      running = one
-      one.texts += 1
-      const linesBefore = one.lines
+      const current = running ?? start(reject)
+      if (current === undefined) return
+      running = current
+      current.texts += 1
+      const linesBefore = current.lines
       const input = `${text}${probeLine}\n`
-      one.lines += countLines(input)
-      one.output = { stdout: '', stderr: '' }
-      hold(one.child, true)
+      current.lines += countLines(input)
+      current.output = { stdout: '', stderr: '' }
+      hold(current.child, true)
       let timeout: CommandError | undefined
       const timer = setTimeout(() => {
         timeout = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
-        one.child.kill('SIGKILL')
+        current.child.kill('SIGKILL')
       }, limitMs)
-      one.tell = (end) => {
+      current.tell = (end) => {
         clearTimeout(timer)
-        one.tell = undefined
-        hold(one.child, false)
-        if (end !== 'done' || one.texts >= maxTexts) running = undefined
-        if (running === undefined) one.child.stdin.end()
+        current.tell = undefined
+        hold(current.child, false)
+        if (end !== 'done' || current.texts >= maxTexts) running = undefined
+        if (running === undefined) current.child.stdin.end()
         if (timeout !== undefined) return reject(timeout)
         const ending = end === 'done' ? { exitCode: undefined, signal: undefined, isDone: true as const } : end
-        resolve({ ...one.output, ...ending, linesBefore })
+        resolve({ ...current.output, ...ending, linesBefore })
       }
-      one.child.stdin.write(input)
+      current.child.stdin.write(input)
     })
   return {
     feed: (text) => feed(text, timeoutMs),
@@ -89,12 +89,12 @@ export function createPersistentProcess(
   function start(onFailure: (error: CommandError) => void): Running | undefined {
     const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
     if (child === undefined) return undefined
-    const one = follow(child, doneLine)
+    const current = follow(child, doneLine)
     // If the process exits while idle, forget it, so that the next input starts a new one.
-    one.child.on('exit', () => {
-      if (running === one && one.tell === undefined) running = undefined
+    current.child.on('exit', () => {
+      if (running === current && current.tell === undefined) running = undefined
     })
-    return one
+    return current
   }
 }
 
@@ -113,19 +113,19 @@ interface Running {
 const maxOutput = 65_536
 
 function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Running {
-  const one: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, tell: undefined }
+  const current: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, tell: undefined }
   child.stdout.on('data', (chunk: Buffer) => {
-    const { output } = one
+    const { output } = current
     output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutput)
-    if (`\n${output.stdout}`.endsWith(`\n${doneLine}\n`)) one.tell?.('done')
+    if (`\n${output.stdout}`.endsWith(`\n${doneLine}\n`)) current.tell?.('done')
   })
   child.stderr.on('data', (chunk: Buffer) => {
-    one.output.stderr = (one.output.stderr + chunk.toString('utf8')).slice(0, maxOutput)
+    current.output.stderr = (current.output.stderr + chunk.toString('utf8')).slice(0, maxOutput)
   })
   child.on('close', (exitCode, signal) => {
-    one.tell?.({ exitCode: exitCode ?? undefined, signal: signal ?? undefined })
+    current.tell?.({ exitCode: exitCode ?? undefined, signal: signal ?? undefined })
   })
-  return one
+  return current
 }
 
 // References or unreferences the child and its pipes, so that it keeps the event loop alive only while a call is

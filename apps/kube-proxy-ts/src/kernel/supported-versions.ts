@@ -9,12 +9,12 @@ const oldestVersion = '1.6.2'
 
 // The oldest version whose iptables-restore process is reused. Older ones are untested, and might cache tables between
 // COMMITs.
-const oldestKept = '1.8.9'
+const oldestReusable = '1.8.9'
 
 /** Returns whether an iptables-restore process can be reused. Throws if iptables is too old. */
 export function iptablesSupport({ version, backend }: IptablesVersion): { readonly keepsProgram: boolean } {
   if (isOlder(version, oldestVersion)) throw new Error(`${version} is too old, ${oldestVersion} or newer is needed`)
-  return { keepsProgram: backend === 'nft' && !isOlder(version, oldestKept) }
+  return { keepsProgram: backend === 'nft' && !isOlder(version, oldestReusable) }
 }
 
 /**

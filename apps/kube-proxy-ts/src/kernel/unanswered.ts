@@ -9,7 +9,7 @@ import { isLockError } from './iptables.ts'
  * Rethrows an inconclusive error: the xtables lock was held, the program was killed, or it failed to run for a
  * temporary reason. Returns `undefined` for any other error.
  */
-export function throwIfUnanswered(error: unknown): undefined {
+export function throwIfInconclusive(error: unknown): undefined {
   const cause = error instanceof Error ? error.cause : undefined
   if (isLockError(error) || cause === 'SIGKILL' || (cause instanceof CommandError && cause.isRetryable)) throw error
   return undefined

@@ -10,7 +10,7 @@ import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 import { createLeftoverRemoval, type LeftoverRemoval, removingAfterApply } from '../sync/leftover-removal.ts'
 
 export interface BackendParts {
@@ -25,7 +25,7 @@ export interface BackendParts {
 }
 
 export function createBackend(
-  shared: Shared,
+  shared: ProxyContext,
   usable: UsableFamily,
   parts: BackendParts,
 ): { readonly backend: RuleBackend; readonly removal: LeftoverRemoval } {
@@ -57,7 +57,7 @@ export function createBackend(
 }
 
 function backendOf(
-  { options, clock }: Shared,
+  { options, clock }: ProxyContext,
   usable: UsableFamily,
   { serviceCidrs, onNatReadable }: BackendParts,
   onFirstListing: (listing: string) => void,

@@ -20,7 +20,7 @@ import { interfaceAddresses } from '../kernel/interface-addresses.ts'
 import { lacksNfacctMatch } from '../kernel/nfacct.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 import { createFamilyProxier, type FamilyProxier } from '../sync/family-proxier.ts'
 import { createRunner, type SyncRunner } from '../sync/runner.ts'
 import { createBackend } from './create-backend.ts'
@@ -65,7 +65,7 @@ export interface RunningFamily {
 }
 
 /** Creates the components of one IP family. No sync is started until `syncNow` or `request` is called. */
-export function startFamily(shared: Shared, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
+export function startFamily(shared: ProxyContext, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
   const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = shared
   const { configuration, log, shutdown } = options
   const { family } = usable

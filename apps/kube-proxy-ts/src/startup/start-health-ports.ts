@@ -6,11 +6,11 @@ import { createHealthPorts, type HealthPorts } from '../health/health-ports.ts'
 import { isHealthy } from '../health/proxy-health.ts'
 import { familyName } from '../kernel/platform.ts'
 import { recordEvent } from '../report/events.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 
 /** Creates the ports' servers, which listen on the addresses that serve NodePorts, and closes them at shutdown. */
 export function startHealthPorts(
-  { options, cluster, clock, nodeName, state }: Shared,
+  { options, cluster, clock, nodeName, state }: ProxyContext,
   family: IpFamily,
   nodePortAddresses: () => ProxyOptions['nodePortAddresses'],
 ): HealthPorts {

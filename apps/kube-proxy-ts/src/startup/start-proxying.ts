@@ -8,7 +8,7 @@ import { createNfacct } from '../kernel/nfacct.ts'
 import type { UsableFamily } from '../kernel/platform.ts'
 import { collectCounters } from '../metrics/metrics.ts'
 import { recordEvent } from '../report/events.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
 import { watchKernel } from '../sync/watch-kernel.ts'
 import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
@@ -18,7 +18,7 @@ import { type RunningFamily, startFamily, type WatchedObjects } from './start-fa
  * sync attempt.
  */
 export async function startProxying(
-  shared: Shared,
+  shared: ProxyContext,
   families: readonly UsableFamily[],
   { services, slices, serviceCidrs }: WatchedObjects,
   isTcpLiberal: boolean,
@@ -93,7 +93,7 @@ function startingEvent(nodeName: string) {
 }
 
 /** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
-function listenToZone(shared: Shared, running: readonly RunningFamily[]): void {
+function listenToZone(shared: ProxyContext, running: readonly RunningFamily[]): void {
   shared.nodeInformer.changes$.subscribe((event) => {
     const before = event.type === 'updated' ? event.previous : undefined
     if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return

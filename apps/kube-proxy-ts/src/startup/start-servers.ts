@@ -4,13 +4,13 @@ import { type Node, objectKey } from '@kubewire/kube-model'
 import { isNodeEligible } from '../health/proxy-health.ts'
 import { listenUntilBound, serveHealth, serveMetrics } from '../health/servers.ts'
 import { recordEvent } from '../report/events.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 
 /**
  * Starts both servers. If an address cannot be bound, rejects with `bindAddressHardFail`, and otherwise keeps retrying
  * in the background.
  */
-export async function startServers(shared: Shared): Promise<void> {
+export async function startServers(shared: ProxyContext): Promise<void> {
   const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = shared
   const { configuration, log, shutdown } = options
   const node = (): Node | undefined => nodeInformer.store.getByKey(objectKey(undefined, nodeName))

@@ -4,7 +4,7 @@
 
 import { failedRemoval, type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 
 /** A removal that is retried every `syncPeriod` until it succeeds. */
 export interface LeftoverRemoval {
@@ -24,7 +24,7 @@ const unreferencedMessage =
  */
 export function createLeftoverRemoval(
   remove: () => Promise<readonly Leftover[]>,
-  { options: { configuration, log, shutdown }, clock, metrics }: Shared,
+  { options: { configuration, log, shutdown }, clock, metrics }: ProxyContext,
 ): LeftoverRemoval {
   let first: Promise<void> | undefined
   let onDone = (): void => {}

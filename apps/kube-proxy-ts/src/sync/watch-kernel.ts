@@ -5,21 +5,21 @@ import { chainNames } from '@kubewire/iptables-gen'
 import { watchCanary } from '../kernel/canary.ts'
 import { watchForeignChanges } from '../kernel/foreign-changes.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
-import type { Shared } from '../shared.ts'
+import type { ProxyContext } from '../shared.ts'
 import type { RunningFamily } from '../startup/start-family.ts'
 
 /** Starts the polling loops of every IP family. They run until shutdown. */
 export function watchKernel(
-  shared: Shared,
+  shared: ProxyContext,
   families: readonly UsableFamily[],
   running: readonly RunningFamily[],
 ): void {
   for (const usable of families) {
-    const one = running.find(({ family }) => family === usable.family)
-    if (one === undefined) continue
-    if (usable.kind === 'iptables') watchFlush(shared, usable, one)
-    watchRules(shared, one)
-    void watchAddresses(shared, one)
+    const runningFamily = running.find(({ family }) => family === usable.family)
+    if (runningFamily === undefined) continue
+    if (usable.kind === 'iptables') watchFlush(shared, usable, runningFamily)
+    watchRules(shared, runningFamily)
+    void watchAddresses(shared, runningFamily)
   }
 }
 
@@ -27,8 +27,11 @@ export function watchKernel(
 // `syncPeriod` for its NodePorts.
 const maxAddressPeriodMs = 5000
 
-async function watchAddresses(shared: Shared, { family, haveAddressesChanged, request }: RunningFamily): Promise<void> {
-  const { periodMs, clock, signal, onProblem } = watching(shared)
+async function watchAddresses(
+  shared: ProxyContext,
+  { family, haveAddressesChanged, request }: RunningFamily,
+): Promise<void> {
+  const { periodMs, clock, signal, onProblem } = pollOptions(shared)
   for (;;) {
     await clock.sleep(Math.min(periodMs, maxAddressPeriodMs), signal)
     if (signal.aborted) return
@@ -43,14 +46,14 @@ async function watchAddresses(shared: Shared, { family, haveAddressesChanged, re
 }
 
 function watchFlush(
-  shared: Shared,
+  shared: ProxyContext,
   { family, iptables }: Extract<UsableFamily, { readonly kind: 'iptables' }>,
   { proxier, syncNow }: RunningFamily,
 ): void {
   const ip_family = familyName(family)
   const { log } = shared.options
   void watchCanary({
-    ...watching(shared),
+    ...pollOptions(shared),
     iptables,
     onFlush: async () => {
       shared.metrics.foreignChanges.inc({ ip_family, found_by: 'canary' })
@@ -61,18 +64,18 @@ function watchFlush(
   })
 }
 
-function watching({ options: { configuration, log, shutdown }, clock }: Shared) {
+function pollOptions({ options: { configuration, log, shutdown }, clock }: ProxyContext) {
   const onProblem = (message: string): void => log.warn(message)
   return { periodMs: configuration.syncPeriodMs, clock, signal: shutdown.signal, onProblem }
 }
 
 // Starts the periodic audit of the installed rules. In nftables mode it covers the whole table, so it also detects a
 // flush without a canary.
-function watchRules(shared: Shared, { family, proxier, audit, request }: RunningFamily): void {
+function watchRules(shared: ProxyContext, { family, proxier, audit, request }: RunningFamily): void {
   if (audit === undefined) return
   const ip_family = familyName(family)
   void watchForeignChanges({
-    ...watching(shared),
+    ...pollOptions(shared),
     audit,
     onFound: (what) => {
       shared.metrics.foreignChanges.inc({ ip_family, found_by: 'audit' })

@@ -12,7 +12,7 @@ import {
   type SimulatedRequest,
   sourceTree,
 } from '@kubewire/nginx-gen'
-import { inForce } from '@kubewire/nginx-gen/internal'
+import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import type { AskRequest } from '../diff/answers/entrances.ts'
 import { judgeHost } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
@@ -67,7 +67,7 @@ export function compareIngress(
 ): Comparison {
   const running = readNginxConf(config)
   const ipv6 = serversOf(running).some(({ children }) =>
-    inForce([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
+    effectiveDirectives([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
   )
   const found = findController(input, flags)
   const controller = findController(input, { ...found.options, ...found.args, ipv6, ...definedOptions(flags) })

@@ -12,7 +12,7 @@ import {
   simulateSource,
   type Trace,
 } from '@kubewire/nginx-gen'
-import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
+import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
 import { type Answer, notServed, type Way } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
 import { ownAnswer } from '../diff/answers/simulated-ways.ts'
@@ -46,8 +46,10 @@ interface SnippetRule {
 
 /** Returns the port on which the default server listens for a scheme. Clients may reach it through a different port. */
 export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https'): number {
-  const fallback = serversOf(nodes).find(({ children }) => inForce([children], 'server_name')[0]?.args[0] === '_')
-  const listen = inForce([fallback?.children ?? []], 'listen').find(
+  const fallback = serversOf(nodes).find(
+    ({ children }) => effectiveDirectives([children], 'server_name')[0]?.args[0] === '_',
+  )
+  const listen = effectiveDirectives([fallback?.children ?? []], 'listen').find(
     ({ args }) => args.includes('ssl') === (scheme === 'https'),
   )
   return Number(/(?:^|:)(\d+)$/.exec(listen?.args[0] ?? '')?.[1] ?? (scheme === 'https' ? 443 : 80))
@@ -59,16 +61,18 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
  */
 export function configAsker(written: readonly SourceNode[], lua: LuaPort): (request: SimulatedRequest) => ConfigWay {
   const http = httpLevel(written).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
-  const nodes = inForce([written], 'http').map((node) => ({ ...node, children: http }))
+  const nodes = effectiveDirectives([written], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }
   return (request) => {
     const headers = { ...request.headers, authorization: 'Basic any' }
     const trace = simulateSource(nodes, { ...request, headers, port: ports[request.scheme ?? 'http'] }, { lua })
     const levels = [http, trace.server?.children ?? [], ...trace.location.map(({ children }) => children)]
     const rules =
-      levels.findLast((level) => inForce([level], 'allow').length + inForce([level], 'deny').length > 0) ?? []
+      levels.findLast(
+        (level) => effectiveDirectives([level], 'allow').length + effectiveDirectives([level], 'deny').length > 0,
+      ) ?? []
     const ranges = (name: string): readonly string[] =>
-      inForce([rules], name).flatMap(({ args }) => args.filter((range) => range !== 'all'))
+      effectiveDirectives([rules], name).flatMap(({ args }) => args.filter((range) => range !== 'all'))
     const simulatedFilter = { allowed: ranges('allow'), denied: ranges('deny') }
     const satisfiesAny = argumentOf(levels, 'satisfy') === 'any'
     const way = {
@@ -107,7 +111,7 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
     if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) found.set(`auth_request: ${name}`, value)
   const mirror = argumentOf(levels, 'mirror')
   if (mirror !== undefined) found.set('mirror', subrequestUrl(levels, mirror))
-  const limit = luaValue(inForce(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
+  const limit = luaValue(effectiveDirectives(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
   return limit === '0' ? found : found.set('global-rate-limit', limit)
 }
 
@@ -124,7 +128,7 @@ function withoutNameCheck(node: SourceNode): SourceNode {
 }
 
 function argumentOf(levels: Levels, name: string): string | undefined {
-  return inForce(levels, name)[0]?.args[0]
+  return effectiveDirectives(levels, name)[0]?.args[0]
 }
 
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Answer {
@@ -136,7 +140,7 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Answ
   if (errorPage !== undefined)
     return { outcome: 'out', text: `answers ${Number.parseInt(errorPage.what, 10)} with a page of ${outcome.upstream}` }
   if (outcome.upstream === defaultBackendName) return notServed
-  const signIn = inForce(levels, 'error_page')
+  const signIn = effectiveDirectives(levels, 'error_page')
     .find(({ args }) => args[0] === '401')
     ?.args.at(-1)
   return {
@@ -145,7 +149,7 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Answ
     guards: backendTlsGuards(trace),
     details: {
       protocol: outcome.by,
-      'sign-in page': withoutPassword(inForce([locationNamed(levels, signIn)], 'return')[0]?.args[1]),
+      'sign-in page': withoutPassword(effectiveDirectives([locationNamed(levels, signIn)], 'return')[0]?.args[1]),
       'client certificates': argumentOf(levels, 'ssl_verify_client')?.replace(/^off$/, ''),
       'allowed origin': request.headers?.['origin'] && responseHeaders['access-control-allow-origin'],
     },
@@ -153,7 +157,10 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Answ
 }
 
 function locationNamed(levels: Levels, name: string | undefined): readonly SourceNode[] {
-  return (name && inForce(levels.slice(1, 2), 'location').find(({ args }) => args.at(-1) === name)?.children) || []
+  return (
+    (name && effectiveDirectives(levels.slice(1, 2), 'location').find(({ args }) => args.at(-1) === name)?.children) ||
+    []
+  )
 }
 
 function withoutPassword(url: string | undefined): string | undefined {
@@ -186,12 +193,14 @@ function loginDemands({ steps, variables }: Trace, levels: Levels, satisfiesAny:
  */
 function subrequestUrl(levels: Levels, path: string | undefined): string {
   const location = locationNamed(levels, path)
-  const target = inForce([location], 'set').findLast(({ args }) => /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''))
+  const target = effectiveDirectives([location], 'set').findLast(({ args }) =>
+    /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''),
+  )
   const url = withoutPassword(target?.args[1] ?? argumentOf([location], 'proxy_pass')) ?? path ?? ''
   return withoutUsualPort(
     url.replace(/(?<=:\/\/)[^/?]+/, (host) => {
-      const upstream = inForce(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
-      const own = inForce([location], 'set').find(({ args }) => args[0] === '$auth_upstream')?.args[1]
+      const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
+      const own = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')?.args[1]
       return own?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
     }),
   )
@@ -225,7 +234,7 @@ function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
 function doubtOf({ outcome, steps, unknownVariables }: Trace, levels: Levels): string | undefined {
   if (steps.some(({ fact }) => fact === 'unknown-regex')) return 'a regular expression cannot be evaluated'
   const scripts = ['rewrite', 'access'].flatMap((phase) =>
-    ['', '_block', '_file'].flatMap((kind) => inForce(levels, `${phase}_by_lua${kind}`)),
+    ['', '_block', '_file'].flatMap((kind) => effectiveDirectives(levels, `${phase}_by_lua${kind}`)),
   )
   if (outcome.kind === 'other' || !scripts.every(isKnownScript)) return 'Lua code or a file decides'
   const isUnknownUrl =

@@ -4,7 +4,7 @@
 
 import { groupBy } from '@kubewire/kube-model'
 import type { SourceNode } from '@kubewire/nginx-gen'
-import { inForce } from '@kubewire/nginx-gen/internal'
+import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import { oncePer } from '../input/knows.ts'
 
 /** The contents of nested blocks, outermost first: for example `http`, `server`, `location`. */
@@ -57,7 +57,7 @@ const isImplied = oncePer((node: SourceNode) => implied.some((pattern) => patter
 export function directivesAt(levels: Levels): Directives {
   const own = levels.map(comparedIn)
   const entries = [...groupBy(own.flat(), ({ name }) => name)]
-    .flatMap(([name, all]) => (/^(?:more_|modsecurity_rules)/.test(name) ? all : inForce(own, name)))
+    .flatMap(([name, all]) => (/^(?:more_|modsecurity_rules)/.test(name) ? all : effectiveDirectives(own, name)))
     .filter((node) => !isImplied(node))
     .flatMap((node) => entriesOf(node, levels))
   const joined = [...groupBy(entries, ([name]) => name)].map(
@@ -77,7 +77,7 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
     return [[name, [...rest, ...zoneOf(node, levels.slice(0, 1))].join(' ')]]
   if (name === 'ssl_dhparam' || name === 'ssl_session_ticket_key') return [[name, 'a file']]
   // Without `ssl_dhparam`, nginx offers no DHE cipher.
-  if (name === 'ssl_ciphers' && inForce(levels, 'ssl_dhparam').length === 0)
+  if (name === 'ssl_ciphers' && effectiveDirectives(levels, 'ssl_dhparam').length === 0)
     return [[name, first.replaceAll(/:DHE-[\w-]+/g, '')]]
   if (name !== 'listen') return [[name, printNode(node).slice(name.length + 1)]]
   const socket = [first, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((word) => rest.includes(word))].join(' ')
@@ -91,11 +91,11 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
 function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly string[] {
   const prefix = `zone=${zone.replace('zone=', '')}:`
   const [key = '', , ...rate] =
-    inForce(http, `${name}_zone`).find(({ args }) => args[1]?.startsWith(prefix))?.args ?? []
-  const map = inForce(http, 'map').find(({ args }) => args[1] === key)
-  const exempt = map && inForce(http, 'geo').find(({ args }) => args[1] === map.args[0])
+    effectiveDirectives(http, `${name}_zone`).find(({ args }) => args[1]?.startsWith(prefix))?.args ?? []
+  const map = effectiveDirectives(http, 'map').find(({ args }) => args[1] === key)
+  const exempt = map && effectiveDirectives(http, 'geo').find(({ args }) => args[1] === map.args[0])
   const ranges = exempt?.children.flatMap((range) => (range.args[0] === '1' ? `except ${range.name}` : [])) ?? []
-  return [...rate, `by ${inForce([map?.children ?? []], '0')[0]?.args[0] ?? key}`, ...ranges.sort()]
+  return [...rate, `by ${effectiveDirectives([map?.children ?? []], '0')[0]?.args[0] ?? key}`, ...ranges.sort()]
 }
 
 /** Prints a directive or block on one line. */

@@ -2,7 +2,7 @@
 // settings that older ingress-nginx versions embed in Lua.
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
-import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
+import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../input/find-controller.ts'
 import { type DirectiveDifference, differingDirectives, directivesAt, printNode } from './directives.ts'
 import { luaValue } from './read-nginx-conf.ts'
@@ -18,7 +18,7 @@ const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as 
  */
 export function luaDifferences(running: Config, { translation, options }: Controller): readonly DirectiveDifference[] {
   const { settings } = translation.value
-  const code = inForce([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
+  const code = effectiveDirectives([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []
   const found = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
     name,
@@ -41,7 +41,8 @@ export function luaDifferences(running: Config, { translation, options }: Contro
  * define.
  */
 export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
-  const mapsOf = (config: Config): Config => ['map', 'geo'].flatMap((name) => inForce([httpLevel(config)], name))
+  const mapsOf = (config: Config): Config =>
+    ['map', 'geo'].flatMap((name) => effectiveDirectives([httpLevel(config)], name))
   const shared = (config: Config, other: Config): ReadonlyMap<string, string> => {
     const names = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(({ args }) => args.at(-1))])
     // The two controllers compute these variables differently, so their definitions are not comparable.
@@ -72,9 +73,12 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
 /** Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. */
 function streamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const ports = new Map<string, string>()
-  for (const { children } of inForce([inForce([config], 'stream')[0]?.children ?? []], 'server')) {
+  for (const { children } of effectiveDirectives(
+    [effectiveDirectives([config], 'stream')[0]?.children ?? []],
+    'server',
+  )) {
     const [listen, pass, lua] = ['listen', 'proxy_pass', 'preread_by_lua_block'].map(
-      (name) => inForce([children], name)[0],
+      (name) => effectiveDirectives([children], name)[0],
     )
     if (listen === undefined || pass === undefined) continue
     const port = `${listen.args.includes('udp') ? 'UDP' : 'TCP'} port ${listen.args[0]?.split(':').at(-1)}`

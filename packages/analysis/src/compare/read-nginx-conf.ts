@@ -3,7 +3,7 @@
 
 import { printProblem } from '@kubewire/kube-model'
 import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
-import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
+import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
 import { pathSample, type Sample } from '../diff/questions/sample-requests.ts'
 import { InputError } from '../errors.ts'
 import type { Dump } from './comparison.ts'
@@ -114,7 +114,7 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
 
 /** Returns the `server` blocks inside the `http` block. */
 export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
-  return inForce([httpLevel(nodes)], 'server')
+  return effectiveDirectives([httpLevel(nodes)], 'server')
 }
 
 /**
@@ -123,10 +123,10 @@ export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
  */
 export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
   return serversOf(nodes).flatMap(({ children }) => {
-    const names = inForce([children], 'server_name')
+    const names = effectiveDirectives([children], 'server_name')
       .flatMap(({ args }) => args)
       .filter(isHostName)
-    const locations = inForce([children], 'location').filter(
+    const locations = effectiveDirectives([children], 'location').filter(
       (location) => !location.args[0]?.startsWith('@') && !location.children.some(isNotForClients),
     )
     return names.flatMap((name) => {

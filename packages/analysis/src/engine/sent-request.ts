@@ -4,7 +4,7 @@
 import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
 import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
 import type { Model, RequestOutcome, Trace } from '@kubewire/nginx-gen'
-import { argumentInForce, bytesOf } from '@kubewire/nginx-gen/internal'
+import { bytesOf, effectiveArgument } from '@kubewire/nginx-gen/internal'
 import type { WebRequest } from './entrance.ts'
 import { nginx } from './ingress-rules.ts'
 import type { ResponseLimits, SentRequest } from './plan.ts'
@@ -24,7 +24,7 @@ export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: 
 
 /** Returns the response limits of the simulated location, which reflects both the annotations and the ConfigMap. */
 export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined {
-  const setting = (name: string): string => argumentInForce(model, trace, name) ?? ''
+  const setting = (name: string): string => effectiveArgument(model, trace, name) ?? ''
   const [size, timeout] = [setting('proxy_buffer_size'), setting('proxy_read_timeout')]
   if (size === '' || !/^\d+s?$/.test(timeout)) return undefined
   return { headerBytes: bytesOf(size), readSeconds: Number.parseInt(timeout, 10) }

@@ -3,7 +3,7 @@
 
 import { type ConfigMap, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
-import { wrongPath } from '@kubewire/nginx-gen/internal'
+import { strictPathError } from '@kubewire/nginx-gen/internal'
 import { type Controller, configMapNamed, findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
@@ -38,7 +38,7 @@ export function ingressChanges(
   const remaining = new Set(faultsWith(tried).map(keyOf))
   const needing = (change: VersionChange): readonly string[] => {
     if (change.setting?.[0] === 'strict-validate-path-type')
-      return [...ingresses].flatMap(([name, ingress]) => (wrongPath(ingress) ? name : []))
+      return [...ingresses].flatMap(([name, ingress]) => (strictPathError(ingress) ? name : []))
     const added = faultsWith(tried.filter((one) => one !== change)).filter(
       (one) => one.effect && !remaining.has(keyOf(one)),
     )

@@ -48,7 +48,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
   const hot = new HotAnswers()
   let server: DnsServer | undefined
   const listenerAt = (port: number): Listener | undefined => server?.listeners.find((l) => l.port === port)
-  const world: Ports = {
+  const serverPorts: Ports = {
     ...plainPorts({
       localAddresses: scenario.serverAddresses,
       files: Object.fromEntries(Object.entries(scenario.files).map(([name, text]) => [`/case/${name}`, text])),
@@ -64,9 +64,9 @@ function startLibrary(scenario: DnsCase): CaseServer {
       if (!scenario.noApiServer) fillSink(resource, sink, snapshotOf(objects.values()), objects.values())
       return { close: () => {} }
     },
-    exchange: async (upstream, query) => exchangeInside(listenerAt(upstream.port), query),
+    exchange: async (upstream, query) => exchangeInProcess(listenerAt(upstream.port), query),
   }
-  server = createDnsServer(plans.value, world)
+  server = createDnsServer(plans.value, serverPorts)
   return {
     ask: (query) => queryListener(listenerAt(ports.port), hot, query),
     async change(step) {
@@ -153,7 +153,7 @@ function encodeAnswer(query: Query, answer: Answer): Uint8Array[] {
   return replies.map((reply) => encodeReply(query, reply))
 }
 
-async function exchangeInside(listener: Listener | undefined, query: Query): ReturnType<Ports['exchange']> {
+async function exchangeInProcess(listener: Listener | undefined, query: Query): ReturnType<Ports['exchange']> {
   if (listener === undefined) return { kind: 'error', error: 'connection refused', isTimeout: false, wasCached: false }
   const [bytes] = encodeAnswer(query, await listener.answer(query))
   const message = bytes && decodeMessage(bytes)

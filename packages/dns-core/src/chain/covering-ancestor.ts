@@ -22,7 +22,7 @@ export function coveringAncestorOf(name: Name, type: number, source: ClusterSour
 }
 
 /** Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. */
-export function repeatedZoneOf(name: Name, { options, zones }: ClusterSource): Name | undefined {
+export function preEncodedZoneOf(name: Name, { options, zones }: ClusterSource): Name | undefined {
   const zone = longestZone(options.zones, name)
   return zone === undefined || !zones.includes(zone) || isMulticlusterZone(options, zone) ? undefined : zone
 }
@@ -30,7 +30,7 @@ export function repeatedZoneOf(name: Name, { options, zones }: ClusterSource): N
 /** Returns the highest ancestor of `name`, or `name` itself, that is known not to exist in the cluster. */
 function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const { options, index } = source
-  const zone = repeatedZoneOf(name, source)
+  const zone = preEncodedZoneOf(name, source)
   if (zone === undefined || zone === '.' || name.endsWith('.arpa.')) return undefined
   const [tree, namespace, service] = labelsInZone(name, zone)
   // `ns.dns` is the zone's name server.

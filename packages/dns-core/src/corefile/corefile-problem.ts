@@ -24,18 +24,18 @@ export function pluginProblem(plugin: string, text: string, at?: DirectiveToken)
     severity: 'error',
     object: { kind: 'plugin', name: plugin },
     path: '',
-    message: at === undefined ? shown(text) : parseErrorMessage(text),
+    message: at === undefined ? sanitize(text) : parseErrorMessage(text),
     fallback: 'the configuration is not used',
     ...(at === undefined ? {} : { position: { file: at.file, line: at.line } }),
   }
 }
 
 function parseErrorMessage(text: string): string {
-  return text.startsWith('Syntax error') ? shown(text) : `Error during parsing: ${shown(text)}`
+  return text.startsWith('Syntax error') ? sanitize(text) : `Error during parsing: ${sanitize(text)}`
 }
 
 /** Makes text from the file safe to print: escapes control characters, and truncates quoted values to 80 characters. */
-function shown(text: string): string {
+function sanitize(text: string): string {
   const escaped = text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
   const visible = escaped.replaceAll(/[\u007f-\u009f]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return visible.replaceAll(/(['"`])([^'"`]{80})[^'"`]+\1/g, '$1$2…$1')
@@ -45,7 +45,7 @@ function shown(text: string): string {
  * COMPAT: CoreDNS prints the `plugin/NAME: ` prefix twice for these plugins, because both the plugin and its caller add
  * it.
  */
-const saidTwice: ReadonlySet<string> = new Set(['bufsize'])
+const pluginsWithDoublePrefix: ReadonlySet<string> = new Set(['bufsize'])
 
 /**
  * Prints a problem as CoreDNS does, such as `plugin/cache: Corefile:4 - Error during parsing: unknown property 'x'`.
@@ -53,6 +53,6 @@ const saidTwice: ReadonlySet<string> = new Set(['bufsize'])
 export function printCorefileProblem(problem: Problem): string {
   const { object, position, message } = problem
   const name = object.kind === 'plugin' ? `plugin/${object.name}: ` : ''
-  const prefix = position !== undefined && saidTwice.has(object.name) ? `${name}${name}` : name
+  const prefix = position !== undefined && pluginsWithDoublePrefix.has(object.name) ? `${name}${name}` : name
   return `${prefix}${position === undefined ? '' : `${position.file}:${position.line} - `}${message}`
 }

@@ -8,7 +8,7 @@ import { queryOf } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { rcode, rrType, typeName } from '../message/record-types.ts'
 import { authoritativeReply, mapRecords, type Reply } from '../message/reply.ts'
-import { toOwnRecord } from '../packet/packet-record.ts'
+import { toDnsRecord } from '../packet/packet-record.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { encodeReply } from '../wire/writer.ts'
 
@@ -57,7 +57,7 @@ function copyData(data: RecordData): RecordData {
 }
 
 function checkRecord(given: DnsRecord): DnsRecord {
-  const record = toOwnRecord(given)
+  const record = toDnsRecord(given)
   check(typeof record?.data?.kind === 'string', 'a record, such as the result of addressRecord()', record)
   checkName(record.name)
   checkNumbers(16, 'a record type and class', record.type, record.class)
@@ -147,6 +147,6 @@ function checkStrings(strings: readonly unknown[]): void {
   }
 }
 
-function check(holds: boolean, expected: string, found: unknown): void {
-  if (!holds) throw new Error(`expected ${expected}, got ${String(JSON.stringify(found)).slice(0, 80)}`)
+function check(isValid: boolean, expected: string, found: unknown): void {
+  if (!isValid) throw new Error(`expected ${expected}, got ${String(JSON.stringify(found)).slice(0, 80)}`)
 }

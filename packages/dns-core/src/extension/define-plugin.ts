@@ -164,7 +164,7 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
   }
   const logError = (cause: unknown): void => ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
   /** Wraps a method so that it returns true only for the result `true`. An exception or rejection is logged. */
-  const holds =
+  const safePredicate =
     <A extends unknown[]>(method: (...args: A) => unknown) =>
     (...args: A): boolean => {
       try {
@@ -178,11 +178,16 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
     }
   const { isReady, close, ignores, treatsAlike } = handler
   return {
-    handle: guardHandle((query, context) => handler.handle(query, context), ports, onError, ignores && holds(ignores)),
-    ...(isReady && { isReady: holds(isReady) }),
-    ...(close && { close: holds(close) }),
-    ...(ignores && { ignores: holds(ignores) }),
-    ...(treatsAlike && { treatsAlike: holds(treatsAlike) }),
+    handle: guardHandle(
+      (query, context) => handler.handle(query, context),
+      ports,
+      onError,
+      ignores && safePredicate(ignores),
+    ),
+    ...(isReady && { isReady: safePredicate(isReady) }),
+    ...(close && { close: safePredicate(close) }),
+    ...(ignores && { ignores: safePredicate(ignores) }),
+    ...(treatsAlike && { treatsAlike: safePredicate(treatsAlike) }),
   }
 }
 

@@ -89,7 +89,7 @@ export function createClusterReader(
   const notify = (): void => {
     for (const listener of listeners) listener()
   }
-  const followDemand = (kind: Kind): void => {
+  const updateOnDemandWatch = (kind: Kind): void => {
     const isNeeded = kind.neededBy.size > 0
     if (isNeeded === (kind.watch !== undefined)) return
     kind.watch?.close()
@@ -110,7 +110,7 @@ export function createClusterReader(
         if (other.resource.onlyFor?.kind !== kind.resource.kind) continue
         if (isNeededBy(other, object, report)) other.neededBy.add(id)
         else other.neededBy.delete(id)
-        followDemand(other)
+        updateOnDemandWatch(other)
       }
     },
     markFailed() {

@@ -4,7 +4,7 @@
 import type { Answer } from 'dns-packet'
 import type { DnsRecord } from '../message/record.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
-import { toOwnRecord } from '../packet/packet-record.ts'
+import { toDnsRecord } from '../packet/packet-record.ts'
 
 /**
  * The fields of a reply. Each section has a singular and a plural name, and accepts both dns-packet records and
@@ -40,7 +40,7 @@ export function buildReply(parts: ReplyParts): Reply {
   // An unknown key is an error if it contains records, or if all keys are unknown.
   const unknown = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
   const lost =
-    unknown.length === Object.keys(parts).length ? unknown[0] : unknown.find(([, value]) => holdsRecords(value))
+    unknown.length === Object.keys(parts).length ? unknown[0] : unknown.find(([, value]) => containsRecords(value))
   if (lost !== undefined)
     throw new Error(`expected answers, authorities, additionals or rcode in reply(), got ${JSON.stringify(lost[0])}`)
   return {
@@ -53,11 +53,11 @@ export function buildReply(parts: ReplyParts): Reply {
   }
 }
 
-function holdsRecords(value: unknown): boolean {
+function containsRecords(value: unknown): boolean {
   return [value].flat().some((item) => typeof item === 'object' && item !== null && 'data' in item)
 }
 
 function section(name: string, records: ReplyParts['answers'] = []): DnsRecord[] {
   if (!Array.isArray(records)) throw new Error(`expected a list of records as ${name}`)
-  return records.map(toOwnRecord)
+  return records.map(toDnsRecord)
 }

@@ -13,7 +13,7 @@ import { hashOfQuestion } from './hot-question.ts'
 import type { HotTable } from './hot-table.ts'
 
 /** The fields of a new entry that the caller supplies. `isShuffled` is set if `loadbalance` reorders the addresses. */
-export interface HotForm
+export interface HotEntryOptions
   extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'condition' | 'cluster' | 'maxUdpBytes'> {
   readonly isShuffled: boolean
 }
@@ -25,8 +25,8 @@ export interface HotForm
  * case. A cached reply is encoded as it would normally be sent. So is a reply that covers a subtree, because the length
  * of its question varies.
  */
-export function createHotEntry(query: Query, reply: Reply, form: HotForm, table: HotTable): HotEntry {
-  const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = form
+export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntryOptions, table: HotTable): HotEntry {
+  const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
@@ -53,13 +53,13 @@ export function createHotEntry(query: Query, reply: Reply, form: HotForm, table:
     at,
     questionLength,
     tailLength,
-    isExactCase: coversSubtree || condition !== undefined || (!isCached && dependsOnLetters(query, reply)),
+    isExactCase: coversSubtree || condition !== undefined || (!isCached && dependsOnLetterCase(query, reply)),
     variant: isCached ? variantOf(query) : -1,
     rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
     turn: 0,
     maxUdpBytes,
     cluster,
-    expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * leastTtlSeconds(reply)),
+    expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     repeat,
     ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
@@ -71,7 +71,7 @@ export function createHotEntry(query: Query, reply: Reply, form: HotForm, table:
  * Reports whether rotating the address records can stand in for the shuffling of `loadbalance`. Glue records are
  * ignored, because clients do not choose by their order.
  */
-export function isTurnable({ answer }: Reply): boolean {
+export function isRotatable({ answer }: Reply): boolean {
   const shuffled = answer.filter(({ type }) => type === rrType.A || type === rrType.AAAA || type === rrType.MX)
   const [first, ...others] = shuffled
   if (first === undefined || others.length === 0) return true
@@ -83,7 +83,7 @@ export function isTurnable({ answer }: Reply): boolean {
 
 const noOffsets: readonly number[] = []
 
-function leastTtlSeconds({ answer, authority }: Reply): number {
+function minTtlSeconds({ answer, authority }: Reply): number {
   return (answer.length > 0 ? answer : authority).reduce((least, { ttlSeconds }) => Math.min(least, ttlSeconds), 3600)
 }
 
@@ -99,7 +99,7 @@ function variantOf({ edns, checkingDisabled, authenticData }: Query): number {
 }
 
 /** Reports whether the encoded reply is valid only for a question in the same letter case. */
-function dependsOnLetters({ name }: Query, reply: Reply): boolean {
+function dependsOnLetterCase({ name }: Query, reply: Reply): boolean {
   if (reply.answer.length > 0) return !reply.answer.every(({ data }) => data.kind === 'address')
   // Compression would make more than the zone part of the SOA's names point into the question, and so take on its
   // letter case.

@@ -14,7 +14,7 @@ import type { PeerAddress, Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import type { Answer } from '../server/dns-server.ts'
 import { fragmentBytes } from '../wire/writer.ts'
-import { createHotEntry, isTurnable } from './create-hot-entry.ts'
+import { createHotEntry, isRotatable } from './create-hot-entry.ts'
 import { type HotEntry, type HotGroup, isSameQuestion, writeHotEntry } from './hot-entry.ts'
 import { type HotQuestion, hashOfQuestion, readHotQuestion } from './hot-question.ts'
 import { HotTable } from './hot-table.ts'
@@ -183,7 +183,7 @@ export class HotAnswers {
     // question.
     if (facts.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seen?.repeats(name, query.type) === false) return
-    if (facts.cached.isShuffled && !isTurnable(reply)) return
+    if (facts.cached.isShuffled && !isRotatable(reply)) return
     repeat.onEnd?.(this.release)
     this.keep(query, answer, repeat, false)
   }
@@ -197,12 +197,12 @@ export class HotAnswers {
     if (logger !== undefined && !this.options.callsLogger) return
     if (this.sizeBytes >= (this.options.maxBytes ?? 2 ** 25)) this.clear()
     const group = this.groupOf(answer, query.type)
-    const isShuffled = source.isShuffled && isTurnable(reply)
+    const isShuffled = source.isShuffled && isRotatable(reply)
     const cluster = isCluster ? facts.hot : undefined
     const maxUdpBytes = source.skipped?.maxUdpBytes ?? 65_535
-    const form = { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes }
+    const entryOptions = { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes }
     this.follow(cluster?.index, source.skipped)
-    this.table.add(createHotEntry(query, reply, form, this.table))
+    this.table.add(createHotEntry(query, reply, entryOptions, this.table))
     if (coversSubtree) this.subtreeDepths = [...new Set(this.subtreeDepths).add(labelsOf(query.name).length)]
   }
 

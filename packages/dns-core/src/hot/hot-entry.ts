@@ -70,7 +70,7 @@ export const headBytes = 8
 const maxLoopBytes = 256
 
 /** Reports whether two entries answer the same question. */
-export function isTwin(a: HotEntry, b: HotEntry): boolean {
+export function hasSameQuestion(a: HotEntry, b: HotEntry): boolean {
   if (a.questionLength !== b.questionLength || a.variant !== b.variant || a.coversSubtree !== b.coversSubtree)
     return false
   for (let i = 0; i < a.questionLength; i++) if (a.memory[a.at + i] !== b.memory[b.at + i]) return false
@@ -154,13 +154,13 @@ function writeTail(entry: HotEntry, out: Uint8Array, to: number): void {
     return
   }
   // The address records have equal length, so rotating them takes only two copies.
-  const turned = rotation.size * (entry.turn++ % rotation.count)
-  const rest = rotation.size * rotation.count - turned
+  const rotatedBytes = rotation.size * (entry.turn++ % rotation.count)
+  const rest = rotation.size * rotation.count - rotatedBytes
   copy(memory, from, rotation.at, out, to)
-  copy(memory, from + rotation.at + turned, rest, out, to + rotation.at)
-  copy(memory, from + rotation.at, turned, out, to + rotation.at + rest)
-  const behind = rotation.at + rest + turned
-  copy(memory, from + behind, tailLength - behind, out, to + behind)
+  copy(memory, from + rotation.at + rotatedBytes, rest, out, to + rotation.at)
+  copy(memory, from + rotation.at, rotatedBytes, out, to + rotation.at + rest)
+  const runEnd = rotation.at + rest + rotatedBytes
+  copy(memory, from + runEnd, tailLength - runEnd, out, to + runEnd)
 }
 
 function copy(memory: Uint8Array, from: number, length: number, out: Uint8Array, to: number): void {

@@ -1,7 +1,7 @@
 // The hash table behind `HotAnswers`. It indexes pre-encoded responses by the hash of their question, and by their
 // *subject* (the Service, name or cache entry that they depend on) for eviction. It also tracks their memory use.
 
-import { type HotEntry, isTwin } from './hot-entry.ts'
+import { type HotEntry, hasSameQuestion } from './hot-entry.ts'
 
 const blockBytes = 8192
 /** Estimated memory of an entry apart from its bytes. */
@@ -41,7 +41,7 @@ export class HotTable {
   add(entry: HotEntry): void {
     let length = 0
     for (let other = this.first(entry.hash); other !== undefined; other = other.next) {
-      if (isTwin(other, entry) || ++length >= maxChainLength) this.delete(other)
+      if (hasSameQuestion(other, entry) || ++length >= maxChainLength) this.delete(other)
     }
     entry.next = this.first(entry.hash)
     this.byHash.set(entry.hash, entry)

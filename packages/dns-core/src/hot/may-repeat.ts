@@ -1,7 +1,7 @@
 // The checks with which `HotAnswers` decides whether a reply may be stored as a pre-encoded response, and which cluster
 // changes evict it.
 
-import { repeatedZoneOf } from '../chain/covering-ancestor.ts'
+import { preEncodedZoneOf } from '../chain/covering-ancestor.ts'
 import type { ServerFacts } from '../chain/plugin.ts'
 import { labelsInZone, subjectOf } from '../kube/subjects.ts'
 import type { Name } from '../message/name.ts'
@@ -45,7 +45,7 @@ type ClusterSource = NonNullable<ServerFacts['hot']>
  * to its answer.
  */
 export function watchedSubjectOf(name: Name, source: ClusterSource): string | undefined {
-  const zone = repeatedZoneOf(name, source)
+  const zone = preEncodedZoneOf(name, source)
   if (zone === undefined) return undefined
   const [tree, second] = labelsInZone(name, zone)
   if (tree === 'pod' && source.options.podMode === 'verified') return undefined

@@ -103,7 +103,7 @@ export function importedService(object: ServiceImport): ClusterService {
 }
 
 /** Options of `clusterSlice`. `isImported` selects the labels of the multi-cluster Services API. */
-export interface SliceReading {
+export interface SliceOptions {
   readonly isImported: boolean
   /**
    * Whether to keep the topology zones of endpoints. COMPAT: without zonal names they are dropped, so changing them
@@ -113,7 +113,7 @@ export interface SliceReading {
 }
 
 /** Extracts the ready addresses and the ports of an EndpointSlice. */
-export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: SliceReading): ClusterSlice {
+export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: SliceOptions): ClusterSlice {
   const labels = slice.metadata?.labels ?? {}
   const addresses: EndpointAddress[] = []
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)

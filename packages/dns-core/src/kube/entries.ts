@@ -23,7 +23,7 @@ export type EntryLookup =
 export const missing: EntryLookup = { kind: 'missing' }
 
 /** The name exists but has no records. */
-export const nothing: EntryLookup = { kind: 'entries', entries: [] }
+export const noEntries: EntryLookup = { kind: 'entries', entries: [] }
 
 /** Wraps the entries, or returns `missing` if there are none. */
 export function foundOrMissing(entries: readonly HostEntry[]): EntryLookup {

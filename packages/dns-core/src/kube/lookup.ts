@@ -9,7 +9,7 @@ import { addressRecord, type DnsRecord, nameRecord, srvRecord, textRecord } from
 import { rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { noPort } from './cluster-objects.ts'
-import { type EntryLookup, type HostEntry, missing, nothing } from './entries.ts'
+import { type EntryLookup, type HostEntry, missing, noEntries } from './entries.ts'
 import { nameServers } from './name-servers.ts'
 import { podEntries } from './pod-records.ts'
 import { parseRequestName } from './request-name.ts'
@@ -56,43 +56,46 @@ const schemaVersion = { text: '1.1.0', ttlSeconds: 28800 }
 const maxChain = 10
 
 /** Looks up a query in the zone. The result is a promise only if a CNAME target needs a network lookup. */
-export function lookupZone(at: ZoneLookup, query: Query): Eventually<LookupResult> {
+export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<LookupResult> {
   const name = foldName(query.name)
   switch (query.type) {
     case rrType.A:
     case rrType.AAAA:
-      return addressAnswer(at, query, name)
+      return addressAnswer(zoneLookup, query, name)
     case rrType.SRV:
-      return serviceAnswer(at, query, name)
+      return serviceAnswer(zoneLookup, query, name)
     case rrType.CNAME:
-      return aliasAnswer(at, query, name)
+      return aliasAnswer(zoneLookup, query, name)
     case rrType.PTR:
-      return reverseAnswer(at, query, name)
+      return reverseAnswer(zoneLookup, query, name)
     case rrType.TXT:
-      return textAnswer(at, query, name)
+      return textAnswer(zoneLookup, query, name)
     case rrType.MX:
-      return find(at, name).kind === 'missing' ? nxdomain : nodata
+      return find(zoneLookup, name).kind === 'missing' ? nxdomain : nodata
     case rrType.SOA:
       // COMPAT: a SOA query below the apex always gets NODATA, even if the name does not exist.
-      return name === at.zone ? answered([soaRecord(at.index, at.options, at.zone, query.name)]) : nodata
+      return name === zoneLookup.zone
+        ? answered([soaRecord(zoneLookup.index, zoneLookup.options, zoneLookup.zone, query.name)])
+        : nodata
     case rrType.AXFR:
     case rrType.IXFR:
       return { kind: 'refused' }
     case rrType.NS:
-      if (name === at.zone && at.queryZone === at.zone) return nameServerAnswer(at, query)
+      if (name === zoneLookup.zone && zoneLookup.queryZone === zoneLookup.zone)
+        return nameServerAnswer(zoneLookup, query)
   }
   // COMPAT: any other type is looked up as A, so that an existing name gets NODATA and an unknown name NXDOMAIN
   // (CoreDNS plugin/kubernetes/handler.go).
-  return whenReady(addressAnswer(at, withQuestion(query, query.name, rrType.A), name), (result) =>
+  return whenReady(addressAnswer(zoneLookup, withQuestion(query, query.name, rrType.A), name), (result) =>
     result.kind === 'nxdomain' ? nxdomain : nodata,
   )
 }
 
 /** Returns the hosts and ports of a lower-case name in the zone, regardless of the query type. */
-function find(at: ZoneLookup, name: Name): EntryLookup {
-  const { index, options, zone, queryZone } = at
-  if (isDefaultNameServer(at, name)) {
-    const entries = nameServers(index, options, queryZone, at.localAddresses).map(({ address }): HostEntry => {
+function find(zoneLookup: ZoneLookup, name: Name): EntryLookup {
+  const { index, options, zone, queryZone } = zoneLookup
+  if (isDefaultNameServer(zoneLookup, name)) {
+    const entries = nameServers(index, options, queryZone, zoneLookup.localAddresses).map(({ address }): HostEntry => {
       return { host: address, family: address.includes(':') ? 'AAAA' : 'A', port: noPort, target: name }
     })
     return { kind: 'entries', entries }
@@ -101,12 +104,12 @@ function find(at: ZoneLookup, name: Name): EntryLookup {
     isMulticluster: isMulticlusterZone(options, zone),
     hasZonalNames: options.hasZonalNames,
   })
-  if (request.kind === 'apex') return nothing
+  if (request.kind === 'apex') return noEntries
   if (request.kind === 'invalid' || isReverseName(name)) return missing
   if (!isExposed(index, options, request.namespace)) return missing
   switch (request.kind) {
     case 'namespace':
-      return request.tree === 'pod' && options.podMode === 'disabled' ? missing : nothing
+      return request.tree === 'pod' && options.podMode === 'disabled' ? missing : noEntries
     case 'pod':
       return podEntries(index, options, request, queryZone)
     case 'service':
@@ -114,14 +117,18 @@ function find(at: ZoneLookup, name: Name): EntryLookup {
   }
 }
 
-function isDefaultNameServer(at: ZoneLookup, name: Name): boolean {
+function isDefaultNameServer(zoneLookup: ZoneLookup, name: Name): boolean {
   // COMPAT: the query must spell the zone in lower case, because CoreDNS's isDefaultNS is case-sensitive.
-  return at.queryZone === at.zone && name.startsWith('ns.dns.') && name.slice('ns.dns.'.length) === at.zone
+  return (
+    zoneLookup.queryZone === zoneLookup.zone &&
+    name.startsWith('ns.dns.') &&
+    name.slice('ns.dns.'.length) === zoneLookup.zone
+  )
 }
 
-function addressAnswer(at: ZoneLookup, query: Query, name: Name): Eventually<LookupResult> {
-  const found = find(at, name)
-  return found.kind === 'missing' ? nxdomain : whenReady(addressesOf(at, query, found.entries, []), chainResult)
+function addressAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Eventually<LookupResult> {
+  const found = find(zoneLookup, name)
+  return found.kind === 'missing' ? nxdomain : whenReady(addressesOf(zoneLookup, query, found.entries, []), chainResult)
 }
 
 interface Followed {
@@ -140,21 +147,21 @@ function chainResult({ records, truncated }: Followed): LookupResult {
  * FQDN endpoints). `previous` is the CNAME chain so far.
  */
 function addressesOf(
-  at: ZoneLookup,
+  zoneLookup: ZoneLookup,
   query: Query,
   entries: readonly HostEntry[],
   previous: readonly DnsRecord[],
 ): Eventually<Followed> {
   const wanted = query.type === rrType.A ? 'A' : 'AAAA'
   const hosts = new Set(entries.filter(({ family }) => family === wanted).map(({ host }) => host))
-  const { ttlSeconds } = at.options
+  const { ttlSeconds } = zoneLookup.options
   const records = [...hosts].map((host) => addressOf(query.name, ttlSeconds, query.type, host))
   return entries
     .filter(({ family }) => family === 'name')
     .reduce<Eventually<Followed>>(
       (before, { host }) =>
         whenReady(before, (left) =>
-          whenReady(followAlias(at, query, host, previous), (right) => ({
+          whenReady(followAlias(zoneLookup, query, host, previous), (right) => ({
             records: [...left.records, ...right.records],
             truncated: left.truncated || right.truncated,
           })),
@@ -165,42 +172,47 @@ function addressesOf(
 
 // Returns a CNAME to `host` followed by the target's records. It returns nothing if the target is at or below the query
 // name, or if the chain is too long or loops.
-function followAlias(at: ZoneLookup, query: Query, host: string, previous: readonly DnsRecord[]): Eventually<Followed> {
+function followAlias(
+  zoneLookup: ZoneLookup,
+  query: Query,
+  host: string,
+  previous: readonly DnsRecord[],
+): Eventually<Followed> {
   const target = absoluteName(host)
-  const record = nameRecord(query.name, rrType.CNAME, at.options.ttlSeconds, target)
+  const record = nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, target)
   if (isUnder(foldName(query.name), foldName(target))) return notFollowed
   if (previous.length > maxChain) return notFollowed
   if (previous.some((r) => r.data.kind === 'name' && foldName(r.data.target) === foldName(target))) return notFollowed
-  at.onAlias?.(target)
-  if (isUnder(at.zone, foldName(target))) return followInside(at, query, record, target, previous)
-  return whenReady(at.lookup(withQuestion(query, target)), (reply): Followed => {
+  zoneLookup.onAlias?.(target)
+  if (isUnder(zoneLookup.zone, foldName(target))) return followInside(zoneLookup, query, record, target, previous)
+  return whenReady(zoneLookup.lookup(withQuestion(query, target)), (reply): Followed => {
     if (reply === undefined) return notFollowed
     return { records: [record, ...reply.answer], truncated: reply.truncated }
   })
 }
 
 function followInside(
-  at: ZoneLookup,
+  zoneLookup: ZoneLookup,
   query: Query,
   record: DnsRecord,
   target: Name,
   previous: readonly DnsRecord[],
 ): Eventually<Followed> {
-  const found = find(at, foldName(target))
+  const found = find(zoneLookup, foldName(target))
   if (found.kind === 'missing') return notFollowed
-  const rest = addressesOf(at, withQuestion(query, target), found.entries, [...previous, record])
+  const rest = addressesOf(zoneLookup, withQuestion(query, target), found.entries, [...previous, record])
   return whenReady(rest, ({ records, truncated }): Followed => {
     return records.length === 0 ? { records: [], truncated } : { records: [record, ...records], truncated }
   })
 }
 
-function serviceAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
-  const found = find(at, name)
+function serviceAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
+  const found = find(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   const entries = found.entries.filter((entry) => entry.family !== 'name')
   // COMPAT: the weight is computed from all entries, including duplicates and those without a port.
   const weight = Math.max(1, Math.floor(100 / entries.length))
-  const { ttlSeconds } = at.options
+  const { ttlSeconds } = zoneLookup.options
   const records = new Map<string, DnsRecord>()
   const glue = new Map<string, DnsRecord>()
   for (const { host, family, port, target } of entries) {
@@ -213,42 +225,42 @@ function serviceAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
   return answered([...records.values()], [...glue.values()])
 }
 
-function aliasAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
-  const found = find(at, name)
+function aliasAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
+  const found = find(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   const [first] = found.entries
   if (first === undefined || first.family !== 'name') return nodata
-  return answered([nameRecord(query.name, rrType.CNAME, at.options.ttlSeconds, absoluteName(first.host))])
+  return answered([nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, absoluteName(first.host))])
 }
 
-function reverseAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
+function reverseAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
   const address = addressOfReverseName(name)
   // COMPAT: a PTR query for `ns.dns.ZONE` gets NXDOMAIN, because CoreDNS's Reverse considers only Service and Pod
   // records.
-  if (address === undefined && isDefaultNameServer(at, name)) return nxdomain
-  if (address === undefined) return find(at, name).kind === 'missing' ? nxdomain : nodata
-  const { ttlSeconds } = at.options
-  const targets = reverseTargets(at.index, at.options, address)
+  if (address === undefined && isDefaultNameServer(zoneLookup, name)) return nxdomain
+  if (address === undefined) return find(zoneLookup, name).kind === 'missing' ? nxdomain : nodata
+  const { ttlSeconds } = zoneLookup.options
+  const targets = reverseTargets(zoneLookup.index, zoneLookup.options, address)
   return targets.length === 0
     ? nxdomain
     : answered(targets.map((target) => nameRecord(query.name, rrType.PTR, ttlSeconds, target)))
 }
 
-function textAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
-  const labels = labelsOf(at.zone === '.' ? name : name.slice(0, name.length - at.zone.length))
+function textAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
+  const labels = labelsOf(zoneLookup.zone === '.' ? name : name.slice(0, name.length - zoneLookup.zone.length))
   if (labels.length === 1 && labels[0] === 'dns-version') {
     return answered([textRecord(query.name, schemaVersion.ttlSeconds, [schemaVersion.text])])
   }
-  if (isDefaultNameServer(at, name)) return nxdomain
-  const found = find(at, name)
+  if (isDefaultNameServer(zoneLookup, name)) return nxdomain
+  const found = find(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   // COMPAT: names that exist without records are NXDOMAIN for TXT, except zonal names.
   return found.entries.length > 0 || name.includes('._zone.') ? nodata : nxdomain
 }
 
-function nameServerAnswer(at: ZoneLookup, query: Query): LookupResult {
-  const { ttlSeconds } = at.options
-  const servers = nameServers(at.index, at.options, at.queryZone, at.localAddresses)
+function nameServerAnswer(zoneLookup: ZoneLookup, query: Query): LookupResult {
+  const { ttlSeconds } = zoneLookup.options
+  const servers = nameServers(zoneLookup.index, zoneLookup.options, zoneLookup.queryZone, zoneLookup.localAddresses)
   const names = [...new Set(servers.map((server) => server.name))]
   return answered(
     names.map((target) => nameRecord(query.name, rrType.NS, ttlSeconds, target)),

@@ -15,7 +15,7 @@ export interface Serials {
 }
 
 /** Returns the serials that an update of a Service advances. */
-export function serviceUpdateMoves(before: ClusterService, after: ClusterService): readonly (keyof Serials)[] {
+export function serialsAdvancedByService(before: ClusterService, after: ClusterService): readonly (keyof Serials)[] {
   const moved: (keyof Serials)[] = []
   if (!deepEqual([before.externalName, before.ports], [after.externalName, after.ports])) moved.push('internal')
   const external = (s: ClusterService): unknown => [s.externalAddresses, s.externalAddresses.length > 0 ? s.ports : []]
@@ -24,7 +24,7 @@ export function serviceUpdateMoves(before: ClusterService, after: ClusterService
 }
 
 /** Reports whether an update of a ServiceImport advances the multi-cluster serial. A change of addresses does not. */
-export function importUpdateMoves(before: ClusterService, after: ClusterService): boolean {
+export function importAdvancesSerial(before: ClusterService, after: ClusterService): boolean {
   return before.kind !== after.kind || !deepEqual(before.ports, after.ports)
 }
 
@@ -32,7 +32,7 @@ export function importUpdateMoves(before: ClusterService, after: ClusterService)
  * Reports whether an update of a slice advances a serial. It compares the cluster, and the ports, ready addresses,
  * hostnames and zones in order.
  */
-export function sliceUpdateMoves(before: ClusterSlice, after: ClusterSlice): boolean {
+export function sliceAdvancesSerial(before: ClusterSlice, after: ClusterSlice): boolean {
   if (before.addresses.length !== after.addresses.length || before.cluster !== after.cluster) return true
   const differs = before.addresses.some(({ address, hostname, zone }, i) => {
     const other = after.addresses[i]
@@ -42,6 +42,6 @@ export function sliceUpdateMoves(before: ClusterSlice, after: ClusterSlice): boo
 }
 
 /** Reports whether an update of a Pod advances the serial. */
-export function podUpdateMoves(before: ClusterPod, after: ClusterPod): boolean {
+export function podAdvancesSerial(before: ClusterPod, after: ClusterPod): boolean {
   return !deepEqual(before.addresses, after.addresses)
 }

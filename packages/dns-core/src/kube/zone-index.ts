@@ -14,7 +14,13 @@ import {
 } from './cluster-objects.ts'
 import type { WatchedKind } from './cluster-view.ts'
 import { GroupedStore } from './grouped-store.ts'
-import { importUpdateMoves, podUpdateMoves, type Serials, serviceUpdateMoves, sliceUpdateMoves } from './serials.ts'
+import {
+  importAdvancesSerial,
+  podAdvancesSerial,
+  type Serials,
+  serialsAdvancedByService,
+  sliceAdvancesSerial,
+} from './serials.ts'
 
 /** An added, updated or deleted object. `object` is absent for a deletion. */
 export interface ClusterChange {
@@ -134,29 +140,30 @@ function applyChange(stores: Stores, change: ClusterChange, seconds: number): Ch
     }
     case 'Service': {
       const after = change.object && clusterService(change.object as Service)
-      const moves = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] => serviceUpdateMoves(a, b)
-      return replace(stores.services, key, after, stores.serials, seconds, moves, serviceNames)
+      const advancedSerials = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
+        serialsAdvancedByService(a, b)
+      return replace(stores.services, key, after, stores.serials, seconds, advancedSerials, serviceNames)
     }
     case 'EndpointSlice': {
       const after =
         change.object &&
         clusterSlice(change.object as EndpointSlice, { isImported: false, keepsZones: stores.keepsZones })
-      const moves = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
-        sliceUpdateMoves(a, b) ? ['internal'] : []
-      return replace(stores.slices, key, after, stores.serials, seconds, moves, sliceNames)
+      const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
+        sliceAdvancesSerial(a, b) ? ['internal'] : []
+      return replace(stores.slices, key, after, stores.serials, seconds, advancedSerials, sliceNames)
     }
     case 'ImportedSlice': {
       const after =
         change.object && clusterSlice(change.object as EndpointSlice, { isImported: true, keepsZones: false })
-      const moves = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
-        sliceUpdateMoves(a, b) ? ['multicluster'] : []
-      return replace(stores.importedSlices, key, after, stores.serials, seconds, moves, sliceNames)
+      const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
+        sliceAdvancesSerial(a, b) ? ['multicluster'] : []
+      return replace(stores.importedSlices, key, after, stores.serials, seconds, advancedSerials, sliceNames)
     }
     case 'ServiceImport': {
       const after = change.object && importedService(change.object as ServiceImport)
-      const moves = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
-        importUpdateMoves(a, b) ? ['multicluster'] : []
-      return replace(stores.imports, key, after, stores.serials, seconds, moves, serviceNames)
+      const advancedSerials = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
+        importAdvancesSerial(a, b) ? ['multicluster'] : []
+      return replace(stores.imports, key, after, stores.serials, seconds, advancedSerials, serviceNames)
     }
     case 'Pod':
       return applyPod(stores, key, change.object as Pod | undefined, seconds)
@@ -172,8 +179,9 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds:
     if (before === undefined || before.isTerminating) return undefined
     after = { ...before, version: after.version, isTerminating: true }
   }
-  const moves = (a: ClusterPod, b: ClusterPod): readonly (keyof Serials)[] => (podUpdateMoves(a, b) ? ['internal'] : [])
-  return replace(stores.pods, key, after, stores.serials, seconds, moves, (pod) => [undefined, pod.addresses])
+  const advancedSerials = (a: ClusterPod, b: ClusterPod): readonly (keyof Serials)[] =>
+    podAdvancesSerial(a, b) ? ['internal'] : []
+  return replace(stores.pods, key, after, stores.serials, seconds, advancedSerials, (pod) => [undefined, pod.addresses])
 }
 
 /**
@@ -186,14 +194,14 @@ function replace<T extends { readonly version: string }>(
   after: T | undefined,
   serials: Serials,
   seconds: number,
-  updateMoves: (before: T, after: T) => readonly (keyof Serials)[],
+  serialsAdvancedBy: (before: T, after: T) => readonly (keyof Serials)[],
   namesOf: (value: T) => readonly [service: string | undefined, addresses: readonly string[]],
 ): ChangedNames | undefined {
   const before = store.get(key)
   if (before === undefined && after === undefined) return undefined
   if (before !== undefined && after !== undefined) {
     if (before.version !== '' && before.version === after.version) return undefined
-    for (const serial of updateMoves(before, after)) serials[serial] = seconds
+    for (const serial of serialsAdvancedBy(before, after)) serials[serial] = seconds
   } else serials.internal = seconds
   store.set(key, after)
   const touched = [before, after].flatMap((value) => (value === undefined ? [] : [namesOf(value)]))

@@ -43,7 +43,7 @@ interface Bytes {
  * @param busy - the budget's holders that currently have a reservation
  */
 export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): FairHolder {
-  let amongBusy: WaitingListNode<Holding> | undefined
+  let busyNode: WaitingListNode<Holding> | undefined
   const own: Holding = {
     isFailing: false,
     used: 0,
@@ -61,11 +61,11 @@ export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): Fai
           if (!own.claims.remove(node)) return
           own.used -= bytes
           budget.release(bytes)
-          if (own.claims.oldest === undefined && amongBusy !== undefined) busy.remove(amongBusy)
+          if (own.claims.oldest === undefined && busyNode !== undefined) busy.remove(busyNode)
         },
       }
       own.used += bytes
-      if (own.claims.oldest === undefined) amongBusy = busy.add(own)
+      if (own.claims.oldest === undefined) busyNode = busy.add(own)
       const node = own.claims.add(claim)
       return claim
     },

@@ -13,7 +13,7 @@ import { decodeMessage } from '../wire/decode-message.ts'
  *
  * @throws Error if the record is invalid
  */
-export function toOwnRecord(record: Answer | DnsRecord): DnsRecord {
+export function toDnsRecord(record: Answer | DnsRecord): DnsRecord {
   if (!isPacketRecord(record)) return record
   const converted = isEncodable(record) ? convert(record) : undefined
   if (converted !== undefined) return converted
@@ -36,7 +36,7 @@ function convert(record: Answer): DnsRecord | undefined {
     const bytes = encode({ type: 'response', answers: [record] })
     // Skip comparing an IPv6 address, because it has many valid notations.
     const given = record.type === 'AAAA' ? { ...record, data: undefined } : record
-    return survives(given, decode(bytes).answers?.[0]) ? decodeMessage(bytes)?.answer[0] : undefined
+    return survivesRoundTrip(given, decode(bytes).answers?.[0]) ? decodeMessage(bytes)?.answer[0] : undefined
   } catch {
     // dns-packet throws plain errors for data that it cannot encode or decode.
     return undefined
@@ -47,15 +47,16 @@ function convert(record: Answer): DnsRecord | undefined {
  * Reports whether `decoded` preserves `given`. It allows for what decoding does: adding defaults, dropping the final
  * dot of a name, sorting lists of types, and returning TXT data as a list of Buffers.
  */
-function survives(given: unknown, decoded: unknown): boolean {
+function survivesRoundTrip(given: unknown, decoded: unknown): boolean {
   if (given === undefined) return true
-  if (Array.isArray(decoded)) return [given].flat().every((item) => decoded.some((other) => survives(item, other)))
+  if (Array.isArray(decoded))
+    return [given].flat().every((item) => decoded.some((other) => survivesRoundTrip(item, other)))
   if (typeof given !== 'object' || given === null || given instanceof Uint8Array)
-    return spelling(given) === spelling(decoded)
+    return normalizedText(given) === normalizedText(decoded)
   const fields = new Map(Object.entries(decoded ?? {}))
-  return Object.entries(given).every(([key, value]) => survives(value, fields.get(key)))
+  return Object.entries(given).every(([key, value]) => survivesRoundTrip(value, fields.get(key)))
 }
 
-function spelling(value: unknown): string {
+function normalizedText(value: unknown): string {
   return String(value).replace(/\.$/, '').toLowerCase()
 }

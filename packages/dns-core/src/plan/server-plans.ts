@@ -125,12 +125,12 @@ function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefin
   if (unsupportedPlugins.includes(name.text))
     return [corefileProblem(`plugin '${name.text}' is known but not supported`, name, 'DNS_UNKNOWN_DIRECTIVE')]
   // CoreDNS 1.5 replaced `proxy`, which many older examples still use.
-  const meant = name.text === 'proxy' ? 'forward' : nearestWord(name.text, known)
-  const text = `Unknown directive '${name.text}'${hintText(meant)}`
+  const suggestion = name.text === 'proxy' ? 'forward' : nearestWord(name.text, known)
+  const text = `Unknown directive '${name.text}'${hintText(suggestion)}`
   return [
     {
       ...corefileProblem(text, name, 'DNS_UNKNOWN_DIRECTIVE'),
-      reason: meant === undefined ? 'NoSuchPlugin' : 'Misspelt',
+      reason: suggestion === undefined ? 'NoSuchPlugin' : 'Misspelt',
     },
   ]
 }

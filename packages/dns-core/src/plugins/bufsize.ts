@@ -3,7 +3,7 @@
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { editReply, whenReady } from '../message/outcome.ts'
 import { withMaxUdpSize } from '../message/query.ts'
-import { integerProblem } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugin({
   name: 'bufsize',
@@ -13,7 +13,7 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
-    const bytes = token === undefined ? 1232 : Number(integerProblem(token.text, 'Atoi'))
+    const bytes = token === undefined ? 1232 : Number(parseIntegerOrError(token.text, 'Atoi'))
     if (bytes >= 512 && bytes <= 4096) return { bytes }
     if (token !== undefined) input.fail(`Wrong argument count or unexpected line ending after '${token.text}'`, token)
     return { bytes: 1232 }

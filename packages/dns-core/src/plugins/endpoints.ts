@@ -3,7 +3,7 @@
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { durationArgument, durationProblem, pathAtRoot } from './shared/zone-arguments.ts'
+import { durationArgument, parseDurationOrError, pathAtRoot } from './shared/zone-arguments.ts'
 
 /** Settings of the health plugin. */
 export interface HealthConfig {
@@ -127,7 +127,7 @@ function addressOf(input: ConfigureInput, otherwise: string): string {
 function lameduckOf(input: ConfigureInput): number {
   const text = lines(input, 'lameduck')[0]?.args[0]?.text
   if (text === undefined) return 0
-  const read = durationProblem(text)
+  const read = parseDurationOrError(text)
   if (typeof read === 'number') return read
   input.failPlain(`unable to parse lameduck duration value: '${text}' : ${read}`)
   return 0

@@ -37,9 +37,9 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     const last = (name: string): Directive | undefined => lines.filter((line) => line.name.text === name).pop()
     const [delayEvery, truncateEvery] = [amountOf(input, last('delay')), amountOf(input, last('truncate'))]
     const dropped = last('drop')
-    const isDropSaid = dropped !== undefined && dropped.args.length > 0
+    const hasDropAmount = dropped !== undefined && dropped.args.length > 0
     // Without an explicit amount, every second query is dropped, unless `delay` or `truncate` is set.
-    const dropEvery = isDropSaid ? amountOf(input, dropped) : delayEvery > 0 || truncateEvery > 0 ? 0 : 2
+    const dropEvery = hasDropAmount ? amountOf(input, dropped) : delayEvery > 0 || truncateEvery > 0 ? 0 : 2
     const delayMs = plainDuration(input, last('delay')?.args[1]) ?? 100
     return { dropEvery, delayEvery, delayMs, truncateEvery, isLarge: last('large') !== undefined }
   },

@@ -2,7 +2,7 @@
 // (CoreDNS plugin/https).
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
-import { integerProblem } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /**
  * Settings of the https plugin. An absent limit means the default; a `maxConnections` of 0 leaves only the memory
@@ -48,7 +48,7 @@ function limitOf(input: ConfigureInput, name: string, max: number = Number.POSIT
   const [line, again] = (input.directives[0]?.block ?? []).filter((one) => one.name.text === name)
   const token = line?.args[0]
   if (token === undefined) return undefined
-  const limit = integerProblem(token.text, 'Atoi')
+  const limit = parseIntegerOrError(token.text, 'Atoi')
   if (typeof limit === 'string') input.fail(`invalid ${name} value '${token.text}': ${limit}`, token)
   else if (limit < 0) input.fail(`${name} must be a non-negative integer: ${limit}`, token)
   else if (limit > max) input.fail(`${name} must not exceed ${max}: ${limit}`, token)

@@ -2,7 +2,7 @@
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { replied, whenReady } from '../message/outcome.ts'
-import { sortReply } from './cache/cache-item.ts'
+import { classifyReply } from './cache/cache-item.ts'
 
 export const minimal: PluginDefinition<null> = definePlugin({
   name: 'minimal',
@@ -15,7 +15,7 @@ export const minimal: PluginDefinition<null> = definePlugin({
   create: () => ({
     handle(query, context) {
       return whenReady(context.next(query), (outcome) => {
-        if (outcome.kind !== 'reply' || sortReply(query, outcome.reply) !== 'success') return outcome
+        if (outcome.kind !== 'reply' || classifyReply(query, outcome.reply) !== 'success') return outcome
         // COMPAT: the reply's own OPT record is an additional record, so it is removed too.
         const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = outcome.reply
         return replied({ ...rest, authority: [], additional: [] })

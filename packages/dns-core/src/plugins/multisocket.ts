@@ -3,7 +3,7 @@
 // its `-workers` flag.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
-import { integerProblem } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /** The limit that CoreDNS enforces. */
 const maxSockets = 1024
@@ -17,7 +17,7 @@ export const multisocket: PluginDefinition<null> = definePlugin({
   takesNoBlock: true,
   configure(input) {
     const text = input.directives[0]?.args[0]?.text ?? '1'
-    const sockets = integerProblem(text, 'Atoi')
+    const sockets = parseIntegerOrError(text, 'Atoi')
     if (typeof sockets === 'string') input.failPlain(`invalid num sockets: ${sockets}`)
     else if (sockets < 1) input.failPlain(`num sockets can not be zero or negative: ${sockets}`)
     else if (sockets > maxSockets) input.failPlain(`num sockets exceeds maximum (${maxSockets}): ${sockets}`)

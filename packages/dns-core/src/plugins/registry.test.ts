@@ -4,7 +4,7 @@ import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/tes
 import { describe, expect, it } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { emptyReply } from '../message/reply.ts'
-import { queryServer, type TestWorld, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, type TestFixture, testServer } from '../testing/ask-corefile.ts'
 import { pluginRegistry, unsupportedPlugins } from './registry.ts'
 
 const objects = [
@@ -25,7 +25,7 @@ interface Row {
   readonly lines: string
   readonly question: string
   readonly expected: string
-  readonly world?: TestWorld
+  readonly world?: TestFixture
   readonly client?: string
 }
 
@@ -76,7 +76,7 @@ describe('the responses of each plugin', () => {
 
 describe('plugins whose effect is not in the records of a reply', () => {
   const edns = { udpSize: 4096, version: 0, dnssecOk: false, options: [{ code: 3, data: new Uint8Array() }] }
-  const start = (line: string, ports: TestWorld['ports'] = {}) =>
+  const start = (line: string, ports: TestFixture['ports'] = {}) =>
     testServer(`.:53 {\n${line}\n${kubernetes}\nforward . 192.0.2.53\n}`, { objects, ports })
   const replyWithEdns = async (line: string) => {
     const answer = await start(line).listeners[0]?.answer(queryOf(tea, 1, { edns }))

@@ -4,7 +4,7 @@
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { integerProblem, pathAtRoot } from './shared/zone-arguments.ts'
+import { parseIntegerOrError, pathAtRoot } from './shared/zone-arguments.ts'
 
 /** Settings of the bind plugin: addresses or interface names. */
 export interface BindConfig {
@@ -180,7 +180,7 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
 function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<TimeoutsConfig, 'maxQueries'> {
   if (line === undefined) return {}
   const text = line.args[0]?.text ?? ''
-  const count = integerProblem(text, 'Atoi')
+  const count = parseIntegerOrError(text, 'Atoi')
   if (typeof count === 'string') input.fail(`invalid value for maxtcpqueries '${text}': ${count}`, line.end)
   else if (count > 0) return { maxQueries: count }
   else if (count !== -1)

@@ -94,10 +94,14 @@ function sendZone(records: readonly DnsRecord[], query: Query, ports: Ports, tak
   const [soa] = records
   if (soa?.data.kind !== 'soa') return failed(rcode.SERVFAIL, 'zone without SOA')
   const { serial } = soa.data
-  const { ixfrSerial: held = 0 } = query
+  const { ixfrSerial: clientSerial = 0 } = query
   // An up-to-date IXFR client gets only the SOA. COMPAT: a client with serial 0 always gets the full zone, even if the
   // zone's serial is 0.
-  if (query.type === rrType.IXFR && held !== 0 && (held === serial || (takesLaterSerials && held > serial))) {
+  if (
+    query.type === rrType.IXFR &&
+    clientSerial !== 0 &&
+    (clientSerial === serial || (takesLaterSerials && clientSerial > serial))
+  ) {
     ports.log(
       'info',
       `Outgoing noop, incremental transfer for up to date zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,

@@ -3,7 +3,7 @@
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Expression } from '../go/expression/parse-expression.ts'
-import { compileExpression, holds, queryFunctions } from './shared/query-functions.ts'
+import { compileExpression, evaluatesToTrue, queryFunctions } from './shared/query-functions.ts'
 
 interface ViewConfig {
   readonly name: string
@@ -37,7 +37,7 @@ export const view: PluginDefinition<ViewConfig> = definePlugin({
     metadata: (_query, labels) => void labels.set('view/name', () => name),
     admits: (query, labels) => {
       const scope = { values: {}, functions: queryFunctions(query, labels) }
-      return conditions.every((condition) => holds(condition, scope))
+      return conditions.every((condition) => evaluatesToTrue(condition, scope))
     },
   }),
 })

@@ -19,8 +19,8 @@ import { decodeQuery } from '../wire/decode-query.ts'
 import { encodeReply } from '../wire/writer.ts'
 import { KeptIndexes } from './kept-indexes.ts'
 import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
-import { type PlainWorld, portsOfWorld } from './plain-ports.ts'
-import { type RecordlessCandidates, suspectsIn, unansweredServices } from './unanswered.ts'
+import { offlinePorts, type PlainWorld } from './plain-ports.ts'
+import { findCandidates, type RecordlessCandidates, unansweredServices } from './unanswered.ts'
 
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
@@ -96,7 +96,7 @@ const optionNames: readonly (keyof ResolverOptions)[] = [
 ]
 
 /** The state that a later resolver reuses through the `previous` option. */
-interface Memory {
+interface ReusableState {
   readonly input: ReadObjects
   readonly snapshot: ClusterSnapshot
   readonly indexes: KeptIndexes
@@ -104,7 +104,7 @@ interface Memory {
   readonly suspects: RecordlessCandidates
 }
 
-const memories = new WeakMap<Resolver, Memory>()
+const reusableStates = new WeakMap<Resolver, ReusableState>()
 
 const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes cluster.local in-addr.arpa ip6.arpa\n}'
 
@@ -128,19 +128,19 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  */
 export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
-  const before = previous && memories.get(previous)
+  const before = previous && reusableStates.get(previous)
   const input = readObjects(objects, options, {}, before?.input)
   const assumed = before && input.hasSameNames ? before.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumed), before?.snapshot)
   const indexes = new KeptIndexes(snapshot, before?.indexes)
   const ports = {
-    ...portsOfWorld({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
+    ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
     sharedIndex: indexes.open.bind(indexes),
     ...(log && { log }),
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const suspects = suspectsIn(snapshot, before?.suspects)
+  const suspects = findCandidates(snapshot, before?.suspects)
   // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
   const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
   const problems = completeProblems({ ...input, invalid }, [
@@ -152,7 +152,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...server.unserved,
   ])
   const resolver = resolverOf(server, problems)
-  memories.set(resolver, { input, snapshot, indexes, assumed, suspects })
+  reusableStates.set(resolver, { input, snapshot, indexes, assumed, suspects })
   return resolver
 }
 

@@ -91,13 +91,13 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
     if (zone !== undefined) root.where = blockName(listener, zone)
     const servers = isServerFailure(answer) ? unreachedInside(root) : undefined
     root.what = `${questionText(query)} → ${servers === undefined ? answerText(answer) : forwardedText(servers)}`
-    const isUnclaimed = root.steps.length === 0 && answer.kind === 'reply'
+    const hasNoBlock = root.steps.length === 0 && answer.kind === 'reply'
     const outcome = servers === undefined ? outcomeOf(answer) : 'forwarded'
     const why = 'no server block on this port serves this zone, class or EDNS version'
     const openAlias = openAliasOf(query, answer)
     return {
       ...root,
-      ...(isUnclaimed ? { why } : {}),
+      ...(hasNoBlock ? { why } : {}),
       ...(thrown === undefined ? {} : { why: `of an exception: ${thrown}` }),
       outcome,
       ...(zone === undefined ? {} : { zone }),

@@ -34,14 +34,14 @@ export interface PlainWorld {
  * Returns `Ports` for offline use: a fixed snapshot, files from a map, a stopped clock and no network. `problems` names
  * the objects that get no records, such as a Service without its Namespace.
  */
-export function plainPorts(world: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
-  const { snapshot = emptySnapshot } = world
-  return { problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)], ...portsOfWorld(world) }
+export function plainPorts(fixture: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
+  const { snapshot = emptySnapshot } = fixture
+  return { problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)], ...offlinePorts(fixture) }
 }
 
 /** Like `plainPorts`, but does not check the objects for problems. */
-export function portsOfWorld(world: PlainWorld): Ports {
-  const { snapshot = emptySnapshot, nowMs = 0, localAddresses = [], files = {} } = world
+export function offlinePorts(fixture: PlainWorld): Ports {
+  const { snapshot = emptySnapshot, nowMs = 0, localAddresses = [], files = {} } = fixture
   return {
     nowMs: () => nowMs,
     random: () => 0,
@@ -60,7 +60,7 @@ export function portsOfWorld(world: PlainWorld): Ports {
       return { close: () => {} }
     },
     watchObjects(resource, sink) {
-      fillSink(resource, sink, snapshot, world.objects)
+      fillSink(resource, sink, snapshot, fixture.objects)
       return { close: () => {} }
     },
     hostAddresses: () => [],

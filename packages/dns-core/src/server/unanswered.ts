@@ -31,7 +31,7 @@ export interface RecordlessCandidates {
  * Finds the objects with a missing or invalid address. Given an earlier result, it examines only the objects that have
  * changed.
  */
-export function suspectsIn(snapshot: ClusterSnapshot, before?: RecordlessCandidates): RecordlessCandidates {
+export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCandidates): RecordlessCandidates {
   const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
   const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
   const gone = new Set([...services.gone, ...slices.gone])
@@ -48,14 +48,14 @@ export function suspectsIn(snapshot: ClusterSnapshot, before?: RecordlessCandida
 }
 
 /**
- * Returns a warning for each Service or endpoint that gets no records. If `suspects` is given, only those objects are
+ * Returns a warning for each Service or endpoint that gets no records. If `candidates` is given, only those objects are
  * checked.
  */
 export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
-  suspects?: RecordlessCandidates,
+  candidates?: RecordlessCandidates,
 ): readonly Problem[] {
-  const open = [...(suspects?.services ?? services)].sort(compareObjects)
+  const open = [...(candidates?.services ?? services)].sort(compareObjects)
   const headless = new Set(open.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name))
   const withSlices = new Set<string>()
   for (const { metadata } of headless.size > 0 ? endpointSlices : []) {
@@ -82,7 +82,7 @@ export function unansweredServices(
     if (spec.clusterIP !== 'None' || withSlices.has(keyOf(service))) return []
     return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
   })
-  return [...ofServices, ...[...(suspects?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints)]
+  return [...ofServices, ...[...(candidates?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints)]
 }
 
 function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {

@@ -14,7 +14,7 @@ import { type PlainWorld, plainPorts } from '../server/plain-ports.ts'
 import { printRecord } from '../zone/print-record.ts'
 
 /** The objects, files and plugins of a test server. */
-export interface TestWorld extends Omit<PlainWorld, 'snapshot'> {
+export interface TestFixture extends Omit<PlainWorld, 'snapshot'> {
   readonly objects?: readonly KubeObject[]
   readonly plugins?: readonly AnyPluginDefinition[]
   /** Overrides individual members of `Ports`. */
@@ -27,10 +27,10 @@ export function problemsOf(corefile: string): string[] {
 }
 
 /** Starts a server. Throws if the Corefile has any problem. */
-export function testServer(corefile: string, world: TestWorld = {}): DnsServer {
-  const { value, problems } = planOf(corefile, world.plugins)
+export function testServer(corefile: string, fixture: TestFixture = {}): DnsServer {
+  const { value, problems } = planOf(corefile, fixture.plugins)
   if (problems.length > 0) throw new Error(problems.map(printCorefileProblem).join('\n'))
-  const ports = { ...plainPorts({ ...world, snapshot: snapshotOf(world.objects ?? []) }), ...world.ports }
+  const ports = { ...plainPorts({ ...fixture, snapshot: snapshotOf(fixture.objects ?? []) }), ...fixture.ports }
   return createDnsServer(value, ports)
 }
 
@@ -47,7 +47,7 @@ export async function queryServer(server: DnsServer, question: string, extra: Pa
   return printReply(answer.reply)
 }
 
-function planOf(corefile: string, plugins?: TestWorld['plugins']): ReturnType<typeof serverPlans> {
+function planOf(corefile: string, plugins?: TestFixture['plugins']): ReturnType<typeof serverPlans> {
   return serverPlans(corefile, {
     fileName: 'Corefile',
     root: '/etc',

@@ -36,7 +36,7 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   }
   // COMPAT: a message that counts one question but ends after the header gets SERVFAIL (miekg/dns Unpack).
   if (bytes.length === 12) return refuse(bytes, rcode.SERVFAIL)
-  if (answers + authorities + additionals > 0) return decodeLong(bytes, flags, arrival)
+  if (answers + authorities + additionals > 0) return decodeQueryWithRecords(bytes, flags, arrival)
   const read = readName(bytes, 12)
   if (!read) return refuse(bytes, rcode.FORMERR)
   // COMPAT: a question may end after its name or its type, and the missing fields are 0 (miekg/dns unpackQuestion).
@@ -49,7 +49,7 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
 }
 
 /** Decodes a query that has records in addition to its question, usually an OPT record. */
-function decodeLong(bytes: Uint8Array, flags: number, arrival: Arrival): DecodedQuery {
+function decodeQueryWithRecords(bytes: Uint8Array, flags: number, arrival: Arrival): DecodedQuery {
   const message = decodeMessage(bytes)
   const question = message?.questions[0]
   if (!message || !question) return refuseQuestion(bytes)

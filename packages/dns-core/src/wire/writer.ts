@@ -121,11 +121,11 @@ function writeSections(query: Query, reply: Reply, limit: number, offsets: NameO
   }
   const [answers = 0, authorities = 0, additionals = 0] = counts
   const wanted = reply.answer.length + reply.authority.length + reply.additional.length
-  const leftOut = answers + authorities + additionals < wanted
+  const hasDroppedRecords = answers + authorities + additionals < wanted
   if (opt !== undefined) at = writeOpt(scratch, at, opt)
   const additionalCount = additionals + (opt === undefined ? 0 : 1)
-  writeHeader(query, reply, reply.truncated || leftOut, [answers, authorities, additionalCount])
-  return { length: at, answers, authorities, additionals, truncated: leftOut }
+  writeHeader(query, reply, reply.truncated || hasDroppedRecords, [answers, authorities, additionalCount])
+  return { length: at, answers, authorities, additionals, truncated: hasDroppedRecords }
 }
 
 function writeHeader(query: Query, reply: Reply, truncated: boolean, counts: readonly [number, number, number]): void {

@@ -25,14 +25,14 @@ export function parseLocationText(tokens: readonly string[]): Uint8Array | undef
 const depth = 10_000_000
 
 /** The largest size in centimeters (RFC 1876 section 2). The bound also rejects numbers that parse as Infinity. */
-const mostCentimeters = 9e9
+const maxCentimeters = 9e9
 
 /** The encoding of 0 degrees latitude or longitude. */
 const equator = 2 ** 31
 
 function readAngle(
   reader: { readonly words: readonly string[]; at: number },
-  most: number,
+  maxDegrees: number,
   letters: string,
 ): number | undefined {
   const numbers: number[] = []
@@ -41,7 +41,7 @@ function readAngle(
     if (letters.includes(token.toUpperCase()) && token.length === 1) {
       reader.at++
       const [degrees = Number.NaN, minutes = 0, seconds = 0] = numbers
-      if (!(degrees <= most && minutes < 60 && seconds < 60)) return undefined
+      if (!(degrees <= maxDegrees && minutes < 60 && seconds < 60)) return undefined
       const milliseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
       return token.toUpperCase() === letters[0] ? equator + milliseconds : equator - milliseconds
     }
@@ -54,7 +54,7 @@ function readAngle(
 function centimeters(text: string): number | undefined {
   if (!/^-?[0-9]+(?:\.[0-9]{1,2})?m?$/.test(text)) return undefined
   const value = Math.round(Number(text.replace(/m$/, '')) * 100)
-  return Math.abs(value) <= mostCentimeters ? value : undefined
+  return Math.abs(value) <= maxCentimeters ? value : undefined
 }
 
 /** Encodes a size as one digit and a power of ten, in four bits each. */

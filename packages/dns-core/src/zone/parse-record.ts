@@ -216,11 +216,11 @@ function genericData(type: number, texts: readonly string[]): RecordData | undef
   const hex = texts.slice(2).join('')
   if (!/^(?:[0-9a-fA-F]{2})*$/.test(hex) || Number(texts[1]) * 2 !== hex.length) return undefined
   const bytes = new Uint8Array(hexBytes(hex))
-  return fits(type, bytes) ? { kind: 'opaque', bytes } : undefined
+  return hasValidLength(type, bytes) ? { kind: 'opaque', bytes } : undefined
 }
 
 /** Reports whether generic data has a valid length for its type. Only A, AAAA, TXT and SPF are checked. */
-function fits(type: number, bytes: Uint8Array): boolean {
+function hasValidLength(type: number, bytes: Uint8Array): boolean {
   if (type === rrType.A) return bytes.length === 4
   if (type === rrType.AAAA) return bytes.length === 16
   if (type !== rrType.TXT && type !== rrType.SPF) return true

@@ -14,7 +14,7 @@ export type ZoneRecords = { readonly records: readonly DnsRecord[] } | { readonl
 export type ReadZoneFile = (path: string) => string | undefined
 
 /** The parser's state at the start of a file or of generated lines. */
-interface Start {
+interface ParserState {
   readonly fileName: string
   readonly origin: Name
   readonly ttlSeconds: number | undefined
@@ -40,7 +40,7 @@ export function readZoneRecords(text: string, fileName: string, origin: Name, re
   )
 }
 
-function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
+function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRecords {
   const { fileName, counts } = start
   counts.generated += countGenerated(text)
   if (counts.generated > maxGenerated)
@@ -93,7 +93,7 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
 
 function includedRecords(
   { words: tokens }: ZoneLine,
-  start: Start,
+  start: ParserState,
   read: ReadZoneFile,
 ): ZoneRecords | { failure: string } {
   const [, target, origin] = tokens.map((token) => token.text)
@@ -102,8 +102,8 @@ function includedRecords(
   if (name === undefined) return { failure: 'bad origin name' }
   if (start.depth >= maxDepth) return { failure: 'too deeply nested $INCLUDE' }
   if (++start.counts.includes > maxIncludes) return { failure: `more than ${maxIncludes} uses of $INCLUDE` }
-  const folder = start.fileName.includes('/') ? start.fileName.slice(0, start.fileName.lastIndexOf('/') + 1) : ''
-  const path = target.startsWith('/') ? target : `${folder}${target}`
+  const baseDirectory = start.fileName.includes('/') ? start.fileName.slice(0, start.fileName.lastIndexOf('/') + 1) : ''
+  const path = target.startsWith('/') ? target : `${baseDirectory}${target}`
   const text = read(path)
   if (text === undefined) return { failure: `failed to open \`${target}': open ${path}: no such file or directory` }
   return readText(text, { ...start, fileName: path, origin: foldName(name), depth: start.depth + 1 }, read)
@@ -111,7 +111,7 @@ function includedRecords(
 
 function generatedRecords(
   { words: tokens }: ZoneLine,
-  start: Start,
+  start: ParserState,
   read: ReadZoneFile,
 ): ZoneRecords | { failure: string } {
   const template = tokens.slice(2).map(({ text, isQuoted }) => (isQuoted ? `"${text}"` : text))

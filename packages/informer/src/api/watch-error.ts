@@ -58,8 +58,8 @@ export function asWatchError(thrown: unknown, step: WatchStep): WatchError {
 
 /** Creates the error for a failure response. `what` names the request in the message, such as `list services`. */
 export function errorOfStatus(status: Status, step: WatchStep, what: string): WatchError {
-  const said = status.message ?? status.reason ?? 'no message'
-  const text = said.length > 200 ? `${said.slice(0, 199)}…` : said
+  const serverMessage = status.message ?? status.reason ?? 'no message'
+  const text = serverMessage.length > 200 ? `${serverMessage.slice(0, 199)}…` : serverMessage
   return new WatchError({ code: codeOfStatus(status), step, status, message: `${what}: ${status.code ?? '?'} ${text}` })
 }
 

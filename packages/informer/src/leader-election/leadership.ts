@@ -73,20 +73,20 @@ const clusterClosed = Symbol('the cluster was closed')
 export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observable<Leadership> {
   const election = electionOf(lease)
   return new Observable((subscriber) => {
-    const life = new AbortController()
+    const lifetime = new AbortController()
     let isLeader = false
     const forget = cluster.onClose?.(() => {
-      life.abort(clusterClosed)
+      lifetime.abort(clusterClosed)
       if (isLeader) subscriber.next({ isLeader: false, leader: undefined })
       subscriber.complete()
     })
-    void campaign(cluster, election, life.signal, (leadership) => {
+    void campaign(cluster, election, lifetime.signal, (leadership) => {
       isLeader = leadership.isLeader
       subscriber.next(leadership)
     })
     return () => {
       forget?.()
-      life.abort()
+      lifetime.abort()
     }
   })
 }
@@ -104,11 +104,11 @@ export async function runAsLeader(
   lead: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const election = electionOf(lease)
-  const life = new AbortController()
-  const stop = (): void => life.abort()
+  const lifetime = new AbortController()
+  const stop = (): void => lifetime.abort()
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
-  const forget = cluster.onClose?.(() => life.abort(clusterClosed))
+  const forget = cluster.onClose?.(() => lifetime.abort(clusterClosed))
   let term: { readonly loss: AbortController; readonly work: Promise<void> } | undefined
   let failure: { readonly error: unknown } | undefined
   const begin = (): void => {
@@ -131,12 +131,12 @@ export async function runAsLeader(
     term = undefined
   }
   const abortTerm = (): void => term?.loss.abort()
-  life.signal.addEventListener('abort', abortTerm)
+  lifetime.signal.addEventListener('abort', abortTerm)
   try {
     await campaign(
       cluster,
       election,
-      life.signal,
+      lifetime.signal,
       async ({ isLeader }) => {
         if (isLeader && term === undefined) begin()
         else if (!isLeader && term !== undefined) await finish()
@@ -207,7 +207,7 @@ async function campaign(
     if (signal.aborted) break
     if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
     const pauseMs = reported?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
-    await clock.sleep(Math.min(pauseMs, leadRestMs(state, election, reported?.isLeader === true)), signal)
+    await clock.sleep(Math.min(pauseMs, msUntilRenewDeadline(state, election, reported?.isLeader === true)), signal)
     if (reported?.isLeader && !stillLeads(state, election)) await announce(false)
   }
   await beforeRelease()
@@ -224,7 +224,7 @@ function stillLeads(state: LeaseState, { claim: candidate, clock, renewDeadlineM
 }
 
 /** Returns the time left until the renew deadline, or infinity if this candidate is not the leader. */
-function leadRestMs(state: LeaseState, { clock, renewDeadlineMs }: Election, isLeader: boolean): number {
+function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: Election, isLeader: boolean): number {
   if (!isLeader || state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
   return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
 }
@@ -244,7 +244,7 @@ async function tryAcquireOrRenew(
 ): Promise<Attempt> {
   const { claim: candidate, clock } = election
   // One attempt may not outlive the renew deadline, or a hanging request would hide the loss of leadership.
-  const timeoutMs = Math.max(1000, leadRestMs(state, election, holdsLease(state, candidate, clock.nowMs())))
+  const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, holdsLease(state, candidate, clock.nowMs())))
   const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
   try {
     if (holdsLease(state, candidate, clock.nowMs())) {

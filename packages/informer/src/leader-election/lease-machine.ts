@@ -75,8 +75,8 @@ export function holdsLease(state: LeaseState, candidate: LeaseCandidate, nowMs: 
 /** Returns the Lease to write in order to acquire or renew it. `wallMs` becomes its `renewTime`. */
 export function acquiredLease(state: LeaseState, candidate: LeaseCandidate, wallMs: number): Lease {
   const before = state.lease?.spec
-  const isOurs = before?.holderIdentity === candidate.identity
-  const isTransition = state.lease !== undefined && !isOurs
+  const isHolder = before?.holderIdentity === candidate.identity
+  const isTransition = state.lease !== undefined && !isHolder
   const time = microTime(wallMs)
   return {
     apiVersion: 'coordination.k8s.io/v1',
@@ -86,7 +86,7 @@ export function acquiredLease(state: LeaseState, candidate: LeaseCandidate, wall
       ...before,
       holderIdentity: candidate.identity,
       leaseDurationSeconds: candidate.leaseDurationSeconds,
-      acquireTime: isOurs ? (before?.acquireTime ?? time) : time,
+      acquireTime: isHolder ? (before?.acquireTime ?? time) : time,
       renewTime: time,
       leaseTransitions: (before?.leaseTransitions ?? 0) + (isTransition ? 1 : 0),
     },

@@ -21,15 +21,15 @@ export interface RetryDelays {
   reset(): void
 }
 
-/** Creates the delay policy. If the caller passes its `own` backoff, that replaces the ten initial retries too. */
-export function createRetryDelays(own: Backoff | undefined, clock: Clock, random: () => number): RetryDelays {
-  const backoff = own ?? exponentialBackoff({ clock, random })
+/** Creates the delay policy. If the caller passes its `customBackoff` backoff, that replaces the ten initial retries too. */
+export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clock, random: () => number): RetryDelays {
+  const backoff = customBackoff ?? exponentialBackoff({ clock, random })
   // Jitter keeps many clients from reconnecting at the same moment.
   const withJitter = (ms: number): number => ms * (1 + 0.2 * random())
   let repeats = 0
   return {
     next(refusal, atLeastMs) {
-      const repeatMs = own === undefined && refusal !== undefined ? repeatDelayMs(refusal, atLeastMs) : 0
+      const repeatMs = customBackoff === undefined && refusal !== undefined ? repeatDelayMs(refusal, atLeastMs) : 0
       if (repeatMs > 0 && repeats < maxRepeats) {
         repeats++
         return withJitter(repeatMs)

@@ -48,7 +48,7 @@ export function runWatch<T extends KubeObject>(
  */
 const aliveEveryMs = 500
 /** The minimum time that a watch must stay open before the backoff is reset. */
-const heldMs = 5000
+const healthyWatchMs = 5000
 /** The reader yields to the event loop after this much synchronous work. */
 const sliceMs = 5
 
@@ -140,11 +140,11 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     return this.#lastDelayMs
   }
 
-  // Resets the backoff if the watch stayed open for longer than both `heldMs` and the previous delay, because the
+  // Resets the backoff if the watch stayed open for longer than both `healthyWatchMs` and the previous delay, because the
   // server has then recovered. A server that drops every watch quickly still gets growing delays. client-go resets only
   // after two minutes, so it reconnects up to a minute late to a server that restarts more often than that.
   #forgetFailuresAfter({ connection }: WatchState, nowMs: number): void {
-    if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(heldMs, this.#lastDelayMs))
+    if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(healthyWatchMs, this.#lastDelayMs))
       this.#delays.reset()
   }
 

@@ -18,7 +18,7 @@ export function streamingIdleMs({ settings }: WatchContext): number {
 /**
  * Starts a list of all objects. The list is streamed unless the settings, or a recent failure to stream, require pages.
  */
-export function beginState<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+export function beginFullSync<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
   const next: WatchState = { ...state, hasWaited: false }

@@ -16,8 +16,8 @@ import type { WatchFrame } from '../api/source.ts'
 import { isExpired } from '../api/status.ts'
 import { errorOfStatus, WatchError } from '../api/watch-error.ts'
 import { isSameObject, landmarkOf } from './landmark.ts'
-import { beginPage, beginProbe, beginState, beginWatch, stay, streamingIdleMs } from './watch-begin.ts'
-import { recover, relistOtherHistory } from './watch-recovery.ts'
+import { beginFullSync, beginPage, beginProbe, beginWatch, stay, streamingIdleMs } from './watch-begin.ts'
+import { recover, relistAfterLostHistory } from './watch-recovery.ts'
 import type {
   Connection,
   Landmark,
@@ -33,7 +33,7 @@ const timeoutGraceMs = 15_000
 /** A resumed watch replays missed events immediately, so an awaited deletion is not coming after this much silence. */
 const replayIdleMs = 5000
 /** The precision of `lastFrameAtMs`. */
-const lifeGrainMs = 1000
+const activityPrecisionMs = 1000
 
 /**
  * Returns the next state of a watch and the commands to execute. A signal that does not apply to the current phase
@@ -44,7 +44,7 @@ const lifeGrainMs = 1000
 export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context: WatchContext): WatchTransition<T> {
   switch (signal.kind) {
     case 'start':
-      return state.phase === 'idle' ? beginState(state, context) : stay(state)
+      return state.phase === 'idle' ? beginFullSync(state, context) : stay(state)
     case 'elapsed':
       return state.phase === 'waiting' ? resume(state, context) : stay(state)
     case 'opened':
@@ -52,7 +52,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
     case 'page':
       return pageDone(state, signal, context)
     case 'frame':
-      return frameCame(state, signal, context)
+      return onFrame(state, signal, context)
     case 'ended':
       return recover(state, { kind: 'ended' }, context)
     case 'failed':
@@ -64,7 +64,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
-  if (state.resumeWith === 'state') return beginState(state, context)
+  if (state.resumeWith === 'state') return beginFullSync(state, context)
   const waited: WatchState = { ...state, hasWaited: true }
   return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
 }
@@ -109,9 +109,14 @@ function watchDeadline(state: WatchState, { nowMs, settings }: WatchContext): Wa
 
 // Records that a frame arrived. The time is updated at most once a second, so that a burst of 100,000 frames does not
 // allocate as many states.
-function signOfLife(state: WatchState, connection: Connection, isBookmark: boolean, context: WatchContext): WatchState {
+function recordActivity(
+  state: WatchState,
+  connection: Connection,
+  isBookmark: boolean,
+  context: WatchContext,
+): WatchState {
   const { nowMs } = context
-  const isFresh = nowMs - (connection.lastFrameAtMs ?? Number.NEGATIVE_INFINITY) < lifeGrainMs
+  const isFresh = nowMs - (connection.lastFrameAtMs ?? Number.NEGATIVE_INFINITY) < activityPrecisionMs
   const hasBookmark = connection.hasBookmark || isBookmark
   if (isFresh && hasBookmark === connection.hasBookmark && state.consecutiveFailures === 0) return state
   const alive: WatchState = {
@@ -191,7 +196,7 @@ function probeDone<T>(
     (found.uid !== landmark.uid || found.version !== landmark.version) &&
     !isOlder(lastVersion, found.version)
   if (isRewritten || isOlder(page.resourceVersion, lastVersion))
-    return beginState({ ...state, isVersionUnavailable: true }, context)
+    return beginFullSync({ ...state, isVersionUnavailable: true }, context)
   if (landmark === undefined || landmark.uid === found?.uid)
     return beginWatch({ ...state, listing: undefined }, context)
   // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
@@ -205,7 +210,7 @@ function rollbackError(before: string | undefined, after: string): WatchError {
   return new WatchError({ code: 'INF_VERSION_ROLLBACK', step: 'list', message })
 }
 
-function frameCame<T>(
+function onFrame<T>(
   state: WatchState,
   { frame, landmark }: Extract<WatchSignal<T>, { readonly kind: 'frame' }>,
   context: WatchContext,
@@ -216,7 +221,7 @@ function frameCame<T>(
     const error = errorOfStatus(frame.status, 'watch', isExpired(frame.status) ? 'watch resume' : 'watch')
     return recover(state, { kind: 'failed', error }, context)
   }
-  const seen = signOfLife(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
+  const seen = recordActivity(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
   if (phase === 'streaming') return streamedFrame(seen, frame, landmark, context)
   const step = watchedFrame(seen, frame)
   const { awaitedDeletion } = state
@@ -225,7 +230,7 @@ function frameCame<T>(
     const confirmed: WatchState = { ...step.state, isLandmarkGone: false, awaitedDeletion: undefined }
     return { ...step, state: watchDeadline(confirmed, context) }
   }
-  return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistOtherHistory(seen, context)
+  return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistAfterLostHistory(seen, context)
 }
 
 type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>

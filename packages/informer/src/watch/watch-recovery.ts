@@ -4,7 +4,7 @@
 // Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
 import { WatchError } from '../api/watch-error.ts'
-import { beginList, beginProbe, beginState, beginWatch, stay } from './watch-begin.ts'
+import { beginFullSync, beginList, beginProbe, beginWatch, stay } from './watch-begin.ts'
 import type { WatchCommand, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
 /** How a request ended: the server closed it (`ended`), it failed (`failed`), or the client timed out (`silent`). */
@@ -31,23 +31,23 @@ const maxFailedResumes = 3
 export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
   if (outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED') {
     const isResumed = state.phase === 'connecting' || state.phase === 'watching'
-    if (isResumed && state.awaitedDeletion) return relistOtherHistory(state, context)
+    if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return expiredWhileWaiting(state, outage.error, context)
   }
   switch (state.phase) {
     case 'listing':
       return outage.kind === 'ended'
         ? stay(state)
-        : listFailed(unsureOf(state, outage), errorOf(state, outage), context)
+        : listFailed(dropVersionAfterTimeout(state, outage), errorOf(state, outage), context)
     case 'probing':
       return outage.kind === 'ended' ? stay(state) : resumeFailed(state, errorOf(state, outage))
     case 'streaming':
-      return streamingFailed(unsureOf(state, outage), outage, context)
+      return streamingFailed(dropVersionAfterTimeout(state, outage), outage, context)
     case 'connecting':
       return resumeFailed(state, errorOf(state, outage))
     case 'watching':
       if (outage.kind === 'ended') return watchEnded(state, context)
-      if (outage.kind === 'silent' && state.awaitedDeletion) return relistOtherHistory(state, context)
+      if (outage.kind === 'silent' && state.awaitedDeletion) return relistAfterLostHistory(state, context)
       // An idle server may send no bookmarks, so silence is an error only once they have begun.
       if (outage.kind === 'silent' && !state.connection?.hasBookmark)
         return disconnected(beginProbe({ ...state, failedResumes: 0 }, context))
@@ -61,8 +61,8 @@ export function recover<T>(state: WatchState, outage: Outage, context: WatchCont
  * Relists because the landmark is missing and the watch did not deliver its deletion, which means that the server lost
  * history. All clients notice this together, so the list is preceded by one backoff delay, unless one has just elapsed.
  */
-export function relistOtherHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  if (state.hasWaited) return disconnected(beginState(state, context))
+export function relistAfterLostHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  if (state.hasWaited) return disconnected(beginFullSync(state, context))
   const next: WatchState = {
     ...state,
     phase: 'waiting',
@@ -76,13 +76,13 @@ export function relistOtherHistory<T>(state: WatchState, context: WatchContext):
 // Relists immediately after a 410 that follows a backoff delay, as when a restarted server has no history. That delay
 // has already spread out the clients.
 function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
-  const list = beginState<T>(state, context)
+  const list = beginFullSync<T>(state, context)
   return disconnected({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
 
 // Makes the next list omit the resourceVersion after a relist timed out. A server that is behind the requested version
 // delays its error, possibly beyond the client's timeout.
-function unsureOf(state: WatchState, outage: Outage): WatchState {
+function dropVersionAfterTimeout(state: WatchState, outage: Outage): WatchState {
   return outage.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
 }
 
@@ -98,7 +98,7 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   }
   const wait = waitAfter<T>(state, error, 'state')
   const repeats = (listing?.repeats ?? 0) + 1
-  if (listing?.continue === undefined || !isPassing(error) || repeats > maxPageRepeats) return wait
+  if (listing?.continue === undefined || !isTransient(error) || repeats > maxPageRepeats) return wait
   return { ...wait, state: { ...wait.state, listing: { ...listing, repeats } } }
 }
 
@@ -115,7 +115,7 @@ function streamingFailed<T>(state: WatchState, outage: Outage, context: WatchCon
     case 'INF_EXPIRED':
     case 'INF_TOO_LARGE_VERSION':
       if (!state.isVersionUnavailable)
-        return disconnected(beginState({ ...state, isVersionUnavailable: true }, context))
+        return disconnected(beginFullSync({ ...state, isVersionUnavailable: true }, context))
       return waitAfter(state, error, 'state')
     case 'INF_SERVER': {
       const code = error.status?.code ?? 500
@@ -171,7 +171,7 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
 // Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes. Any other
 // error causes a relist.
 function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
-  if (!isPassing(error)) return waitAfter(state, error, 'state')
+  if (!isTransient(error)) return waitAfter(state, error, 'state')
   // An outage does not count as a failed resume, because a list would fail too. That includes a 5xx on the probe, as
   // from a load balancer without backends.
   const isOutage = isUnreachable(error) || (state.phase === 'probing' && error.code === 'INF_SERVER')
@@ -181,7 +181,7 @@ function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<
 
 // Reports whether an error is transient. That includes 403, which a starting API server returns until it has loaded the
 // RBAC rules.
-function isPassing(error: WatchError): boolean {
+function isTransient(error: WatchError): boolean {
   if (error.code === 'INF_SERVER') return error.isRetryable
   return isUnreachable(error) || error.code === 'INF_FORBIDDEN'
 }

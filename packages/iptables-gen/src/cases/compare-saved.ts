@@ -7,7 +7,7 @@ import { printSave } from '../text/print-restore.ts'
 /** The `-A` lines of iptables-save output, by table and chain. */
 export type SavedTables = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
 
-const dispatch = new Set([
+const dispatchChains = new Set([
   'nat KUBE-SERVICES',
   'nat KUBE-NODEPORTS',
   'filter KUBE-SERVICES',
@@ -72,7 +72,7 @@ export function chainDifference(
     return wanted === undefined ? `${table} ${chain} should not exist` : `${table} ${chain} does not exist`
   }
   const order = (rules: readonly string[]): readonly string[] => {
-    if (!dispatch.has(`${table} ${chain}`)) return rules
+    if (!dispatchChains.has(`${table} ${chain}`)) return rules
     const isJump = (rule: string): boolean => rule.includes('this must be the last rule')
     return [...rules.filter((rule) => !isJump(rule)).sort(), '(then)', ...rules.filter(isJump).sort()]
   }

@@ -13,7 +13,7 @@ export function compareTables(wanted: Table, found: Table): string | undefined {
     const b = found[part] ?? {}
     for (const name of new Set([...Object.keys(a), ...Object.keys(b)])) {
       const [left, right] = [a[name], b[name]]
-      if (JSON.stringify(normal(left)) === JSON.stringify(normal(right))) continue
+      if (JSON.stringify(normalize(left)) === JSON.stringify(normalize(right))) continue
       differences.push(`${part} ${name}:\n- ${JSON.stringify(left)}\n+ ${JSON.stringify(right)}`)
     }
   }
@@ -21,7 +21,7 @@ export function compareTables(wanted: Table, found: Table): string | undefined {
 }
 
 /** Sorts object keys and `elements`, so that the value can be compared as JSON. */
-function normal(value: unknown): unknown {
+function normalize(value: unknown): unknown {
   if (Array.isArray(value) || typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).map(([key, inner]) => [
     key,

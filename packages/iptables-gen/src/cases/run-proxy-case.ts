@@ -68,11 +68,11 @@ async function checkState(driver: CaseDriver, data: ProxyCase, probes: Probes): 
   for (const [i, flow] of (data.flows ?? []).entries()) await checkFlow(driver, flow, `flows[${i}]`, probes)
   if (data.saved !== undefined) await checkSaved(driver, data.saved, 'saved', probes)
   if (data.tables !== undefined) await checkTables(driver, data.tables, 'tables', probes)
-  await checkRest(driver, data, '', probes)
+  await checkHealth(driver, data, '', probes)
 }
 
 /** Checks the health check node ports and the counts of Services without local endpoints. */
-async function checkRest(
+async function checkHealth(
   driver: CaseDriver,
   data: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
   prefix: string,
@@ -115,7 +115,7 @@ async function runStep(driver: CaseDriver, data: ProxyCase, step: CaseStep, cont
     await checkTables(driver, context.tables, `${name}.tableChanges`, probes)
   if (step.tables !== undefined) await checkTables(driver, step.tables, `${name}.tables`, probes)
   await checkSync(driver, step, data, context)
-  await checkRest(driver, step, `${name}.`, probes)
+  await checkHealth(driver, step, `${name}.`, probes)
 }
 
 async function checkSync(
@@ -198,9 +198,9 @@ function rulesetDifference(wanted: SavedTables, found: SavedTables): string | un
     const chains = new Set([...(wanted.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
     for (const chain of chains) {
       const rules = found.get(table)?.get(chain)
-      const isAside = !chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])
+      const isIgnored = !chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])
       const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
-      if (isAside || (isEmptyFirewall && wanted.get(table)?.get(chain) === undefined)) continue
+      if (isIgnored || (isEmptyFirewall && wanted.get(table)?.get(chain) === undefined)) continue
       const difference = chainDifference(table, chain, wanted.get(table)?.get(chain), rules)
       if (difference !== undefined) differences.push(difference)
     }
@@ -258,10 +258,10 @@ async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probe
         .map((target) => `${target}: found no such endpoint`),
       ...[...targets].map(([target, isMasqueraded]) => {
         const { masquerade } = expect
-        const wish = typeof masquerade === 'object' ? masquerade[target] : masquerade
-        return wish === undefined || wish === isMasqueraded
+        const wantedMasquerade = typeof masquerade === 'object' ? masquerade[target] : masquerade
+        return wantedMasquerade === undefined || wantedMasquerade === isMasqueraded
           ? ''
-          : `${target}: wanted masquerade ${wish}, found ${isMasqueraded}`
+          : `${target}: wanted masquerade ${wantedMasquerade}, found ${isMasqueraded}`
       }),
     ].filter((problem) => problem !== '')
     return problems.length === 0 ? undefined : `${problems.join('; ')}\n${trace}`

@@ -179,7 +179,7 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
 
 // Validates the flag values that need more than the type check of `flagTable`.
 function valueProblems(given: (name: string) => unknown): readonly Problem[] {
-  const refuse = (flag: string, value: string, why: string): Problem =>
+  const invalidFlag = (flag: string, value: string, why: string): Problem =>
     flagProblem(flag, `invalid argument ${JSON.stringify(value)} for "--${flag}" flag: ${why}`)
   const bindAddress = String(given('bind-address') ?? '')
   const gates = Object.entries((given('feature-gates') ?? {}) as Readonly<Record<string, string>>)
@@ -188,22 +188,24 @@ function valueProblems(given: (name: string) => unknown): readonly Problem[] {
   return [
     ...(['', 'iptables', 'nftables'].includes(mode)
       ? []
-      : [refuse('proxy-mode-override', mode, 'must be iptables or nftables')]),
+      : [invalidFlag('proxy-mode-override', mode, 'must be iptables or nftables')]),
     ...(nftLayouts.some((name) => name === layout)
       ? []
-      : [refuse('nftables-layout', layout, `must be ${nftLayouts.join(' or ')}`)]),
+      : [invalidFlag('nftables-layout', layout, `must be ${nftLayouts.join(' or ')}`)]),
     ...(bindAddress === '' || parseIpSloppy(bindAddress) !== undefined
       ? []
-      : [refuse('bind-address', bindAddress, `${JSON.stringify(bindAddress)} is not a valid IP address`)]),
+      : [invalidFlag('bind-address', bindAddress, `${JSON.stringify(bindAddress)} is not a valid IP address`)]),
     ...gates
       .filter(([, value]) => parseGoBool(value) === undefined)
       .map(([name, value]) => {
         const why = `err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`
-        return refuse('feature-gates', `${name}=${value}`, `invalid value of ${name}: ${value}, ${why}`)
+        return invalidFlag('feature-gates', `${name}=${value}`, `invalid value of ${name}: ${value}, ${why}`)
       }),
     ...vmodulePatterns(given)
       .filter((pattern) => !/^[^=]+=[0-9]+$/.test(pattern))
-      .map((pattern) => refuse('vmodule', pattern, `${JSON.stringify(pattern)} does not have the pattern=N format`)),
+      .map((pattern) =>
+        invalidFlag('vmodule', pattern, `${JSON.stringify(pattern)} does not have the pattern=N format`),
+      ),
   ]
 }
 

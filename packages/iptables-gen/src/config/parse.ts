@@ -35,8 +35,8 @@ export function parseConfiguration(text: string, fileName: string): ParsedConfig
   if (root === undefined || !hasKind(root, text, add)) return { values: undefined, problems }
   const values = new Map<string, FieldValue>()
   readSection(root, '', values, add)
-  const isRefused = problems.some((problem) => problem.severity === 'error')
-  return { values: isRefused ? undefined : values, problems }
+  const hasErrors = problems.some((problem) => problem.severity === 'error')
+  return { values: hasErrors ? undefined : values, problems }
 }
 
 type Add = (code: string, severity: Problem['severity'], path: string, message: string) => void

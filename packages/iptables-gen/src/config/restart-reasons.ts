@@ -16,14 +16,14 @@ export const nodeRestartMessages: Readonly<Record<NodeRestartReason, string>> = 
 }
 
 /** The Node's state when the proxy started. If that state changes, the process exits so that it is restarted. */
-export interface NodeBasis {
+export interface NodeBaseline {
   readonly isKnown: boolean
   readonly ips: readonly string[]
   readonly podCidrs: readonly string[]
 }
 
 /** Records the parts of a Node that the proxy's setup depends on. `node` is `undefined` if the Node does not exist. */
-export function nodeBasis(node: Node | undefined): NodeBasis {
+export function nodeBaseline(node: Node | undefined): NodeBaseline {
   const ips = nodeAddresses(node).map((ip) => ip.text)
   return { isKnown: node !== undefined, ips, podCidrs: node?.spec?.podCIDRs ?? [] }
 }
@@ -33,14 +33,14 @@ export function nodeBasis(node: Node | undefined): NodeBasis {
  * as a change.
  */
 export function nodeRestartReason(
-  basis: NodeBasis,
+  baseline: NodeBaseline,
   node: Node | undefined,
   usesPodCidrs: boolean,
 ): NodeRestartReason | undefined {
-  if (node === undefined) return basis.isKnown ? 'node-deleted' : undefined
-  const now = nodeBasis(node)
-  if (!deepEqual(now.ips, basis.ips)) return 'node-ips-changed'
-  return usesPodCidrs && !deepEqual(now.podCidrs, basis.podCidrs) ? 'pod-cidrs-changed' : undefined
+  if (node === undefined) return baseline.isKnown ? 'node-deleted' : undefined
+  const now = nodeBaseline(node)
+  if (!deepEqual(now.ips, baseline.ips)) return 'node-ips-changed'
+  return usesPodCidrs && !deepEqual(now.podCidrs, baseline.podCidrs) ? 'pod-cidrs-changed' : undefined
 }
 
 /**

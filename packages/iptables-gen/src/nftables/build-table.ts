@@ -83,15 +83,15 @@ export function buildNftTable(ports: readonly PortView[], options: ProxyOptions 
 /**
  * Returns a function that builds complete tables, and caches the chains and elements of each port object between calls.
  */
-export function keepingNftTables(options: NftOptions): (ports: readonly PortView[]) => NftTable {
-  const usual = layoutOf(options)
+export function createCachingTableBuilder(options: NftOptions): (ports: readonly PortView[]) => NftTable {
+  const baseLayout = layoutOf(options)
   const layout: TableLayout = {
-    ...usual,
-    ownParts: oncePer((port: PortView) => usual.ownParts(port, options)),
-    claims: oncePer((port: PortView) => usual.claims(port, options)),
+    ...baseLayout,
+    ownParts: oncePer((port: PortView) => baseLayout.ownParts(port, options)),
+    claims: oncePer((port: PortView) => baseLayout.claims(port, options)),
   }
   const membersOf = oncePer(sharedMembers)
-  return (ports) => withOwn(foldShared(ports, options, layout, membersOf), ports, options, layout)
+  return (ports) => withOwnParts(buildSharedPart(ports, options, layout, membersOf), ports, options, layout)
 }
 
 function tableOf(
@@ -100,8 +100,8 @@ function tableOf(
   link?: { readonly from: NftTable; readonly changes: NftChanges },
 ): BuiltNftTable {
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
-  const sharedPart = remembered(() => foldShared(portsOf(), options))
-  const open = remembered(() => withOwn(sharedPart(), portsOf(), options))
+  const sharedPart = weakMemo(() => buildSharedPart(portsOf(), options))
+  const open = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
   // No closure may capture `link`, or each table would keep all earlier tables alive.
   const from = link && new WeakRef(link.from)
   const changes = link?.changes
@@ -125,14 +125,14 @@ function tableOf(
     get lots() {
       return portsOf()
         .filter(layoutOf(options).hasOwnParts)
-        .map((port) => lotOf([port], options))
+        .map((port) => ownPartsOf([port], options))
     },
     changesSince: (before) => (from?.deref() === before ? changes : undefined),
   }
 }
 
 /** Memoizes `make` with a weak reference, and calls it again if the value has been garbage-collected. */
-function remembered<T extends object>(make: () => T): () => T {
+function weakMemo<T extends object>(make: () => T): () => T {
   let made: WeakRef<T> | undefined
   return () => {
     const known = made?.deref()
@@ -148,7 +148,7 @@ function layoutOf({ layout }: NftOptions): TableLayout {
 }
 
 /** Builds the shared part of the table: the static chains, and the sets and maps with the elements of all ports. */
-function foldShared(
+function buildSharedPart(
   ports: readonly PortView[],
   options: NftOptions,
   layout = layoutOf(options),
@@ -185,8 +185,13 @@ function byContainer(
 }
 
 /** Adds each port's own chains and affinity sets to the shared part of the table. */
-function withOwn(frame: NftTable, ports: readonly PortView[], options: NftOptions, layout?: TableLayout): NftTable {
-  const { chains, sets } = lotOf(ports, options, layout)()
+function withOwnParts(
+  frame: NftTable,
+  ports: readonly PortView[],
+  options: NftOptions,
+  layout?: TableLayout,
+): NftTable {
+  const { chains, sets } = ownPartsOf(ports, options, layout)()
   return {
     ...frame,
     chains: byName([...frame.chains.values(), ...chains]),
@@ -198,7 +203,7 @@ function byName<T extends { readonly name: string }>(list: readonly T[]): Readon
   return new Map(list.map((one) => [one.name, one]))
 }
 
-function lotOf(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): () => NewParts {
+function ownPartsOf(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): () => NewParts {
   return () => {
     const { hasOwnParts, ownParts } = layout
     const parts = ports.filter(hasOwnParts).map((port) => ownParts(port, options))
@@ -218,10 +223,10 @@ function followChanges(services: readonly PortsChange[], content: SharedContent,
   }
   for (const { before, after } of services) {
     if (before.length === 0) {
-      if (after.some(layoutOf(options).hasOwnParts)) fresh.push(lotOf(after, options))
+      if (after.some(layoutOf(options).hasOwnParts)) fresh.push(ownPartsOf(after, options))
       continue
     }
-    const [was, now] = [lotOf(before, options)(), lotOf(after, options)()]
+    const [was, now] = [ownPartsOf(before, options)(), ownPartsOf(after, options)()]
     const [oldChains, oldSets] = [new Map(byName(was.chains)), new Map(byName(was.sets))]
     let isWritten = false
     for (const chain of now.chains) {

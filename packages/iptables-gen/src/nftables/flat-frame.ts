@@ -9,7 +9,7 @@ import type { NftContainer } from './changes.ts'
 import { bitsBelow, classLadder, sizeBits, sizeClasses, smallLadder } from './flat-ladder.ts'
 import type { NftOptions } from './nft-options.ts'
 import { clusterPolicyRules, gotoRule, localPolicyRules } from './service-chains.ts'
-import { frontEnd, jump, nodePort, staticChains } from './static-chains.ts'
+import { jump, nodePort, serviceIpKey, staticChains } from './static-chains.ts'
 import type { NftChain, NftCondition, NftRule, NftSet, PacketField } from './table.ts'
 
 /** How a packet addresses a Service: by IP and port, or by NodePort. */
@@ -26,7 +26,7 @@ const pools: readonly Pool[] = ['endpoints', 'local']
 // nft 1.0.6 cannot use `meta l4proto` in the key of a DNAT map or an interval set, so each protocol has its own.
 const protocols = ['tcp', 'udp', 'sctp']
 const traits = ['external', 'external-local', 'rejected'] as const
-const keyFields = { ips: frontEnd, nodeports: nodePort }
+const keyFields = { ips: serviceIpKey, nodeports: nodePort }
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
 
 /**
@@ -70,7 +70,7 @@ export function flatContainers(): readonly NftContainer[] {
       elements: [],
     }))
   return [
-    set(restrictedSet, frontEnd),
+    set(restrictedSet, serviceIpKey),
     ...protocols.map((protocol) => ({
       ...set(sourceRangeSet(protocol), ['daddr', 'dport', 'saddr']),
       hasRanges: true,
@@ -135,7 +135,7 @@ function setLookups({ when, action }: NftRule): readonly NftRule[] {
     case 'no-endpoint-nodeports':
       return [gotoRule('reject-chain', ...when, has('rejected', 'nodeports'))]
     case 'firewall-ips':
-      return [gotoRule(sourceRangeChain.name, { kind: 'in-set', fields: frontEnd, set: restrictedSet })]
+      return [gotoRule(sourceRangeChain.name, { kind: 'in-set', fields: serviceIpKey, set: restrictedSet })]
     default:
       return []
   }

@@ -24,7 +24,7 @@ import { elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
 import type { ContainerEntry, ElementGroup, TableLayout } from './layout.ts'
 import { listDisjointPrefixes } from './list-ranges.ts'
 import type { NftOptions } from './nft-options.ts'
-import { allowedSources, natParts, served, unserved } from './service-chains.ts'
+import { allowedSources, dispatchElements, natParts, noEndpointEntries } from './service-chains.ts'
 
 /**
  * The groups of elements (`ElementGroup`) have the same IDs as in kube-proxy's layout, so if two Services use one address and
@@ -69,7 +69,7 @@ function hasAffinity({ facts }: PortView): boolean {
 }
 
 function affinityElements(port: PortView): readonly ElementGroup[] {
-  return served(port)
+  return dispatchElements(port)
     .filter(({ map }) => map !== 'firewall-ips')
     .map(elementGroupOf)
 }
@@ -117,7 +117,7 @@ function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[
 }
 
 function noEndpointElements(port: PortView): readonly ElementGroup[] {
-  return unserved(port).map((mapEntry) => {
+  return noEndpointEntries(port).map((mapEntry) => {
     const { key, verdict } = mapEntry.element
     const set = traitSet('rejected', mapEntry.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
     return verdict.kind === 'drop'

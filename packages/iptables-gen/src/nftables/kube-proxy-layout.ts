@@ -5,7 +5,7 @@ import { isLoopback } from '../proxy/node-addresses.ts'
 import type { ElementGroup, TableLayout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from './service-chains.ts'
-import { frontEnd, nodePort, staticChains } from './static-chains.ts'
+import { nodePort, serviceIpKey, staticChains } from './static-chains.ts'
 import type { NftMap, NftSet } from './table.ts'
 
 export const kubeProxyLayout: TableLayout = {
@@ -25,10 +25,10 @@ export function elementGroupOf({ map, element }: VerdictMapEntry): ElementGroup 
 }
 
 const mapNames = [
-  ['service-ips', frontEnd],
+  ['service-ips', serviceIpKey],
   ['service-nodeports', nodePort],
-  ['firewall-ips', frontEnd],
-  ['no-endpoint-services', frontEnd],
+  ['firewall-ips', serviceIpKey],
+  ['no-endpoint-services', serviceIpKey],
   ['no-endpoint-nodeports', nodePort],
 ] as const
 

@@ -4,7 +4,7 @@ import { parseIp } from '@kubewire/kube-model'
 import type { NftContainer } from './changes.ts'
 import { parseRange } from './match-packet.ts'
 import { splitElements } from './parse-listing.ts'
-import { complete, parseFields, parseTranslation, parseVerdict, protocolName } from './parse-rule.ts'
+import { allDefined, parseFields, parseTranslation, parseVerdict, protocolName } from './parse-rule.ts'
 
 /**
  * Parses the body of a set or map, or returns `undefined` if any line or element is unsupported. A `type` line does not
@@ -16,7 +16,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
   const [keyType = '', valueType] = after(/^type(?:of)? /).split(' : ')
   const hasRanges = valueType === undefined && after(/^flags /).includes('interval')
   const types = keyType.split(' . ')
-  const items = complete(
+  const items = allDefined(
     splitElements(after(/^elements = \{/).slice(0, -1)).map((text) => parseElement(text, types, hasRanges)),
   )
   if (items === undefined) return undefined
@@ -27,7 +27,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
     return { kind: 'set', name, fields, hasRanges, elements, ...(timeout && { timeoutSeconds: secondsOf(timeout) }) }
   }
   if (valueType === 'verdict') {
-    const elements = complete(
+    const elements = allDefined(
       items.map(({ value, ...element }) => {
         const verdict = parseVerdict(value)
         return verdict && { ...element, verdict }
@@ -35,7 +35,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
     )
     return elements && { kind: 'map', name, fields, elements }
   }
-  const elements = complete(
+  const elements = allDefined(
     items.map(({ key, value }) => {
       const to = parseTranslation(value)
       return to && { key, ...to }
@@ -62,7 +62,7 @@ interface Element {
 
 function parseElement(text: string, types: readonly string[], hasRanges: boolean): Element | undefined {
   const [key = '', value = ''] = text.replaceAll(annotations, '').split(' : ')
-  const parts = complete(
+  const parts = allDefined(
     key.split(' . ').map((part, i) => keyPart(part, types[i] ?? '', hasRanges && i === types.length - 1)),
   )
   if (parts?.length !== types.length) return undefined

@@ -21,12 +21,12 @@ const block = /^\t(chain|set|map) (\S+) \{\n([\s\S]*?)^\t\}/gm
 function readChain(body: string): readonly string[] {
   return body
     .split('\n')
-    .map(single)
+    .map(collapseSpaces)
     .filter((line) => line !== '' && !line.startsWith('comment "'))
 }
 
 function readSet(body: string): ListedSet {
-  const flat = single(body.replaceAll('\n', ' '))
+  const flat = collapseSpaces(body.replaceAll('\n', ' '))
   const field = (name: string): string | undefined =>
     new RegExp(`(?:^| )${name} ([^=]*?)(?= (?:size|flags|timeout|comment|elements)\\b|$)`).exec(flat)?.[1]?.trim()
   const elements = /elements = \{ (.*) \}$/.exec(flat)?.[1]
@@ -41,9 +41,9 @@ function readSet(body: string): ListedSet {
 
 /** Splits a list of elements at the commas that are not inside quotes. */
 export function splitElements(text: string): string[] {
-  return (text.match(/(?:"[^"]*"|[^,"])+/g) ?? []).map(single).filter((element) => element !== '')
+  return (text.match(/(?:"[^"]*"|[^,"])+/g) ?? []).map(collapseSpaces).filter((element) => element !== '')
 }
 
-function single(text: string): string {
+function collapseSpaces(text: string): string {
   return text.replaceAll(/\s+/g, ' ').trim()
 }

@@ -51,7 +51,7 @@ export function protocolName(text: string): string {
 }
 
 /** Returns the list, or `undefined` if any item is `undefined`. */
-export function complete<T>(items: readonly (T | undefined)[]): readonly T[] | undefined {
+export function allDefined<T>(items: readonly (T | undefined)[]): readonly T[] | undefined {
   return items.includes(undefined) ? undefined : (items as readonly T[])
 }
 
@@ -117,7 +117,7 @@ const conditions: readonly Form<TraceableCondition>[] = [
   [
     /^ip6? ([sd]addr) (!= )?(?:\{ ([^}]+) \}|(\S+)) /,
     ([name, not, list, single = '']) => {
-      const ranges = complete((list ?? single).split(', ').map(parseRange))
+      const ranges = allDefined((list ?? single).split(', ').map(parseRange))
       return ranges && negatedIf(not, { kind: 'in-ranges', field: addressField(name), ranges })
     },
   ],
@@ -184,5 +184,5 @@ function negatedIf(operator: string | undefined, condition: TraceableCondition):
 function choicesOf<T>(list: string, count: number, read: (value: string) => T | undefined): readonly T[] | undefined {
   const items = list.split(', ').map((item) => item.split(' : '))
   if (items.length !== count) return undefined
-  return complete(items.map(([number, value = '']) => (Number(number) < count ? read(value) : undefined)))
+  return allDefined(items.map(([number, value = '']) => (Number(number) < count ? read(value) : undefined)))
 }

@@ -64,7 +64,7 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const rest = { ...changes, elements: changes.elements.filter((one) => !isEarly(one)) }
   const texts = [
     ...inBatches(isSmall ? [] : fresh, batchPorts).map(
-      (lots) => () => lots.map((make) => printer.newParts(make())).join(''),
+      (groups) => () => groups.map((make) => printer.newParts(make())).join(''),
     ),
     ...changes.elements
       .filter(isEarly)
@@ -106,9 +106,9 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
  * Returns a function that prints the transaction to replace the whole table. It caches the text of each chain object
  * between calls.
  */
-export function keepingNftLoads(family: NftTable['family']): (wanted: NftTable) => string {
-  const usual = createPrinter({ family, takesRulesInChains: false })
-  const printer = { ...usual, rules: oncePer(usual.rules) }
+export function createCachingLoadPrinter(family: NftTable['family']): (wanted: NftTable) => string {
+  const basePrinter = createPrinter({ family, takesRulesInChains: false })
+  const printer = { ...basePrinter, rules: oncePer(basePrinter.rules) }
   return (wanted) => printer.newTable(true) + printSwitch(diffNftTables(undefined, wanted), [], printer, false)
 }
 

@@ -27,7 +27,7 @@ export function natParts(port: PortView, options: NftOptions): NewParts {
 
 /** Returns the port's elements in the shared verdict maps. Another port may need the same key. */
 export function sharedElements(port: PortView): readonly VerdictMapEntry[] {
-  return [...served(port), ...unserved(port)]
+  return [...dispatchElements(port), ...noEndpointEntries(port)]
 }
 
 /**
@@ -184,7 +184,7 @@ function affinitySets({ facts, endpoints }: PortView): readonly NftSet[] {
 }
 
 /** Returns the verdict map elements that dispatch to the chains of a Service port. */
-export function served(port: PortView): readonly VerdictMapEntry[] {
+export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
   const { facts, endpoints } = port
   const name = nftServiceName(facts)
   const protocol = protocolOf(port)
@@ -221,7 +221,7 @@ export function served(port: PortView): readonly VerdictMapEntry[] {
  * Returns the verdict map elements for traffic without a usable endpoint. It is rejected if the Service has no
  * endpoints at all, and dropped if it only lacks local ones.
  */
-export function unserved(port: PortView): readonly VerdictMapEntry[] {
+export function noEndpointEntries(port: PortView): readonly VerdictMapEntry[] {
   const { facts, endpoints } = port
   const protocol = protocolOf(port)
   const verdict: NftVerdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')

@@ -29,9 +29,9 @@ export class SharedContent {
     for (const port of ports) this.#add(port)
   }
 
-  /** Removes the ports in `gone`, adds those in `come`, and returns the affected elements. */
-  replace(gone: readonly PortView[], come: readonly PortView[]): ContentChange {
-    const ports = [...gone, ...come]
+  /** Removes the ports in `removed`, adds those in `added`, and returns the affected elements. */
+  replace(removed: readonly PortView[], added: readonly PortView[]): ContentChange {
+    const ports = [...removed, ...added]
     const ids = [...new Set(ports.flatMap((port) => this.#claimsOf(port).map(({ id }) => id)))]
     const members = ports.flatMap(sharedMembers)
     const entries = (): readonly ContainerEntry[] => [
@@ -39,8 +39,8 @@ export class SharedContent {
       ...members.filter(([set, member]) => this.#counts.has(`${set} ${member}`)),
     ]
     const before = entries()
-    for (const port of gone) this.#remove(port)
-    for (const port of come) this.#add(port)
+    for (const port of removed) this.#remove(port)
+    for (const port of added) this.#add(port)
     return { before, after: entries() }
   }
 

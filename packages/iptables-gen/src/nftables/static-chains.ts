@@ -9,7 +9,7 @@ import type { NftOptions } from './nft-options.ts'
 import type { NftChain, NftCondition, NftHook, NftRule, PacketField } from './table.ts'
 
 /** The lookup key for a Service IP: `address . protocol . port`. */
-export const frontEnd: readonly PacketField[] = ['daddr', 'l4proto', 'dport']
+export const serviceIpKey: readonly PacketField[] = ['daddr', 'l4proto', 'dport']
 /** The lookup key for a NodePort: `protocol . port`. */
 export const nodePort: readonly PacketField[] = ['l4proto', 'dport']
 
@@ -64,12 +64,12 @@ function checkChains(options: NftOptions): readonly NftChain[] {
   return [
     { name: 'cluster-ips-check', rules: [wrongPort, ...unallocated] },
     { name: 'reject-chain', rules: [{ when: [], action: { kind: 'reject' } }] },
-    { name: 'service-endpoints-check', rules: [lookUp(frontEnd, 'no-endpoint-services')] },
+    { name: 'service-endpoints-check', rules: [lookUp(serviceIpKey, 'no-endpoint-services')] },
     {
       name: 'nodeport-endpoints-check',
       rules: [lookUp(nodePort, 'no-endpoint-nodeports', servesNodePorts(options))],
     },
-    { name: 'firewall-check', rules: [lookUp(frontEnd, 'firewall-ips')] },
+    { name: 'firewall-check', rules: [lookUp(serviceIpKey, 'firewall-ips')] },
   ]
 }
 
@@ -78,7 +78,7 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
     options.nodePortAddresses.kind === 'all' ? [{ kind: 'local-address', field: 'daddr' }] : []
   const services = [
     ...clusterIpMasquerade(options, mark),
-    lookUp(frontEnd, 'service-ips'),
+    lookUp(serviceIpKey, 'service-ips'),
     lookUp(nodePort, 'service-nodeports', ...isLocal, servesNodePorts(options)),
   ]
   const hairpin: NftCondition = {

@@ -75,20 +75,20 @@ function cleanTable(lines: readonly string[], isOwned: (chain: string) => boolea
       .filter(isOwned)
       .sort(),
   )
-  const held = new Set<string>()
+  const stillReferenced = new Set<string>()
   const deletions: string[] = []
   for (const line of lines) {
     const [, from = '', to = ''] = /^-A (\S+) .*-[jg] (\S+) ?$/.exec(line) ?? []
     if (chains.has(from) || !chains.has(to)) continue
     if (builtIn.test(from) && to !== chainNames.markMasq) deletions.push(line.replace('-A', '-D'))
-    else held.add(to)
+    else stillReferenced.add(to)
   }
-  if (held.has(chainNames.markMasq)) chains.delete(chainNames.markMasq)
+  if (stillReferenced.has(chainNames.markMasq)) chains.delete(chainNames.markMasq)
   const names = [...chains]
   return [
     ...names.map((name) => `:${name} - [0:0]`),
     ...deletions,
-    ...names.filter((name) => !held.has(name)).map((name) => `-X ${name}`),
+    ...names.filter((name) => !stillReferenced.has(name)).map((name) => `-X ${name}`),
   ]
 }
 

@@ -130,7 +130,7 @@ function diffWithSaved(installed: Table, wanted: PartTable, context: Context): v
   const { draft, table } = context
   diffStaticChains(installed, wanted, context)
   const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
-  if (stale.size === 0) createLots(wanted, draft)
+  if (stale.size === 0) createInGroups(wanted, draft)
   else diffOwnChains(installed, wanted, stale, context)
   removeStale(stale, installed, wanted.frame, draft)
 }
@@ -145,11 +145,11 @@ function removeStale(
   const foreign = [...installed.values()].filter(
     ({ name, policy }) => policy !== undefined || !(isHashedChain(name) || wanted.has(name)),
   )
-  const held = new Set(
+  const stillReferenced = new Set(
     foreign.flatMap(({ rules }) => rules.flatMap(({ target }) => (target?.kind === 'jump' ? target.chain : []))),
   )
   for (const name of stale) {
-    if (!held.has(name)) draft.removes.push(name)
+    if (!stillReferenced.has(name)) draft.removes.push(name)
     else if (installed.get(name)?.rules.length) draft.rewrites.push(rewritten({ name, rules: [] }))
   }
 }
@@ -172,9 +172,9 @@ function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, 
 
 // The approximate number of rules in a group of new chains. One group per Service would cost more to track than to
 // generate.
-const lotRules = 100
+const groupRules = 100
 
-function createLots<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
+function createInGroups<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
   const { parts, maker } = wanted
   const add = (from: number, to: number, ruleCount: number): void => {
     if (ruleCount === 0) return
@@ -183,7 +183,7 @@ function createLots<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
   let [from, count] = [0, 0]
   for (let i = 0; i < parts.length; i++) {
     count += maker.estimate(parts[i] as P)
-    if (count < lotRules) continue
+    if (count < groupRules) continue
     add(from, i + 1, count)
     from = i + 1
     count = 0

@@ -45,7 +45,7 @@ export function* printEdit(
   let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let rules = 0
-  const printLot = (): string => {
+  const flushChunk = (): string => {
     // The default sort gives the same order as `compareText`, in a third of the time.
     const heads = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
     // Join each chunk separately, because a string built by appending retains all its pieces in memory.
@@ -62,10 +62,10 @@ export function* printEdit(
       rules += chain.rules.length
     }
     if (rules < partRules) continue
-    yield { table, text: printLot(), rules }
+    yield { table, text: flushChunk(), rules }
     rules = 0
   }
-  let ends = [printLot()]
+  let ends = [flushChunk()]
   for (const { make } of rewrites)
     for (const chain of make()) {
       ends.push(printChain(chain, family))

@@ -20,7 +20,13 @@ import { sliceServiceKey } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
 import type { PortView } from './sections/section.ts'
 import { isProxiedService } from './service-port.ts'
-import { haveSameSlices, readService, type ServiceReading, type ServiceRules, serviceMaker } from './service-rules.ts'
+import {
+  haveSameSlices,
+  readService,
+  type ServiceRules,
+  type ServiceRulesDraft,
+  serviceMaker,
+} from './service-rules.ts'
 import { changedTally, emptyTally, type Tally } from './tally.ts'
 
 /** The cluster objects from which rules are generated. */
@@ -100,7 +106,7 @@ export function changedServices(before: BuiltRuleset, after: BuiltRuleset): read
 
 /** Creates an incremental ruleset builder with empty caches. Most programs should call `generateRules`. */
 export function createRulesetBuilder(): RulesetBuilder {
-  let known: Known | undefined
+  let known: BuilderState | undefined
   return {
     build(snapshot, options, { rewritesAll = false, changed } = {}) {
       const before = !rewritesAll && known !== undefined && affectSameChains(known.options, options) ? known : undefined
@@ -115,7 +121,7 @@ export function createRulesetBuilder(): RulesetBuilder {
 }
 
 // The builder's state. Each build replaces it as a whole.
-interface Known {
+interface BuilderState {
   readonly options: ProxyOptions
   /** Sorted by `namespace/name`, which is the order of their rules. */
   readonly services: readonly ServiceRules[]
@@ -156,7 +162,11 @@ function namedChanges(changed: ServicesChanged, { services }: ProxySnapshot): re
 }
 
 // Finds the changed Services by comparing the identity of their objects with the previous build.
-function findChanges(snapshot: ProxySnapshot, options: ProxyOptions, before: Known | undefined): readonly Changed[] {
+function findChanges(
+  snapshot: ProxySnapshot,
+  options: ProxyOptions,
+  before: BuilderState | undefined,
+): readonly Changed[] {
   const groups = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const key = sliceServiceKey(slice, options.family)
@@ -183,19 +193,19 @@ function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
 }
 
 /** Applies the changed Services to the previous state, and returns the new state. */
-function advance(before: Known | undefined, changed: readonly Changed[], options: ProxyOptions): Known {
+function advance(before: BuilderState | undefined, changed: readonly Changed[], options: ProxyOptions): BuilderState {
   const old = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
   const read = changed.map(({ key, service, slices }) => {
     const was = findService(old, key)
-    const reading = service && readService(key, service, slices, options)
-    endpointCount += (reading?.endpointCount ?? 0) - (was?.endpointCount ?? 0)
-    return { was, reading }
+    const resolved = service && readService(key, service, slices, options)
+    endpointCount += (resolved?.endpointCount ?? 0) - (was?.endpointCount ?? 0)
+    return { was, reading: resolved }
   })
   const isLargeCluster = endpointCount > options.largeClusterEndpoints
   const changes: ServiceChange[] = []
-  for (const { was, reading } of read) {
-    const after = reading && takeOver(was, reading, isLargeCluster)
+  for (const { was, reading: resolved } of read) {
+    const after = resolved && withCommentSetting(was, resolved, isLargeCluster)
     if (after !== undefined) changes.push(was === undefined ? { after } : { before: was, after })
     else if (was !== undefined) changes.push({ before: was })
   }
@@ -214,7 +224,11 @@ function advance(before: Known | undefined, changed: readonly Changed[], options
 
 // Decides whether a Service's rules get comments. A Service whose ports and slices are unchanged keeps its previous
 // setting, so crossing the large-cluster threshold rewrites no rules.
-function takeOver(before: ServiceRules | undefined, now: ServiceReading, isLargeCluster: boolean): ServiceRules {
+function withCommentSetting(
+  before: ServiceRules | undefined,
+  now: ServiceRulesDraft,
+  isLargeCluster: boolean,
+): ServiceRules {
   const isSame = before !== undefined && haveSameSlices(before.slices, now.slices) && deepEqual(before.ports, now.ports)
   now.isLargeCluster = isSame ? before.isLargeCluster : isLargeCluster
   return now
@@ -258,7 +272,7 @@ function sortedIndexOf(services: readonly ServiceRules[], key: string): number {
 
 // `ports` and `problems` are computed on access. That takes milliseconds for ten thousand Services, and an incremental
 // sync needs neither.
-function resultOf({ options, services, tables, endpointCount, isLargeCluster, tally }: Known): BuiltRuleset {
+function resultOf({ options, services, tables, endpointCount, isLargeCluster, tally }: BuilderState): BuiltRuleset {
   const ruleset: Ruleset = { family: options.family, tables }
   let ports: readonly PortView[] | undefined
   return {

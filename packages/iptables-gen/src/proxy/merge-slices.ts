@@ -87,11 +87,11 @@ function addSlice(
   for (let i = 0; i < list.length; i++) {
     const text = list[i]?.addresses?.[0]
     const ip = text === undefined ? undefined : parseIpSloppy(text)
-    const isOurs = ip?.family === family
-    addresses.push(isOurs ? ip : undefined)
-    if (text !== undefined && !isOurs)
+    const isOfFamily = ip?.family === family
+    addresses.push(isOfFamily ? ip : undefined)
+    if (text !== undefined && !isOfFamily)
       problems.push(
-        refusal(
+        ignoredValue(
           slice,
           'IPT_ENDPOINT_ADDRESS',
           `endpoints[${i}]`,
@@ -105,7 +105,7 @@ function addSlice(
     if (port === 0) continue
     if (!Number.isInteger(port) || port < 1 || port > 65_535) {
       const message = `expected a port number, found ${quoteFound(port)}`
-      problems.push(refusal(slice, 'IPT_ENDPOINT_PORT', `ports[${i}]`, message))
+      problems.push(ignoredValue(slice, 'IPT_ENDPOINT_PORT', `ports[${i}]`, message))
       continue
     }
     const key = endpointsKey(name, protocol)
@@ -120,6 +120,6 @@ function addSlice(
 
 const none: readonly never[] = []
 
-function refusal(slice: EndpointSlice, code: string, path: string, message: string): Problem {
+function ignoredValue(slice: EndpointSlice, code: string, path: string, message: string): Problem {
   return { code, severity: 'warning', object: refOf(slice, 'EndpointSlice'), path, message, fallback: 'it is ignored' }
 }

@@ -75,32 +75,32 @@ export function isProxiedService(service: Service): boolean {
 export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortFacts[]> {
   const clusterIpText = isProxiedService(service) ? clusterIpOf(service, options.family) : undefined
   if (clusterIpText === undefined) return withProblems(none)
-  const reading = new ServiceReading(service)
+  const parser = new AddressParser(service)
   const { namespace = '', name = '' } = service.metadata ?? {}
   if (!legalName.test(name) || !legalName.test(namespace)) {
-    reading.problem(
+    parser.problem(
       'IPT_SERVICE_NAME',
       'metadata.name',
       `expected a DNS label, found ${quoteFound(`${namespace}/${name}`)}`,
       'the Service is ignored',
     )
-    return withProblems([], reading.problems)
+    return withProblems([], parser.problems)
   }
-  const clusterIp = reading.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
-  if (clusterIp === undefined) return withProblems([], reading.problems)
-  const shared = serviceInfo(service, clusterIp, reading, options)
+  const clusterIp = parser.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
+  if (clusterIp === undefined) return withProblems([], parser.problems)
+  const shared = serviceInfo(service, clusterIp, parser, options)
   const info: ServicePortFacts[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
     if (isLegalPort(port)) info.push(portInfo(port, shared))
     else
-      reading.problem(
+      parser.problem(
         'IPT_SERVICE_PORT',
         `spec.ports[${i}]`,
         `expected a valid port, found ${quoteFound(port)}`,
         'the port is ignored',
       )
   }
-  return withProblems(info, reading.problems)
+  return withProblems(info, parser.problems)
 }
 
 function isLegalPort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
@@ -142,7 +142,7 @@ function portInfo({ name = '', protocol = 'TCP', port, nodePort }: ServicePort, 
 function serviceInfo(
   service: Service,
   clusterIp: Ip,
-  reading: ServiceReading,
+  parser: AddressParser,
   { family, allowsExternalIps = true }: ServicePortOptions,
 ): ServiceInfo {
   const spec = service.spec ?? {}
@@ -160,9 +160,9 @@ function serviceInfo(
     namespace: service.metadata?.namespace ?? '',
     serviceName: service.metadata?.name ?? '',
     clusterIp,
-    externalIps: allowsExternalIps ? reading.addresses(spec.externalIPs ?? none, 'spec.externalIPs', family) : none,
-    vips: reading.addresses(vips, 'status.loadBalancer.ingress', family),
-    sourceRanges: reading.sourceRanges(spec.loadBalancerSourceRanges ?? none, family),
+    externalIps: allowsExternalIps ? parser.addresses(spec.externalIPs ?? none, 'spec.externalIPs', family) : none,
+    vips: parser.addresses(vips, 'status.loadBalancer.ingress', family),
+    sourceRanges: parser.sourceRanges(spec.loadBalancerSourceRanges ?? none, family),
     isExternalLocal,
     isInternalLocal: spec.internalTrafficPolicy === 'Local',
   }
@@ -201,7 +201,7 @@ function noClient(family: IpFamily): Cidr {
 }
 
 // Parses the addresses of one Service, and collects a problem for each invalid one.
-class ServiceReading {
+class AddressParser {
   readonly problems: Problem[] = []
   readonly #service: Service
 

@@ -33,7 +33,7 @@ export interface ServiceRules extends Part {
 }
 
 /** A `ServiceRules` whose `isLargeCluster` is set later, once the endpoints of all Services have been counted. */
-export type ServiceReading = Omit<ServiceRules, 'isLargeCluster'> & { isLargeCluster: boolean }
+export type ServiceRulesDraft = Omit<ServiceRules, 'isLargeCluster'> & { isLargeCluster: boolean }
 
 const noProblems: readonly Problem[] = []
 
@@ -43,7 +43,7 @@ export function readService(
   service: Service,
   slices: readonly EndpointSlice[],
   options: ProxyOptions,
-): ServiceReading {
+): ServiceRulesDraft {
   const facts = servicePorts(service, options)
   const endpoints = mergeSlices(slices, options)
   let endpointCount = 0

@@ -86,7 +86,7 @@ function runStages(
     const next: PacketBranch[] = []
     for (const branch of open) {
       for (const result of runStage(run, stage, branch)) {
-        if (result.end === 'drop' || result.end === 'reject') refuse(run, result, path)
+        if (result.end === 'drop' || result.end === 'reject') finishDenied(run, result, path)
         else next.push(result.branch)
       }
     }
@@ -117,7 +117,7 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
   })
 }
 
-function refuse(run: Run, { branch, end, rejectsWith }: ChainResult, path: Outcome['path']): void {
+function finishDenied(run: Run, { branch, end, rejectsWith }: ChainResult, path: Outcome['path']): void {
   const verdict = end === 'reject' ? 'reject' : 'drop'
   run.outcomes.push({ ...outcome(branch, path, verdict), ...(rejectsWith === undefined ? {} : { rejectsWith }) })
 }

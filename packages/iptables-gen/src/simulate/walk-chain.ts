@@ -172,7 +172,7 @@ function enterRule(branch: PacketBranch, rule: Rule, at: RuleLocation): PacketBr
   }
   return {
     ...branch,
-    packet: remembered(branch.packet, rule),
+    packet: withRecentLists(branch.packet, rule),
     probability: branch.probability * match.probability,
     steps: { step, previous: branch.steps },
   }
@@ -227,7 +227,7 @@ function assuming(branch: PacketBranch, text: string | undefined): PacketBranch 
 }
 
 // Adds the packet's source to the lists of the rule's `-m recent --set` matches, so that later rules find it there.
-function remembered(packet: PacketState, rule: Rule): PacketState {
+function withRecentLists(packet: PacketState, rule: Rule): PacketState {
   const names = rule.matches.flatMap((match) => (match.kind === 'recent' && match.action === 'set' ? [match.name] : []))
   if (names.length === 0) return packet
   const { machine } = packet

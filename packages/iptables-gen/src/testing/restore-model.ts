@@ -22,7 +22,7 @@ export function emptyRestoreModel(): RestoreModel {
 export function applyRestore(model: RestoreModel, text: string): void {
   let chains: Map<string, string[]> = new Map()
   for (const line of text.split('\n')) {
-    if (line.startsWith('*')) chains = model.get(line.slice(1)) ?? refuse(line, 'no such table')
+    if (line.startsWith('*')) chains = model.get(line.slice(1)) ?? reject(line, 'no such table')
     else if (line.startsWith(':')) chains.set(line.slice(1, line.indexOf(' ')), [])
     else if (line === 'COMMIT') checkReferences(chains)
     else if (line !== '') applyLine(chains, line)
@@ -43,18 +43,18 @@ export function printRestoreModel(model: RestoreModel): string {
 
 function applyLine(chains: Map<string, string[]>, line: string): void {
   const [command = '', name = ''] = line.split(' ', 2)
-  const rules = chains.get(name) ?? refuse(line, 'no such chain')
+  const rules = chains.get(name) ?? reject(line, 'no such chain')
   const rule = line.slice(command.length + name.length + 2)
   if (command === '-A') rules.push(rule)
   else if (command === '-I') rules.unshift(rule)
   else if (command === '-D') {
     const at = rules.indexOf(rule)
-    if (at < 0) refuse(line, 'no such rule')
+    if (at < 0) reject(line, 'no such rule')
     rules.splice(at, 1)
   } else if (command === '-X') {
-    if (rules.length > 0) refuse(line, 'the chain is not empty')
+    if (rules.length > 0) reject(line, 'the chain is not empty')
     chains.delete(name)
-  } else refuse(line, 'unknown command')
+  } else reject(line, 'unknown command')
 }
 
 const verdicts = new Set(['ACCEPT', 'DROP', 'RETURN', 'REJECT', 'DNAT', 'MARK', 'MASQUERADE'])
@@ -63,11 +63,11 @@ function checkReferences(chains: ReadonlyMap<string, readonly string[]>): void {
   for (const rules of chains.values()) {
     for (const rule of rules) {
       const target = / ?-[jg] (\S+)/.exec(rule)?.[1]
-      if (target !== undefined && !verdicts.has(target) && !chains.has(target)) refuse(rule, 'no such target')
+      if (target !== undefined && !verdicts.has(target) && !chains.has(target)) reject(rule, 'no such target')
     }
   }
 }
 
-function refuse(line: string, why: string): never {
+function reject(line: string, why: string): never {
   throw new Error(`iptables-restore would reject "${line}": ${why}`)
 }

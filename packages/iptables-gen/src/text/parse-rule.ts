@@ -10,11 +10,11 @@ import { type Target, targetOfName } from '../target/registry.ts'
 /** Parses the arguments after `-A CHAIN`. `isChain` distinguishes a jump to a chain from an unsupported target. */
 export function parseRuleArguments(given: readonly string[], isChain: (name: string) => boolean): Rule {
   const words = given.includes('!') ? withNegationsFirst(given) : given
-  const reading: Reading = { header: [], modules: [], target: undefined }
+  const state: ParserState = { header: [], modules: [], target: undefined }
   let i = 0
-  while (i < words.length) i = readOption(words, i, reading, isChain)
-  const modules = reading.modules.map(finishModule)
-  return rule([...reading.header, ...modules], reading.target && finishTarget(reading.target, isChain))
+  while (i < words.length) i = readOption(words, i, state, isChain)
+  const modules = state.modules.map(finishModule)
+  return rule([...state.header, ...modules], state.target && finishTarget(state.target, isChain))
 }
 
 /** Moves each `!` before its option. Before version 1.4.3, iptables wrote `-s ! ADDRESS` for `! -s ADDRESS`. */
@@ -31,7 +31,7 @@ interface Module {
   readonly options: RuleOption[]
 }
 
-interface TargetReading {
+interface PendingTarget {
   readonly name: string
   readonly isGoto: boolean
   /** The number of `-m` modules that precede the target. */
@@ -39,10 +39,10 @@ interface TargetReading {
   readonly options: RuleOption[]
 }
 
-interface Reading {
+interface ParserState {
   readonly header: Match[]
   readonly modules: Module[]
-  target: TargetReading | undefined
+  target: PendingTarget | undefined
 }
 
 const longNames: { readonly [name: string]: string } = {
@@ -59,11 +59,11 @@ const longNames: { readonly [name: string]: string } = {
   '--goto': '-g',
 }
 
-/** Parses the option at index `at` into `reading`, and returns the index of the next option. */
+/** Parses the option at index `at` into `state`, and returns the index of the next option. */
 function readOption(
   words: readonly string[],
   at: number,
-  reading: Reading,
+  state: ParserState,
   isChain: (name: string) => boolean,
 ): number {
   const negated = words[at] === '!'
@@ -72,20 +72,20 @@ function readOption(
   const name = longNames[arg] ?? arg
   if (name === '-m') {
     const module = words[start + 1] ?? ''
-    reading.modules.push({ name: module, definition: matchOfModule(module), options: [] })
+    state.modules.push({ name: module, definition: matchOfModule(module), options: [] })
     return start + 2
   }
   if (name === '-j' || name === '-g') {
-    reading.target = { name: words[start + 1] ?? '', isGoto: name === '-g', after: reading.modules.length, options: [] }
+    state.target = { name: words[start + 1] ?? '', isGoto: name === '-g', after: state.modules.length, options: [] }
     return start + 2
   }
   const header = matchOfHeaderOption(name)
   const match = header?.parse([{ name, negated, values: [words[start + 1] ?? ''] }], '')
   if (match !== undefined) {
-    reading.header.push(match)
+    state.header.push(match)
     return start + 2
   }
-  return readModuleOption(words, start, negated, reading, isChain)
+  return readModuleOption(words, start, negated, state, isChain)
 }
 
 /** Assigns an option to the module or target that it belongs to, and returns the index of the next option. */
@@ -93,24 +93,23 @@ function readModuleOption(
   words: readonly string[],
   start: number,
   negated: boolean,
-  reading: Reading,
+  state: ParserState,
   isChain: (name: string) => boolean,
 ): number {
   const name = words[start] ?? ''
   const known =
-    transportModule(name, reading) ??
-    reading.modules.findLast((module) => module.definition?.options[name] !== undefined)
-  const target = reading.target
+    transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
+  const target = state.target
   // Handwritten rules may have match options after the target. `--mask` exists in both CONNMARK and `-m recent`, and
   // goes to the target here.
-  if (target?.after === reading.modules.length && (known === undefined || name === '--mask')) {
+  if (target?.after === state.modules.length && (known === undefined || name === '--mask')) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
     return takeOption(words, start, negated, arity, target.options)
   }
-  const owner = known ?? reading.modules.at(-1)
+  const owner = known ?? state.modules.at(-1)
   if (owner === undefined) {
     const unknown: Module = { name: '', definition: undefined, options: [] }
-    reading.modules.push(unknown)
+    state.modules.push(unknown)
     return takeOption(words, start, negated, undefined, unknown.options)
   }
   return takeOption(words, start, negated, owner.definition?.options[name], owner.options)
@@ -122,7 +121,7 @@ const transportOptions = new Set(['--dport', '--sport', '--destination-port', '-
  * Returns the transport module that an option belongs to, loading it implicitly as `-p tcp --dport` loads `-m tcp`.
  * After `-m multiport`, `--dport` is instead short for `--dports`.
  */
-function transportModule(option: string, { header, modules }: Reading): Module | undefined {
+function transportModule(option: string, { header, modules }: ParserState): Module | undefined {
   if (!transportOptions.has(option) || (modules.at(-1)?.name === 'multiport' && option.endsWith('port')))
     return undefined
   const name = header.find((match) => match.kind === 'protocol')?.protocol ?? ''
@@ -153,7 +152,7 @@ function finishModule({ name, definition, options }: Module): Match {
   return match ?? { kind: 'opaque', module: name, words: argumentsOf(options) }
 }
 
-function finishTarget({ name, isGoto, options }: TargetReading, isChain: (name: string) => boolean): Target {
+function finishTarget({ name, isGoto, options }: PendingTarget, isChain: (name: string) => boolean): Target {
   const definition = isGoto || isChain(name) ? undefined : targetOfName(name)
   const isKnown = definition !== undefined && options.every((option) => definition.options[option.name] !== undefined)
   const target = isKnown ? definition.parse(options, name) : undefined

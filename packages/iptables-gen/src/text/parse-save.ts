@@ -36,7 +36,7 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
   const lines = text.split('\n').map((line) => line.trim())
   const declared = declaredChains(lines)
   lines.forEach((line, i) => {
-    const refuse = (code: string, message: string, fallback: string): void => {
+    const report = (code: string, message: string, fallback: string): void => {
       const object = { kind: 'File', name: fileName }
       problems.push({
         code,
@@ -54,11 +54,11 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
       chains = tableNames.includes(name) ? (tables[name] ?? new Map<string, OpenChain>()) : undefined
       if (chains !== undefined) tables[name] = chains
       if (chains === undefined)
-        refuse('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is skipped')
+        report('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is skipped')
       return
     }
     if (chains !== undefined && !readLine(line, chains, declared))
-      refuse('IPT_SAVE_LINE', `expected a chain or a rule, found ${quoteFound(line)}`, 'this line is skipped')
+      report('IPT_SAVE_LINE', `expected a chain or a rule, found ${quoteFound(line)}`, 'this line is skipped')
   })
   return withProblems({ family, tables: closeTables(tables) }, problems)
 }

@@ -39,7 +39,7 @@ export interface Decoded {
   readonly unknown: StrayField[]
 }
 
-interface Terms {
+interface DecodeOptions {
   readonly messageOf: MessageOf
   /**
    * Normalizes the copy to the stored form: an empty optional field is dropped, and a null list item becomes an empty
@@ -48,7 +48,7 @@ interface Terms {
   readonly isAsStored: boolean
 }
 
-interface Decoding extends Terms, Omit<Decoded, 'object'> {
+interface Decoding extends DecodeOptions, Omit<Decoded, 'object'> {
   readonly steps: (string | number)[]
 }
 
@@ -62,7 +62,7 @@ export const networkTypes: ReadonlyMap<string, string> = new Map([
   ['IngressClass', 'networking.IngressClass'],
 ])
 
-const networkTerms: Terms = {
+const networkOptions: DecodeOptions = {
   messageOf: messagesIn({
     core: coreNetworkTypes,
     discovery: discoveryTypes,
@@ -75,7 +75,7 @@ const networkTerms: Terms = {
 /** Decodes an object to its stored form. Returns `undefined` for a kind that is not in `networkTypes`. */
 export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): Decoded | undefined {
   const typeName = networkTypes.get(String(kind))
-  return typeName === undefined ? undefined : decodeFields(value, typeName, networkTerms)
+  return typeName === undefined ? undefined : decodeFields(value, typeName, networkOptions)
 }
 
 /**
@@ -83,7 +83,7 @@ export function decodeNetworkObject(value: JsonObject, kind: unknown = value['ki
  *
  * @param typeName - the type's name in the field tables, such as `core.Service`
  */
-export function decodeFields(value: JsonObject, typeName: string, { messageOf, isAsStored }: Terms): Decoded {
+export function decodeFields(value: JsonObject, typeName: string, { messageOf, isAsStored }: DecodeOptions): Decoded {
   const decoding: Decoding = { messageOf, isAsStored, steps: [], misfits: [], unknown: [] }
   return { object: decodeMessage(value, typeName, decoding), misfits: decoding.misfits, unknown: decoding.unknown }
 }

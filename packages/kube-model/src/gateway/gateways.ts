@@ -80,13 +80,13 @@ function resolveGateway(
   const ref = refOf(object, 'Gateway')
   const { spec } = object
   // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames.
-  const onlyHolding = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
+  const hostnamesOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
   const own = resolveListeners(
     scope,
     object,
     ref,
     spec?.listeners ?? [],
-    rejection === undefined ? reservations : onlyHolding(),
+    rejection === undefined ? reservations : hostnamesOnly(),
   )
   const accepted =
     rejection === undefined
@@ -106,7 +106,7 @@ function resolveGateway(
       )
     if (accepted.status === 'False') {
       const fault = { reason: 'ParentNotAccepted', message: `${printRef(ref)} is not accepted` }
-      const waiting = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], onlyHolding())
+      const waiting = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], hostnamesOnly())
       waitingListeners.push(...waiting.map((listener) => ({ ...listener, fault })))
       return reject(fault.reason, fault.message)
     }

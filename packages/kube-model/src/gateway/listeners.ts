@@ -40,26 +40,28 @@ export function resolveListeners(
   reservations: SocketReservations,
 ): readonly ResolvedListener[] {
   const resolved = listeners.map((listener, at): ResolvedListener => {
-    const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
+    const atListener = (fault: Fault | undefined): Fault | undefined =>
+      fault && { ...fault, path: `spec.listeners[${at}]` }
     const hostname = listener.hostname ?? anyHostname
     const assigned = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
     const socket = isFault(assigned) ? '' : assigned
     const reached = isFault(assigned) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : assigned
-    const lostHost = takenHost(scope, owner, listener) ?? heldHost(reservations, reached, owner, listener)
-    const conflict = here(conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? lostHost)
+    const lostHost =
+      olderRouteConflict(scope, owner, listener) ?? reservedHostConflict(reservations, reached, owner, listener)
+    const conflict = atListener(conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? lostHost)
     const kinds = kindsOf(scope, listener)
     const certificates = readCertificates(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
     const cas =
       validation &&
       resolveCaBundles(scope, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
-    const rejection = here(
+    const rejection = atListener(
       conflict ??
         validateProtocol(scope, listener) ??
         (isFault(assigned) ? assigned : undefined) ??
         (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
     )
-    const isAnothers = lostHost !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
+    const isHostTaken = lostHost !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
     return {
       ref: owner,
       object: listener,
@@ -68,13 +70,13 @@ export function resolveListeners(
       supportedKinds: kinds.supported,
       certificates: certificates.usable,
       clientValidation: cas && { caBundles: cas.caBundles, isOptional: validation?.mode === 'AllowInsecureFallback' },
-      fault: rejection ?? (certificates.canServe ? undefined : here(certificates.fault)),
-      heldSocket: isAnothers ? undefined : reached,
+      fault: rejection ?? (certificates.canServe ? undefined : atListener(certificates.fault)),
+      heldSocket: isHostTaken ? undefined : reached,
       conditions: [
         condition('Accepted', rejection),
-        condition('ResolvedRefs', here(certificates.fault ?? cas?.fault ?? kinds.fault ?? certificates.assumed)),
+        condition('ResolvedRefs', atListener(certificates.fault ?? cas?.fault ?? kinds.fault ?? certificates.assumed)),
         ...notice('Conflicted', conflict),
-        ...notice('OverlappingTLSConfig', here(overlapOf(listener, listeners))),
+        ...notice('OverlappingTLSConfig', atListener(overlapOf(listener, listeners))),
         ...ignoredOptions(`spec.listeners[${at}].tls.options`, listener.tls?.options),
       ],
       routes: [],
@@ -128,13 +130,15 @@ function conflictOf(
     [protocol, one.protocol].includes('UDP')
       ? one.protocol === protocol
       : isHttp(one) || (isStreamListener(one) && !isHttp(listener))
-  const rivals = siblings.filter((one) => one !== listener && one.port === port && competes(one))
+  const competitors = siblings.filter((one) => one !== listener && one.port === port && competes(one))
   const onWire = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
-  const other = [reservation, ...rivals].find((one) => one !== undefined && onWire(one.protocol) !== onWire(protocol))
+  const other = [reservation, ...competitors].find(
+    (one) => one !== undefined && onWire(one.protocol) !== onWire(protocol),
+  )
   if (other !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${other.protocol}` }
   const holder = reservation?.hostnames.get(hostname)
-  if (holder === undefined && !rivals.some((one) => one.hostname === listener.hostname)) return undefined
+  if (holder === undefined && !competitors.some((one) => one.hostname === listener.hostname)) return undefined
   const overlap = ['TCP', 'UDP'].includes(protocol)
     ? `also uses ${protocol} port ${port}`
     : `has the same hostname (${hostname}) on port ${port}`
@@ -147,7 +151,7 @@ function conflictOf(
 /**
  * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
  */
-function takenHost({ taken }: ResolveContext, ref: ObjectRef, object: Listener): Fault | undefined {
+function olderRouteConflict({ taken }: ResolveContext, ref: ObjectRef, object: Listener): Fault | undefined {
   // Sort the messages, so that every replica writes the same status.
   const [message] = taken(listenerId({ ref, object }))
     .map((one) => one.message)
@@ -159,7 +163,7 @@ function takenHost({ taken }: ResolveContext, ref: ObjectRef, object: Listener):
  * Returns a conflict if an earlier listener in another namespace has reserved the hostname. That applies even if the
  * earlier listener is invalid, so that a mistake does not let another namespace take over the host.
  */
-function heldHost(
+function reservedHostConflict(
   { holders }: SocketReservations,
   socket: string | undefined,
   { namespace }: ObjectRef,

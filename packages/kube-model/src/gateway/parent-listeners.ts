@@ -14,11 +14,11 @@ export interface ParentListener extends Pick<ResolvedListener, 'ref' | 'object' 
   /** Whether its Gateway requires client certificates on this listener, even if the CA does not resolve. */
   readonly validatesClients: boolean
   /** The listeners with a more specific hostname on the same address and port, from Gateways in other namespaces. */
-  readonly rivals: readonly Rival[]
+  readonly shadowedBy: readonly ShadowingListener[]
 }
 
 /** A listener that receives some requests for another listener's hosts, because its hostname is more specific. */
-export interface Rival extends Pick<ParentListener, 'id' | 'gateway' | 'hostname'> {
+export interface ShadowingListener extends Pick<ParentListener, 'id' | 'gateway' | 'hostname'> {
   /** Whether its Gateway is newer than that of the other listener. */
   readonly isNewer: boolean
   /** The creation time of its Gateway or ListenerSet. */
@@ -57,7 +57,7 @@ export function listenersByParent(
         hostname,
         supportedKinds,
         validatesClients: frontendValidation(gateway.object, object) !== undefined,
-        rivals: [] as Rival[],
+        rivals: [] as ShadowingListener[],
       }
       const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
       return { rank, listener, parent, createdMs, isWaiting: gateway.waitingListeners?.includes(listener) === true }

@@ -5,7 +5,7 @@
 import { creationTimeMs, printRef } from '../objects/meta.ts'
 import { lostHostCondition, notice } from './conditions.ts'
 import { anyHostname, hostnamesIntersect, servedHostnames } from './hostnames.ts'
-import type { ParentListener, Rival } from './parent-listeners.ts'
+import type { ParentListener, ShadowingListener } from './parent-listeners.ts'
 import { parentKey, type TakenListener } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
 import type { AttachedRoute } from './route.ts'
@@ -29,7 +29,7 @@ export function takenListeners({ route, listeners }: AttachedRoute): readonly Ta
  * requests for the route's hosts.
  */
 export function withLostHosts(route: ResolvedRoute, listeners: readonly ParentListener[]): ResolvedRoute {
-  if (listeners.every(({ rivals }) => rivals.length === 0)) return route
+  if (listeners.every(({ shadowedBy: rivals }) => rivals.length === 0)) return route
   const parents = route.parents.map((parent) => {
     const [lost] = listeners
       .filter(({ ref }) => printRef(ref) === parentKey(route.ref, parent.parentRef))
@@ -47,8 +47,8 @@ export function withLostHosts(route: ResolvedRoute, listeners: readonly ParentLi
 function overlaps(
   { hostnames }: ResolvedRoute,
   listener: ParentListener,
-): readonly { readonly hostname: string; readonly rival: Rival }[] {
-  return listener.rivals.flatMap((rival) =>
+): readonly { readonly hostname: string; readonly rival: ShadowingListener }[] {
+  return listener.shadowedBy.flatMap((rival) =>
     servedHostnames(hostnames, listener.hostname)
       .filter((hostname) => hostnamesIntersect(hostname, rival.hostname))
       .map((hostname) => ({ hostname, rival })),

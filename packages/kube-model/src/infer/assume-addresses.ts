@@ -48,8 +48,8 @@ const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 // The size of the upper half of a /16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
-function addressOf(key: string, used: Set<string>, spell: (n: number) => string): string {
-  const address = spell(stableNumber(key, addressCount, (n) => used.has(spell(n))))
+function addressOf(key: string, used: Set<string>, format: (n: number) => string): string {
+  const address = format(stableNumber(key, addressCount, (n) => used.has(format(n))))
   used.add(address)
   return address
 }

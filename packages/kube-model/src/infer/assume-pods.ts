@@ -61,19 +61,19 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const nodes = new Map(
     objects.filter((object): object is Node => object.kind === 'Node').map((node) => [node.metadata?.name ?? '', node]),
   )
-  const surroundings: Surroundings = { numberFor, nodes }
+  const context: PodContext = { numberFor, nodes }
   const owners = new Set(objects.flatMap(ownersOf))
   for (const object of [...objects].sort(compareObjects)) {
     const { kind = '', metadata: { name = '' } = {} } = object
-    if (kind === 'Pod' && !isPodGone(object)) pods.push(podOf(object, object, name, surroundings))
+    if (kind === 'Pod' && !isPodGone(object)) pods.push(podOf(object, object, name, context))
     else if (workloadKinds.has(kind) && !owners.has(printRef(refOf(object)))) {
-      pods.push(...workloadPods(object, surroundings))
+      pods.push(...workloadPods(object, context))
     }
   }
   return pods
 }
 
-interface Surroundings {
+interface PodContext {
   readonly numberFor: (key: string) => number
   readonly nodes: ReadonlyMap<string, Node>
 }
@@ -92,15 +92,15 @@ const addressCount = 0x7f00
 const ipv4Of = (n: number): string => `10.${(244 + ((n + 0x8000) >> 16)) % 256}.${(128 + (n >> 8)) % 256}.${n % 256}`
 const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toString(16)}::${(n & 0xffff).toString(16)}`
 
-function workloadPods(workload: Workload, surroundings: Surroundings): AssumedPod[] {
+function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
   const { replicas = 1, template = {}, serviceName, ordinals } = workload.spec ?? {}
   const { name = '', namespace } = workload.metadata ?? {}
-  const nodeNames = workload.kind === 'DaemonSet' ? [...surroundings.nodes.keys()].sort() : []
+  const nodeNames = workload.kind === 'DaemonSet' ? [...context.nodes.keys()].sort() : []
   const count = workload.kind === 'DaemonSet' ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
   return Array.from({ length: count }, (_, at) => {
     const index = workload.kind === 'StatefulSet' ? at + (ordinals?.start ?? 0) : at
     const podName = `${name}-${index}`
-    const nodeName = nodeNames[at] ?? hostOf(template, surroundings.nodes, at)
+    const nodeName = nodeNames[at] ?? hostOf(template, context.nodes, at)
     const isMember = workload.kind === 'StatefulSet'
     const spec = {
       ...template.spec,
@@ -110,12 +110,12 @@ function workloadPods(workload: Workload, surroundings: Surroundings): AssumedPo
     }
     const labels = { ...template.metadata?.labels, ...(isMember ? memberLabels(podName, index) : {}) }
     const metadata = { ...template.metadata, labels, name: podName, ...(namespace === undefined ? {} : { namespace }) }
-    return podOf({ metadata, spec }, workload, podName, surroundings)
+    return podOf({ metadata, spec }, workload, podName, context)
   })
 }
 
 // Places each `hostNetwork` replica on a different node, because their ports would conflict on one.
-function hostOf({ spec }: Pod, nodes: Surroundings['nodes'], at: number): string | undefined {
+function hostOf({ spec }: Pod, nodes: PodContext['nodes'], at: number): string | undefined {
   return spec?.hostNetwork === true && spec.nodeName === undefined ? [...nodes.keys()].sort()[at] : undefined
 }
 
@@ -124,15 +124,15 @@ function memberLabels(podName: string, index: number): { readonly [key: string]:
   return { 'statefulset.kubernetes.io/pod-name': podName, 'apps.kubernetes.io/pod-index': String(index) }
 }
 
-function podOf(pod: Pod, origin: KubeObject, name: string, surroundings: Surroundings): AssumedPod {
+function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext): AssumedPod {
   const { spec = {}, metadata = {} } = pod
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const ports = [...(spec.containers ?? []), ...sidecars].flatMap((container) => container.ports ?? [])
   const named = ports.flatMap(({ name: portName, containerPort, protocol }): [string, number][] =>
     portName === undefined || containerPort === undefined ? [] : [[`${protocol || 'TCP'} ${portName}`, containerPort]],
   )
-  const known = knownAddresses(pod, surroundings.nodes)
-  const number = known.length > 0 ? 0 : surroundings.numberFor(`${metadata.namespace ?? 'default'}/${name}`)
+  const known = knownAddresses(pod, context.nodes)
+  const number = known.length > 0 ? 0 : context.numberFor(`${metadata.namespace ?? 'default'}/${name}`)
   const [ipv4, ipv6] =
     known.length === 0
       ? [ipv4Of(number), ipv6Of(number)]

@@ -6,7 +6,7 @@ import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import { withDefaultNamespace } from '../objects/scope.ts'
 import type { Problem } from '../problem.ts'
 import { receivedObjects } from '../received.ts'
-import { type ClusterSnapshot, isNamesake, snapshotOf } from '../snapshot.ts'
+import { type ClusterSnapshot, isLookalikeResource, snapshotOf } from '../snapshot.ts'
 import { withApiDefaults } from './api-defaults.ts'
 import type { ClassOptions } from './assume-classes.ts'
 import { assumeObjects } from './assume-objects.ts'
@@ -42,7 +42,9 @@ export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObje
 
 function withDefaults(objects: readonly KubeObject[]): readonly KubeObject[] {
   const complete = objects
-    .filter((object) => !isNamesake(object) && (object.kind !== 'Service' || !object.apiVersion?.includes('/')))
+    .filter(
+      (object) => !isLookalikeResource(object) && (object.kind !== 'Service' || !object.apiVersion?.includes('/')),
+    )
     .map((object) => withApiDefaults(withDefaultNamespace(object)))
   return [...new Map(complete.map((object) => [identityOf(object), object])).values()]
 }

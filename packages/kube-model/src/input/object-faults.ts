@@ -23,8 +23,8 @@ export function whyUnusable(object: KubeObject, { misfits }: Decoded): Fault | u
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
     return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
   if (kind === 'Service' && String(apiVersion).includes('/')) return noneOf(['apiVersion'], apiVersion, 'v1')
-  const misfit = misfits.find(isEssential)
-  if (misfit !== undefined) return typeError(misfit)
+  const mismatch = misfits.find(isEssential)
+  if (mismatch !== undefined) return typeError(mismatch)
   if (metadata?.name === undefined) return { steps: ['metadata', 'name'], message: 'expected a name, got none' }
   if (kind === 'Service') return serviceError(object)
   return kind === 'Ingress' ? ingressError(object) : undefined

@@ -14,7 +14,7 @@ import { type KubeObject, refOf } from '../objects/meta.ts'
 import { withDefaultNamespace } from '../objects/scope.ts'
 import { type Problem, quoteFound } from '../problem.ts'
 import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
-import { isNamesake } from '../snapshot.ts'
+import { isLookalikeResource } from '../snapshot.ts'
 import { findInvalid } from './invalid-values.ts'
 import { type Fault, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
@@ -70,8 +70,8 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): R
   const given = typedObject(item)
   const kind = kindOf(given)
   const meant = meantKind(kind, given.apiVersion)
-  const isOurs = meant !== undefined && !isOtherGroup(meant === given.kind ? given : { ...given, kind: meant })
-  const decoded = isOurs ? decodeNetworkObject(given as JsonObject, meant) : undefined
+  const isBuiltIn = meant !== undefined && !isOtherGroup(meant === given.kind ? given : { ...given, kind: meant })
+  const decoded = isBuiltIn ? decodeNetworkObject(given as JsonObject, meant) : undefined
   // Only unknown or mistyped fields can be arbitrarily deep, so the size check is needed only if there are any.
   if (decoded === undefined || (decoded.unknown.length + decoded.misfits.length > 0 && whyTooLarge(given)))
     return readUndecoded(item, given, at)
@@ -123,7 +123,7 @@ function readUndecoded(item: Item, given: KubeObject, at: number): Reading {
       problems,
       invalid: [],
     }
-  const isOther = isNamesake(received)
+  const isOther = isLookalikeResource(received)
   const object = withDefaultNamespace(isOther ? received : withApiDefaults(received))
   return { item, identity: identityOf(object), object, problems, invalid: [], isOtherGroup: isOther }
 }

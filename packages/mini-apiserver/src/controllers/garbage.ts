@@ -84,8 +84,8 @@ function release(state: ServerState, owner: StorageRef, uid: string, refs: reado
   const finalizers = object.metadata.finalizers ?? []
   const isOrphaning = finalizers.includes(orphanFinalizer)
   for (const ref of refs) {
-    if (isOrphaning) letGo(state, ref, (reference) => reference['uid'] !== uid)
-    else end(state, ref)
+    if (isOrphaning) removeOwnerReferences(state, ref, (reference) => reference['uid'] !== uid)
+    else deleteDependent(state, ref)
   }
   const isHeld = !isOrphaning && refs.some((ref) => findObject(state, ref) !== undefined)
   if (isHeld) return
@@ -104,12 +104,12 @@ function collect(state: ServerState, ref: StorageRef, uid: string): void {
     const owner = kind && key !== undefined ? state.storage.collection(kind.storage).get(key) : undefined
     return reference['uid'] !== uid && owner?.metadata.uid === reference['uid']
   }
-  if (references.some(isAlive)) letGo(state, ref, isAlive)
-  else end(state, ref)
+  if (references.some(isAlive)) removeOwnerReferences(state, ref, isAlive)
+  else deleteDependent(state, ref)
 }
 
 /** Removes the owner references for which `keeps` returns false. */
-function letGo(state: ServerState, ref: StorageRef, keeps: (reference: JsonObject) => boolean): void {
+function removeOwnerReferences(state: ServerState, ref: StorageRef, keeps: (reference: JsonObject) => boolean): void {
   const found = findObject(state, ref)
   if (!found) return
   const { kind, object } = found
@@ -118,7 +118,7 @@ function letGo(state: ServerState, ref: StorageRef, keeps: (reference: JsonObjec
   write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { ownerReferences: kept } : {}) } })
 }
 
-function end(state: ServerState, ref: StorageRef): void {
+function deleteDependent(state: ServerState, ref: StorageRef): void {
   const found = findObject(state, ref)
   if (found?.object.metadata.deletionTimestamp !== undefined || !found) return
   const none = { gracePeriodSeconds: undefined, uid: undefined, resourceVersion: undefined }

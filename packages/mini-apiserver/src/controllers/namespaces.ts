@@ -14,7 +14,7 @@ export function runNamespaceController(state: ServerState): () => void {
   const later = (name: string): void => {
     const cancel = state.clock.after(namespaceDelayMs, () => {
       timers.delete(cancel)
-      if (!endNamespace(state, name)) later(name)
+      if (!finalizeNamespace(state, name)) later(name)
     })
     timers.add(cancel)
   }
@@ -32,7 +32,7 @@ export function runNamespaceController(state: ServerState): () => void {
  * Deletes the Namespace's contents, and then the Namespace if it is empty. Returns false if objects remain, for example
  * because of finalizers.
  */
-function endNamespace(state: ServerState, name: string): boolean {
+function finalizeNamespace(state: ServerState, name: string): boolean {
   const namespace = state.storage.collection('namespaces').get(name)
   if (!namespace || namespace.metadata.deletionTimestamp === undefined) return true
   const options = {

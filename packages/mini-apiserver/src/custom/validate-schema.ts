@@ -74,7 +74,7 @@ function textCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (typeof value !== 'string') return []
   const { pattern, minLength, maxLength, format } = schema
   const causes: FieldError[] = []
-  const says = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should ${rule}`))
+  const addCause = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should ${rule}`))
   const length = [...value].length
   if (typeof maxLength === 'number' && length > maxLength) {
     causes.push({
@@ -83,8 +83,8 @@ function textCauses(value: Json, schema: Schema, path: string): FieldError[] {
       message: `Too long: may not be more than ${maxLength} bytes`,
     })
   }
-  if (typeof minLength === 'number' && length < minLength) says(`be at least ${minLength} chars long`)
-  if (typeof pattern === 'string' && !matchesPattern(pattern, value)) says(`match '${pattern}'`)
+  if (typeof minLength === 'number' && length < minLength) addCause(`be at least ${minLength} chars long`)
+  if (typeof pattern === 'string' && !matchesPattern(pattern, value)) addCause(`match '${pattern}'`)
   if (format === 'date-time' && Number.isNaN(Date.parse(value))) {
     causes.push(invalidValue(path, value, `${path} in body must be of type date-time: ${JSON.stringify(value)}`))
   }
@@ -104,18 +104,18 @@ function numberCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (typeof value !== 'number') return []
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf } = schema
   const causes: FieldError[] = []
-  const says = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should be ${rule}`))
+  const addCause = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should be ${rule}`))
   if (typeof minimum === 'number') {
     if (exclusiveMinimum === true ? value <= minimum : value < minimum) {
-      says(`greater than ${exclusiveMinimum === true ? '' : 'or equal to '}${minimum}`)
+      addCause(`greater than ${exclusiveMinimum === true ? '' : 'or equal to '}${minimum}`)
     }
   }
   if (typeof maximum === 'number') {
     if (exclusiveMaximum === true ? value >= maximum : value > maximum) {
-      says(`less than ${exclusiveMaximum === true ? '' : 'or equal to '}${maximum}`)
+      addCause(`less than ${exclusiveMaximum === true ? '' : 'or equal to '}${maximum}`)
     }
   }
-  if (typeof multipleOf === 'number' && value % multipleOf !== 0) says(`a multiple of ${multipleOf}`)
+  if (typeof multipleOf === 'number' && value % multipleOf !== 0) addCause(`a multiple of ${multipleOf}`)
   return causes
 }
 
@@ -156,10 +156,10 @@ function combinedCauses(value: Json, schema: Schema, path: string): FieldError[]
   const fits = (part: Json) => isObject(part) && validateSchema(value, part, path).length === 0
   const listOf = (key: string): Json[] => (Array.isArray(schema[key]) ? schema[key] : [])
   const causes = listOf('allOf').flatMap((part) => (isObject(part) ? validateSchema(value, part, path) : []))
-  const says = (rule: string) => causes.push(invalidValue(path, '', `${path} in body must ${rule}`))
+  const addCause = (rule: string) => causes.push(invalidValue(path, '', `${path} in body must ${rule}`))
   const [any, one] = [listOf('anyOf'), listOf('oneOf')]
-  if (any.length > 0 && !any.some(fits)) says('validate at least one schema (anyOf)')
-  if (one.length > 0 && one.filter(fits).length !== 1) says('validate one and only one schema (oneOf)')
-  if (isObject(schema['not']) && fits(schema['not'])) says('not validate the schema (not)')
+  if (any.length > 0 && !any.some(fits)) addCause('validate at least one schema (anyOf)')
+  if (one.length > 0 && one.filter(fits).length !== 1) addCause('validate one and only one schema (oneOf)')
+  if (isObject(schema['not']) && fits(schema['not'])) addCause('not validate the schema (not)')
   return causes
 }

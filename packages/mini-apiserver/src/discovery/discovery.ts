@@ -9,28 +9,28 @@ import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { parseClause } from '../request/negotiate.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { AnswerHeaders, ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse, ResponseHeaders } from '../verbs/answer.ts'
 
 /**
  * Returns the response for `/api`, `/apis`, a group or a group version. Returns `undefined` for an unknown path or
  * group, and throws 404 for an unknown version.
  */
-export function discoveryAnswer(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
+export function discoveryResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   const segments = path.split('/').slice(1)
   const [root, ...rest] = segments
   if (root === 'api')
-    return rest.length === 0 ? rootAnswer(state, request, true) : resourcesOf(state, '', rest[0] ?? '')
+    return rest.length === 0 ? rootResponse(state, request, true) : resourcesOf(state, '', rest[0] ?? '')
   if (root !== 'apis') return undefined
-  if (rest.length === 0) return rootAnswer(state, request, false)
+  if (rest.length === 0) return rootResponse(state, request, false)
   const group = rest[0] ?? ''
   if (!state.kinds.hasGroup(group)) return undefined
   if (rest.length === 1) return document({ kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(state, group) })
   return resourcesOf(state, group, rest[1] ?? '')
 }
 
-function rootAnswer(state: ServerState, request: ApiRequest, isCore: boolean): ApiResponse {
+function rootResponse(state: ServerState, request: ApiRequest, isCore: boolean): ApiResponse {
   const version = aggregatedVersion(request.accept)
-  if (version !== undefined) return aggregatedAnswer(state, request, isCore, version)
+  if (version !== undefined) return aggregatedResponse(state, request, isCore, version)
   if (isCore) {
     return document({
       kind: 'APIVersions',
@@ -56,7 +56,7 @@ function aggregatedVersion(accept: string | undefined): string | undefined {
   return undefined
 }
 
-function aggregatedAnswer(state: ServerState, request: ApiRequest, isCore: boolean, version: string): ApiResponse {
+function aggregatedResponse(state: ServerState, request: ApiRequest, isCore: boolean, version: string): ApiResponse {
   const groups = isCore ? [''] : groupNames(state)
   const body: JsonObject = {
     kind: 'APIGroupDiscoveryList',
@@ -65,7 +65,7 @@ function aggregatedAnswer(state: ServerState, request: ApiRequest, isCore: boole
     items: groups.map((group) => aggregatedGroup(state, group)),
   }
   const etag = `"${createHash('sha256').update(JSON.stringify(body)).digest('hex').toUpperCase()}"`
-  const headers: AnswerHeaders = { etag, vary: 'Accept', 'cache-control': 'public' }
+  const headers: ResponseHeaders = { etag, vary: 'Accept', 'cache-control': 'public' }
   if (request.headers['if-none-match'] === etag) return { kind: 'empty', status: 304, headers }
   const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`
   return { kind: 'document', status: 200, document: body, headers: { ...headers, 'content-type': contentType } }

@@ -4,29 +4,29 @@ import { methodNotAllowed } from '../api-status.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
 import type { ApiResponse } from '../verbs/answer.ts'
-import { discoveryAnswer } from './discovery.ts'
-import { openApiAnswer } from './openapi.ts'
+import { discoveryResponse } from './discovery.ts'
+import { openApiResponse } from './openapi.ts'
 
 /** Returns the response for a non-resource path. An unknown path gets kube-apiserver's plain-text 404. */
 export function handlePlain(state: ServerState, request: ApiRequest, path: string): ApiResponse {
-  const answer = findAnswer(state, request, path)
-  if (!answer) {
+  const response = findResponse(state, request, path)
+  if (!response) {
     return { kind: 'text', status: 404, text: '404 page not found\n', headers: { 'x-content-type-options': 'nosniff' } }
   }
   if (request.method !== 'GET') throw methodNotAllowed()
-  return answer
+  return response
 }
 
-function findAnswer(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
+function findResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   const health = /^\/(healthz|livez|readyz)(\/.*)?$/.exec(path)
-  if (health) return healthAnswer(health[1] ?? '', request.query.has('verbose'))
+  if (health) return healthResponse(health[1] ?? '', request.query.has('verbose'))
   if (path === '/version') return { kind: 'document', status: 200, document: versionDocument() }
   if (path === '/') return { kind: 'document', status: 200, document: { paths: indexPaths(state) } }
   if (path === '/metrics') return { kind: 'text', status: 200, text: '' }
-  return openApiAnswer(state, request, path) ?? discoveryAnswer(state, request, path)
+  return openApiResponse(state, request, path) ?? discoveryResponse(state, request, path)
 }
 
-function healthAnswer(name: string, isVerbose: boolean): ApiResponse {
+function healthResponse(name: string, isVerbose: boolean): ApiResponse {
   const text = isVerbose ? `[+]ping ok\n[+]storage ok\n${name} check passed\n` : 'ok'
   return { kind: 'text', status: 200, text, headers: { 'x-content-type-options': 'nosniff' } }
 }

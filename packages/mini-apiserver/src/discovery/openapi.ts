@@ -12,13 +12,13 @@ import { groupNames, kindsOf, versionsOf } from './discovery.ts'
 import { gvkKey, kindSchemaName, schemasOf } from './openapi-schemas.ts'
 
 /** Returns the response for a known path below `/openapi`, and otherwise `undefined`. */
-export function openApiAnswer(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
+export function openApiResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   if (path === '/openapi/v2') return { kind: 'document', status: 200, document: swaggerDocument(state) }
-  if (path === '/openapi/v3') return indexAnswer(state, request)
+  if (path === '/openapi/v3') return indexResponse(state, request)
   const match = /^\/openapi\/v3\/(?:api\/([^/]+)|apis\/([^/]+)\/([^/]+))$/.exec(path)
   if (!match) return undefined
   const kinds = kindsOf(state, match[2] ?? '', match[1] ?? match[3] ?? '')
-  return kinds.length === 0 ? undefined : documentAnswer(kinds, request)
+  return kinds.length === 0 ? undefined : documentResponse(kinds, request)
 }
 
 // Caches the hash of each document until the served kinds change, because kubectl requests the index before every
@@ -37,7 +37,7 @@ function hashOfGroup(state: ServerState, group: string, version: string): string
   return hash
 }
 
-function indexAnswer(state: ServerState, request: ApiRequest): ApiResponse {
+function indexResponse(state: ServerState, request: ApiRequest): ApiResponse {
   const paths: JsonObject = {}
   for (const group of ['', ...groupNames(state)]) {
     for (const version of versionsOf(state, group)) {
@@ -55,7 +55,7 @@ function indexAnswer(state: ServerState, request: ApiRequest): ApiResponse {
   return { kind: 'document', status: 200, document: { paths }, headers }
 }
 
-function documentAnswer(kinds: readonly ApiKind[], request: ApiRequest): ApiResponse {
+function documentResponse(kinds: readonly ApiKind[], request: ApiRequest): ApiResponse {
   const document = openApiDocument(kinds)
   const etag = `"${hashOf(JSON.stringify(document))}"`
   if (request.headers['if-none-match'] === etag) return { kind: 'empty', status: 304, headers: { etag } }

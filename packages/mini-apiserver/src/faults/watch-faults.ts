@@ -107,7 +107,7 @@ function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
       next.frame(frame)
       return
     }
-    const outcome = disturb(rule, frame, { held, last }, next)
+    const outcome = applyOnce(rule, frame, { held, last }, next)
     held = outcome === 'hold' ? frame : undefined
     last = frame
     isDone = outcome === 'done'
@@ -123,7 +123,7 @@ interface Memory {
  * Applies a one-time fault. Returns `done` if it was applied, `hold` if the frame is kept back until the next one, or
  * `wait` if the frame was sent and the fault is still pending.
  */
-function disturb(
+function applyOnce(
   rule: FaultRule,
   frame: WatchEvent,
   { held, last }: Memory,
@@ -154,14 +154,14 @@ function disturb(
       if (frame.type !== 'BOOKMARK') next.frame(frame)
       return 'done'
     default:
-      next.raw(oddText(rule, frame, next))
+      next.raw(malformedLine(rule, frame, next))
       next.frame(frame)
       return 'done'
   }
 }
 
 /** Returns the malformed line that a fault inserts before a frame. */
-function oddText({ kind }: FaultRule, { object }: WatchEvent, next: FaultOutput): string {
+function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: FaultOutput): string {
   const line = (frame: JsonObject) => `${JSON.stringify(frame)}\n`
   switch (kind) {
     case 'unknownType':

@@ -18,13 +18,13 @@ export async function handleRequest(state: ServerState, request: ApiRequest): Pr
   try {
     return await route(state, request)
   } catch (error) {
-    if (error instanceof ApiStatusError) return statusAnswer(error)
+    if (error instanceof ApiStatusError) return statusResponse(error)
     throw error
   }
 }
 
 /** Converts an error to a response with its `Status` document. */
-export function statusAnswer(error: ApiStatusError): Extract<ApiResponse, { kind: 'document' }> {
+export function statusResponse(error: ApiStatusError): Extract<ApiResponse, { kind: 'document' }> {
   return { kind: 'document', status: error.code, document: error.status, headers: error.headers }
 }
 

@@ -145,8 +145,8 @@ async function create(
   const options = parseWriteOptions(request.query, 'CreateOptions', request.userAgent)
   const { object, warnings } = decodeBody(await request.body(), request.contentType, kind, options.fieldValidation)
   if (kind.review) {
-    const answered = kind.review(object as ApiObject, request.user, state)
-    return { kind: 'object', status: 201, of: kind, object: answered, headers: warningHeaders(warnings) }
+    const reviewed = kind.review(object as ApiObject, request.user, state)
+    return { kind: 'object', status: 201, of: kind, object: reviewed, headers: warningHeaders(warnings) }
   }
   const created = createObject(state, kind, object, writeRequest(request, route, options, ''))
   const allWarnings = [...warnings, ...(kind.rules.warn?.(created) ?? [])]

@@ -4,27 +4,27 @@ import { ApiStatusError, expired } from '../api-status.ts'
 import type { FaultRule } from '../faults/faults.ts'
 import type { ApiResponse } from '../verbs/answer.ts'
 import { tooLargeVersion } from '../verbs/list.ts'
-import { statusAnswer, unauthorized } from './handle-request.ts'
+import { statusResponse, unauthorized } from './handle-request.ts'
 
 /** Returns the response to send instead of the real one, or `undefined` if this fault does not replace it. */
-export function faultyAnswer(rule: FaultRule, query: URLSearchParams): ApiResponse | undefined {
+export function faultyResponse(rule: FaultRule, query: URLSearchParams): ApiResponse | undefined {
   switch (rule.kind) {
     case 'throttle':
       return throttled(rule.retryAfter ?? 1)
     case 'serverError':
       return serverError(rule)
     case 'unauthorized':
-      return statusAnswer(unauthorized())
+      return statusResponse(unauthorized())
     case 'forbidden':
-      return statusAnswer(
+      return statusResponse(
         new ApiStatusError({ code: 403, reason: 'Forbidden', message: 'forbidden by an injected fault', details: {} }),
       )
     case 'expired':
-      return statusAnswer(expired('The resourceVersion for the provided list is too old.'))
+      return statusResponse(expired('The resourceVersion for the provided list is too old.'))
     case 'expirePage':
-      return query.has('continue') ? statusAnswer(expired('The provided continue parameter is too old.')) : undefined
+      return query.has('continue') ? statusResponse(expired('The provided continue parameter is too old.')) : undefined
     case 'tooLargeVersion':
-      return statusAnswer(tooLargeVersion(999_999_999, 1000))
+      return statusResponse(tooLargeVersion(999_999_999, 1000))
     case 'garbage':
       return {
         kind: 'text',
@@ -73,7 +73,7 @@ function serverError({ status = 500, body = 'json', retryAfter = 0 }: FaultRule)
     { code: status, ...(reason ? { reason } : {}), message: 'injected fault', details: {} },
     headers,
   )
-  return statusAnswer(error)
+  return statusResponse(error)
 }
 
 function retryHeader(seconds: number): { readonly [name: string]: string } {

@@ -5,18 +5,18 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ApiStatusError, badRequest } from '../api-status.ts'
 import type { FaultRule, FaultRules } from '../faults/faults.ts'
 import { handleFaultRequest, isFaultPath } from '../faults/handle-fault-request.ts'
-import { type AnswerForm, negotiate } from '../request/negotiate.ts'
+import { negotiate, type ResponseFormat } from '../request/negotiate.ts'
 import { apiRequest } from '../request/request.ts'
 import { parseRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import { userOf } from '../users.ts'
 import type { ApiResponse } from '../verbs/answer.ts'
-import { handleRequest, statusAnswer, unauthorized } from './handle-request.ts'
+import { handleRequest, statusResponse, unauthorized } from './handle-request.ts'
 import { verbOf } from './handle-resource.ts'
-import { faultyAnswer, faultyQuery } from './request-faults.ts'
+import { faultyQuery, faultyResponse } from './request-faults.ts'
 import type { IncludeObject } from './table.ts'
 import { startWatchStream } from './watch-stream.ts'
-import { type RenderedAnswer, type ResponseRenderOptions, renderAnswer, wantsPretty } from './write-answer.ts'
+import { type RenderedResponse, type ResponseRenderOptions, renderResponse, wantsPretty } from './write-answer.ts'
 
 /** Options of `serveRequest`. */
 export interface ServeRequestOptions {
@@ -57,9 +57,9 @@ export async function serveRequest(
   const url = parseUrl(message.url ?? '/')
   const rules = url ? options.faults.take(contextOf(message, url)) : []
   const exchange: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
-  if (await disturbConnection(exchange)) return
-  const answer = url ? await answerOf(exchange) : statusAnswer(badRequest('the path of the request does not parse'))
-  const status = respond(exchange, answer)
+  if (await applyConnectionFaults(exchange)) return
+  const result = url ? await responseOf(exchange) : statusResponse(badRequest('the path of the request does not parse'))
+  const status = respond(exchange, result)
   options.onRequest?.({
     method: message.method ?? '',
     path: exchange.url.pathname,
@@ -78,7 +78,7 @@ function contextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['t
 }
 
 /** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
-async function disturbConnection({ rules, message, response, state }: RequestContext): Promise<boolean> {
+async function applyConnectionFaults({ rules, message, response, state }: RequestContext): Promise<boolean> {
   const delayMs = Math.max(0, ...rules.filter(isRequestDelay).map(({ afterMs = 0 }) => afterMs))
   if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
   if (rules.some(({ kind }) => kind === 'refuseConnection')) {
@@ -96,49 +96,49 @@ function isRequestDelay({ kind }: FaultRule): boolean {
   )
 }
 
-async function answerOf({ state, options, message, url, rules }: RequestContext): Promise<ApiResponse> {
+async function responseOf({ state, options, message, url, rules }: RequestContext): Promise<ApiResponse> {
   for (const rule of rules) {
-    const answer = faultyAnswer(rule, url.searchParams)
-    if (answer) return answer
+    const result = faultyResponse(rule, url.searchParams)
+    if (result) return result
   }
   const user = userOf(message.headers.authorization, state.tokens, options.trustsAnonymous)
-  if (!user) return statusAnswer(unauthorized())
+  if (!user) return statusResponse(unauthorized())
   const request = apiRequest(message, url, faultyQuery(rules, url.searchParams), user)
   const isFault = options.allowsFaults && isFaultPath(url.pathname)
-  return isFault ? handleFaultRequest(request, options.faults).catch(failureAnswer) : handleRequest(state, request)
+  return isFault ? handleFaultRequest(request, options.faults).catch(failureResponse) : handleRequest(state, request)
 }
 
-function failureAnswer(error: unknown): ApiResponse {
-  if (error instanceof ApiStatusError) return statusAnswer(error)
+function failureResponse(error: unknown): ApiResponse {
+  if (error instanceof ApiStatusError) return statusResponse(error)
   throw error
 }
 
-function respond(exchange: RequestContext, answer: ApiResponse): number {
+function respond(exchange: RequestContext, result: ApiResponse): number {
   const { state, message, response, url, rules } = exchange
   const include = includeOf(url.searchParams)
-  let form: AnswerForm
+  let form: ResponseFormat
   try {
-    form = formFor(answer, message.headers.accept)
-    if (answer.kind !== 'watch') return write(exchange, renderAnswer(answer, renderOptions(exchange, form, include)))
+    form = formFor(result, message.headers.accept)
+    if (result.kind !== 'watch') return write(exchange, renderResponse(result, renderOptions(exchange, form, include)))
   } catch (error) {
     if (!(error instanceof ApiStatusError)) throw error
-    return write(exchange, renderAnswer(statusAnswer(error), renderOptions(exchange, plainForm, include)))
+    return write(exchange, renderResponse(statusResponse(error), renderOptions(exchange, plainForm, include)))
   }
-  startWatchStream(response, answer, { form, include, rules, clock: state.clock })
+  startWatchStream(response, result, { form, include, rules, clock: state.clock })
   return 200
 }
 
 // Negotiates the response format for objects, lists and watches. A `Status` or a discovery document is always JSON.
-function formFor(answer: ApiResponse, accept: string | undefined): AnswerForm {
-  const isNegotiated = answer.kind === 'object' || answer.kind === 'list' || answer.kind === 'watch'
-  return isNegotiated ? negotiate(accept, answer.kind === 'watch') : plainForm
+function formFor(result: ApiResponse, accept: string | undefined): ResponseFormat {
+  const isNegotiated = result.kind === 'object' || result.kind === 'list' || result.kind === 'watch'
+  return isNegotiated ? negotiate(accept, result.kind === 'watch') : plainForm
 }
 
-const plainForm: AnswerForm = { mediaType: 'application/json', as: 'object', version: '' }
+const plainForm: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
 
 function renderOptions(
   { state, message, url }: RequestContext,
-  form: AnswerForm,
+  form: ResponseFormat,
   include: IncludeObject,
 ): ResponseRenderOptions {
   return {
@@ -150,7 +150,10 @@ function renderOptions(
   }
 }
 
-function write({ message, response, rules, state }: RequestContext, { status, headers, body }: RenderedAnswer): number {
+function write(
+  { message, response, rules, state }: RequestContext,
+  { status, headers, body }: RenderedResponse,
+): number {
   const isEmpty = message.method === 'HEAD' || status === 304
   response.writeHead(status, { ...headers, ...(status === 304 ? {} : { 'content-length': body.length }) })
   const slow = rules.find(({ kind }) => kind === 'slowBody')

@@ -7,7 +7,7 @@ import { scopeOfFault } from '../faults/fault-kinds.ts'
 import type { FaultRule } from '../faults/faults.ts'
 import { actAtOnce, actsAtOnce, type FaultOutput, watchFault } from '../faults/watch-faults.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import type { AnswerForm } from '../request/negotiate.ts'
+import type { ResponseFormat } from '../request/negotiate.ts'
 import type { ApiResponse } from '../verbs/answer.ts'
 import { frameObject, type WatchEvent } from '../verbs/watch.ts'
 import { serialise } from './serialise.ts'
@@ -21,7 +21,7 @@ const maxWaitingBytes: number = 32 * 1024 * 1024
 
 /** The response format and the injected faults of a watch. */
 export interface WatchStreamOptions {
-  readonly form: AnswerForm
+  readonly form: ResponseFormat
   readonly include: IncludeObject
   readonly rules: readonly FaultRule[]
   readonly clock: Clock
@@ -63,7 +63,7 @@ function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clo
  */
 function frameEncoder(
   kind: ApiKind,
-  form: AnswerForm,
+  form: ResponseFormat,
   include: IncludeObject,
   nowMs: () => number,
 ): (frame: WatchEvent) => string {

@@ -7,14 +7,14 @@ import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { printYaml } from '@kubewire/kube-model/manifest'
 import { notAcceptable } from '../api-status.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import type { AnswerForm } from '../request/negotiate.ts'
-import type { AnswerHeaders, ApiResponse } from '../verbs/answer.ts'
+import type { ResponseFormat } from '../request/negotiate.ts'
+import type { ApiResponse, ResponseHeaders } from '../verbs/answer.ts'
 import { listDocument, type ObjectList } from '../verbs/list.ts'
 import { serialise, serialiseItem } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
 
 /** A response that is ready to send. */
-export interface RenderedAnswer {
+export interface RenderedResponse {
   readonly status: number
   readonly headers: OutgoingHttpHeaders
   readonly body: Uint8Array
@@ -22,7 +22,7 @@ export interface RenderedAnswer {
 
 /** The client's preferences for the response format. */
 export interface ResponseRenderOptions {
-  readonly form: AnswerForm
+  readonly form: ResponseFormat
   readonly include: IncludeObject
   readonly isPretty: boolean
   readonly acceptsGzip: boolean
@@ -33,26 +33,30 @@ export interface ResponseRenderOptions {
 const gzipThresholdBytes: number = 128 * 1024
 
 /** Renders any response other than a watch. */
-export function renderAnswer(
-  answer: Exclude<ApiResponse, { kind: 'watch' }>,
+export function renderResponse(
+  response: Exclude<ApiResponse, { kind: 'watch' }>,
   options: ResponseRenderOptions,
-): RenderedAnswer {
-  switch (answer.kind) {
+): RenderedResponse {
+  switch (response.kind) {
     case 'text':
-      return finish(answer.status, { 'content-type': 'text/plain; charset=utf-8', ...answer.headers }, answer.text)
+      return finish(
+        response.status,
+        { 'content-type': 'text/plain; charset=utf-8', ...response.headers },
+        response.text,
+      )
     case 'empty':
-      return finish(answer.status, answer.headers ?? {}, '')
+      return finish(response.status, response.headers ?? {}, '')
     case 'document':
-      return renderDocument(answer.status, answer.document, answer.headers ?? {}, options)
+      return renderDocument(response.status, response.document, response.headers ?? {}, options)
     case 'object':
       return renderDocument(
-        answer.status,
-        objectDocument(answer.object, answer.of, options),
-        answer.headers ?? {},
+        response.status,
+        objectDocument(response.object, response.of, options),
+        response.headers ?? {},
         options,
       )
     case 'list':
-      return renderList(answer.list, options)
+      return renderList(response.list, options)
   }
 }
 
@@ -85,7 +89,7 @@ function objectDocument(
 }
 
 // Renders a list. A compact JSON list is assembled from the cached JSON of its items.
-function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedAnswer {
+function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedResponse {
   const { form, isPretty, acceptsGzip } = options
   const isUsual = form.as === 'object' && form.mediaType === 'application/json' && !isPretty
   if (!isUsual) return renderDocument(200, listForm(list, options), {}, options)
@@ -118,15 +122,15 @@ function wrongForm(requested: string, but: string): Error {
 function renderDocument(
   status: number,
   document: JsonObject,
-  headers: AnswerHeaders,
+  headers: ResponseHeaders,
   { form, isPretty, acceptsGzip }: ResponseRenderOptions,
-): RenderedAnswer {
+): RenderedResponse {
   const isYaml = form.mediaType === 'application/yaml'
   const text = isYaml ? printYaml(document) : printJson(document, isPretty)
   return finish(status, { 'content-type': form.mediaType, ...headers }, text, acceptsGzip)
 }
 
-function finish(status: number, headers: AnswerHeaders, text: string, acceptsGzip = false): RenderedAnswer {
+function finish(status: number, headers: ResponseHeaders, text: string, acceptsGzip = false): RenderedResponse {
   const all: OutgoingHttpHeaders = { 'cache-control': 'no-cache, private' }
   for (const [name, value] of Object.entries(headers)) all[name] = typeof value === 'string' ? value : [...value]
   const raw = Buffer.from(text, 'utf8')

@@ -48,7 +48,10 @@ export async function followDirectory(
       const timer = setTimeout(run, delayMs).unref()
       return () => clearTimeout(timer)
     },
-    read: async () => ({ value: await readManifestDirectory(directory), directories: await listFolders(directory) }),
+    read: async () => ({
+      value: await readManifestDirectory(directory),
+      directories: await listDirectories(directory),
+    }),
     onRead: (files) => follower.update(readFiles(files)),
   })
   await started
@@ -122,7 +125,7 @@ function writeDifference(
     try {
       applyDirectly(state, each.object)
     } catch (error) {
-      problems.push(refusal(each, error))
+      problems.push(rejectionProblem(each, error))
     }
   }
   return problems
@@ -145,7 +148,7 @@ function removeDeclared(state: ServerState, object: KubeObject): void {
   if (stored) removeObject(state, kind, kind.fromStorage(stored))
 }
 
-function refusal({ object, position }: Declared, error: unknown): Problem {
+function rejectionProblem({ object, position }: Declared, error: unknown): Problem {
   if (!(error instanceof ApiStatusError) && !(error instanceof UnknownKindError)) throw error
   const causes = error instanceof ApiStatusError ? causesOf(error) : []
   return {
@@ -164,11 +167,11 @@ function causesOf({ status }: ApiStatusError): readonly { readonly field?: strin
   return details?.causes ?? []
 }
 
-async function listFolders(root: string): Promise<string[]> {
+async function listDirectories(root: string): Promise<string[]> {
   try {
     const entries = await readdir(root, { withFileTypes: true })
     const below = entries.filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
-    return [root, ...(await Promise.all(below.map(({ name }) => listFolders(join(root, name))))).flat()]
+    return [root, ...(await Promise.all(below.map(({ name }) => listDirectories(join(root, name))))).flat()]
   } catch {
     return []
   }

@@ -34,7 +34,7 @@ export function fieldPaths(object: JsonObject, type: FieldType, withContainers: 
   const paths = new Map<ManagedFieldPath, string>()
   const { kind: _kind, apiVersion: _version, ...rest } = object
   walkChildren(rest, type, '', withContainers, paths)
-  for (const path of paths.keys()) if (isNobodys(path)) paths.delete(path)
+  for (const path of paths.keys()) if (isUnowned(path)) paths.delete(path)
   return paths
 }
 
@@ -160,14 +160,14 @@ function walk(
   }
 }
 
-const nobodys: ReadonlySet<string> = new Set(
+const unownedPaths: ReadonlySet<string> = new Set(
   ['name', 'namespace', 'creationTimestamp', 'selfLink', 'uid', 'generation', 'managedFields', 'resourceVersion'].map(
     (key) => `f:metadata${separator}f:${key}`,
   ),
 )
-const nobodysLists = `f:metadata${separator}f:managedFields${separator}`
+const managedFieldsPrefix = `f:metadata${separator}f:managedFields${separator}`
 
 // Reports whether a path is identity or bookkeeping metadata, which no manager owns.
-function isNobodys(path: ManagedFieldPath): boolean {
-  return path === 'f:metadata' || nobodys.has(path) || path.startsWith(nobodysLists)
+function isUnowned(path: ManagedFieldPath): boolean {
+  return path === 'f:metadata' || unownedPaths.has(path) || path.startsWith(managedFieldsPrefix)
 }

@@ -68,14 +68,14 @@ export function ownChangedFields(
     .map((owner) => without(owner, [...difference.changed, ...difference.removed]))
   const kept = own ? [...own.fields].filter((path) => !difference.removed.has(path)) : []
   const fields = new Set([...kept, ...difference.changed])
-  const mine: FieldOwner = {
+  const writerEntry: FieldOwner = {
     ...writer,
     operation: 'Update',
     apiVersion: apiVersionOf(kind),
     time: own && sameSet(own.fields, fields) ? own.time : printTime(nowMs),
     fields,
   }
-  return printOwners([...others, mine])
+  return printOwners([...others, writerEntry])
 }
 
 /** The paths that differ between two versions of an object. */

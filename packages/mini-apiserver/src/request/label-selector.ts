@@ -8,13 +8,13 @@ import { badRequest } from '../api-status.ts'
 export function parseLabelSelector(text: string): Selector {
   const selector = parseSelector(text)
   if (selector) return selector
-  throw badRequest(`unable to parse requirement: ${explainRefusal(text)}`)
+  throw badRequest(`unable to parse requirement: ${explainSyntaxError(text)}`)
 }
 
 const labelRule =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
 
-function explainRefusal(text: string): string {
+function explainSyntaxError(text: string): string {
   if (/={3}|!=\s*=/.test(text)) return "found '=', expected: identifier"
   if (/^\s*,|,\s*,|,\s*$/.test(text)) return "found ',', expected: !, identifier, or 'end of string'"
   const compared = /^([^\s=!<>(),]+)\s*(==|=|!=|>|<)\s*([^\s=!<>(),]*)/.exec(text)

@@ -4,7 +4,7 @@
 import { notAcceptable } from '../api-status.ts'
 
 /** The format of a response: its media type, and whether objects are converted to a Table or to metadata. */
-export interface AnswerForm {
+export interface ResponseFormat {
   readonly mediaType: 'application/json' | 'application/yaml'
   readonly as: 'object' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'
   /** The meta.k8s.io version of the Table or metadata document, `v1` or `v1beta1`. */
@@ -16,7 +16,7 @@ interface Accepted {
   readonly parameters: ReadonlyMap<string, string>
 }
 
-const plain: AnswerForm = { mediaType: 'application/json', as: 'object', version: '' }
+const plain: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
 
 const available = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
@@ -26,7 +26,7 @@ const available = ['application/json', 'application/yaml', 'application/vnd.kube
  * @param isWatch - excludes YAML, which watches do not support
  * @throws ApiStatusError 406
  */
-export function negotiate(accept: string | undefined, isWatch: boolean): AnswerForm {
+export function negotiate(accept: string | undefined, isWatch: boolean): ResponseFormat {
   if (accept === undefined || accept.trim() === '') return plain
   const clauses = accept.split(',').map(parseClause)
   for (const clause of clauses) {
@@ -51,7 +51,7 @@ export function parseClause(text: string): Accepted {
   return { type: type.toLowerCase(), parameters }
 }
 
-function formOf({ type, parameters }: Accepted, isWatch: boolean): AnswerForm | undefined {
+function formOf({ type, parameters }: Accepted, isWatch: boolean): ResponseFormat | undefined {
   const mediaType = mediaTypeFor(type)
   if (mediaType === undefined || (mediaType === 'application/yaml' && isWatch)) return undefined
   const as = parameters.get('as')
@@ -65,7 +65,7 @@ function formOf({ type, parameters }: Accepted, isWatch: boolean): AnswerForm | 
   return undefined
 }
 
-function mediaTypeFor(type: string): AnswerForm['mediaType'] | undefined {
+function mediaTypeFor(type: string): ResponseFormat['mediaType'] | undefined {
   if (type === '*/*' || type === 'application/*' || type === 'application/json') return 'application/json'
   return type === 'application/yaml' ? 'application/yaml' : undefined
 }

@@ -6,7 +6,7 @@ import type { ObjectList } from './list.ts'
 import type { WatchSink } from './watch.ts'
 
 /** Response headers by lower-case name. An array gives several values. */
-export interface AnswerHeaders {
+export interface ResponseHeaders {
   readonly [name: string]: string | readonly string[]
 }
 
@@ -20,21 +20,21 @@ export type ApiResponse =
       readonly status: number
       readonly of: ApiKind
       readonly object: ApiObject
-      readonly headers?: AnswerHeaders
+      readonly headers?: ResponseHeaders
     }
   | { readonly kind: 'list'; readonly list: ObjectList }
   | {
       readonly kind: 'document'
       readonly status: number
       readonly document: JsonObject
-      readonly headers?: AnswerHeaders
+      readonly headers?: ResponseHeaders
     }
-  | { readonly kind: 'text'; readonly status: number; readonly text: string; readonly headers?: AnswerHeaders }
-  | { readonly kind: 'empty'; readonly status: number; readonly headers?: AnswerHeaders }
+  | { readonly kind: 'text'; readonly status: number; readonly text: string; readonly headers?: ResponseHeaders }
+  | { readonly kind: 'empty'; readonly status: number; readonly headers?: ResponseHeaders }
   | { readonly kind: 'watch'; readonly of: ApiKind; readonly start: (sink: WatchSink) => () => void }
 
 /** Returns a `Warning` header for each message. */
-export function warningHeaders(warnings: readonly string[]): AnswerHeaders {
+export function warningHeaders(warnings: readonly string[]): ResponseHeaders {
   if (warnings.length === 0) return {}
   return { warning: warnings.map((text) => `299 - ${JSON.stringify(text)}`) }
 }

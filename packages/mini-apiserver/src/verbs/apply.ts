@@ -62,7 +62,7 @@ export function applyObject(
   const pruned = live ? prune(mergeConfiguration(live, config, type), kind, own, others, fields) : config
   const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
   const decoded = decodeRaw(merged, [], kind, options.fieldValidation)
-  const mine: FieldOwner = {
+  const applierEntry: FieldOwner = {
     manager: options.manager,
     operation: 'Apply',
     apiVersion: apiVersionOf(kind),
@@ -71,14 +71,14 @@ export function applyObject(
     fields,
   }
   if (!live) {
-    const object = createObject(state, kind, decoded.object, { ...request, managedFields: printOwners([mine]) })
+    const object = createObject(state, kind, decoded.object, { ...request, managedFields: printOwners([applierEntry]) })
     return { object, isCreated: true, warnings: decoded.warnings }
   }
   const difference = compareFields(fieldPaths(live, type, true), fieldPaths(decoded.object, type, true))
   const conflicts = conflictsOf(others, difference.changed, fields)
   if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
   const lost = [...[...difference.changed].filter((path) => fields.has(path)), ...difference.removed]
-  const managedFields = printOwners([...others.map((owner) => without(owner, lost)), mine])
+  const managedFields = printOwners([...others.map((owner) => without(owner, lost)), applierEntry])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
   const object = updateObject(state, kind, live, decoded.object, request, updateOptions)
   return { object, isCreated: false, warnings: decoded.warnings }

@@ -27,11 +27,11 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
     const held = finalizers.length === 0 ? object : { ...object, metadata: { ...object.metadata, finalizers } }
     return isMarked ? object : mark(state, kind, held, graceSeconds, options.isDryRun)
   }
-  if (options.isDryRun) return answer(kind, object)
+  if (options.isDryRun) return responseBody(kind, object)
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
   const last = isOnNode(kind, object) ? mark(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
-  return answer(kind, kind.answersDeleteWithObject && last === object ? removed : last)
+  return responseBody(kind, kind.answersDeleteWithObject && last === object ? removed : last)
 }
 
 /** Removes an object from storage, ignoring finalizers and grace periods. */
@@ -56,7 +56,7 @@ function finalizersFor({ metadata }: ApiObject, policy: string | undefined): str
   return [...others, policy === 'Orphan' ? orphanFinalizer : foregroundFinalizer]
 }
 
-function answer(kind: ApiKind, object: ApiObject): JsonObject {
+function responseBody(kind: ApiKind, object: ApiObject): JsonObject {
   if (kind.answersDeleteWithObject) return object
   const { name = '', uid } = object.metadata
   return {

@@ -22,21 +22,21 @@ export function parsePageToken(text: string): PageToken {
   try {
     value = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'))
   } catch (error) {
-    throw refuse((error as Error).message)
+    throw invalidToken((error as Error).message)
   }
-  if (!isObject(value)) throw refuse('not an object')
+  if (!isObject(value)) throw invalidToken('not an object')
   const { v, rv, start } = value
-  if (v !== format) throw refuse(`server does not recognize this encoded version ${String(v)}`)
+  if (v !== format) throw invalidToken(`server does not recognize this encoded version ${String(v)}`)
   if (typeof rv !== 'number' || rv === 0)
-    throw refuse('incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
+    throw invalidToken('incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
   if (typeof start !== 'string' || start === '') {
-    throw refuse('encoded start key empty (version meta.k8s.io/v1)')
+    throw invalidToken('encoded start key empty (version meta.k8s.io/v1)')
   }
   const key = start.replace(/^\//, '')
-  if (key.startsWith('/') || key.split('/').includes('..')) throw refuse(`continue key is not valid: ${start}`)
+  if (key.startsWith('/') || key.split('/').includes('..')) throw invalidToken(`continue key is not valid: ${start}`)
   return { version: rv, start: key }
 }
 
-function refuse(why: string): Error {
+function invalidToken(why: string): Error {
   return badRequest(`invalid continue token: continue key is not valid: ${why}`)
 }

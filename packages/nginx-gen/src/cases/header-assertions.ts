@@ -5,7 +5,7 @@ import { fits } from './fits.ts'
 import type { RequestSpec } from './ingress-case.ts'
 
 /** Collects the assertions of one request that did not pass. */
-export interface Findings {
+export interface AssertionResults {
   readonly failures: string[]
   /** Assertions that only a running nginx can evaluate. */
   readonly unevaluated: string[]
@@ -15,7 +15,7 @@ export interface Findings {
  * Checks the response headers and the headers sent to the backend, and adds every mismatch to `findings`. A mismatch
  * counts as unevaluated instead of failed if the simulator cannot know the real value.
  */
-export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Findings): void {
+export function checkHeaders(spec: RequestSpec, trace: Trace, findings: AssertionResults): void {
   const { expect = {} } = spec
   const { outcome, responseHeaders } = trace
   const dependsOnRuntime = trace.unknownVariables.some((name) => !/^(?:request_id|upstream_http_strict_.*)$/.test(name))

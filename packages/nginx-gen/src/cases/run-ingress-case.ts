@@ -48,7 +48,7 @@ export function runIngressCase(
   let objects = completeObjects(data)
   const rendered = renderObjects(objects, data)
   const results: ProbeResult[] = [roundTrip('round trip', rendered)]
-  if (data.safety !== undefined) results.push(...hostileAlone(objects, data))
+  if (data.safety !== undefined) results.push(...roundTripEachIngress(objects, data))
   if (data.config !== undefined) results.push(...configProbes(rendered.text, data.config, file.suite))
   const checkRequests = (requests: readonly RequestSpec[], built: Rendered, prefix: string): ProbeResult[] => {
     const trace = createTracer(built, routes)
@@ -95,7 +95,7 @@ function requestName({ method = 'GET', scheme = 'http', host = '', path = '/' }:
 /**
  * Repeats the round trip with each Ingress as the only one, so that another Ingress cannot hide its malicious values.
  */
-function hostileAlone(objects: readonly KubeObject[], data: IngressCase): ProbeResult[] {
+function roundTripEachIngress(objects: readonly KubeObject[], data: IngressCase): ProbeResult[] {
   return objects
     .filter((one) => one.kind === 'Ingress')
     .map((ingress) => {

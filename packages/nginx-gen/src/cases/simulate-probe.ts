@@ -19,7 +19,7 @@ import { simulateSource } from '../simulate/run.ts'
 import type { SourceNode } from '../simulate/source-tree.ts'
 import type { RequestOutcome, Trace } from '../simulate/trace.ts'
 import { fits } from './fits.ts'
-import { checkHeaders, type Findings } from './header-assertions.ts'
+import { type AssertionResults, checkHeaders } from './header-assertions.ts'
 import { type BackendSpec, type ExpectSpec, expectKeys, type RequestSpec } from './ingress-case.ts'
 
 /** The configuration and test backends against which `simulateProbe` runs a request. */
@@ -51,12 +51,12 @@ export function checkRequest(
 ): ProbeResult {
   const problem = expectProblem(spec.expect, expectKeys)
   if (problem !== undefined) return { probe, outcome: 'failed', detail: problem }
-  const reason = whyNot(spec)
+  const reason = whyNotSimulated(spec)
   if (reason !== undefined) return { probe, outcome: 'skipped', detail: reason }
   const { model } = world
   const { httpPort, httpsPort, sslPassthrough, passthroughProxyPort } = model.options
-  const isPassed = model.servers.some(({ host, passthrough }) => passthrough && host === spec.host)
-  const tlsPort = sslPassthrough && !isPassed ? passthroughProxyPort : httpsPort
+  const isPassthroughHost = model.servers.some(({ host, passthrough }) => passthrough && host === spec.host)
+  const tlsPort = sslPassthrough && !isPassthroughHost ? passthroughProxyPort : httpsPort
   const request: SimulatedRequest = {
     host: spec.host ?? '127.0.0.1',
     path: spec.path ?? '/',
@@ -69,13 +69,13 @@ export function checkRequest(
   // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80))
   const { gateway, branches } = askController(model, { ...request, port }, undefined, () => traceIngresses(request))
-  const open = gateway?.isUncertain
+  const skipReason = gateway?.isUncertain
     ? 'a regex cannot be simulated'
     : branches
-        .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whatIsOpen(trace, spec, world))
+        .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, world))
         .find(Boolean)
-  if (open !== undefined) return { probe, outcome: 'skipped', detail: open }
-  const findings: Findings = {
+  if (skipReason !== undefined) return { probe, outcome: 'skipped', detail: skipReason }
+  const findings: AssertionResults = {
     failures: [],
     unevaluated: runtimeKeys.filter((key) => spec.expect?.[key] !== undefined),
   }
@@ -126,12 +126,12 @@ function checkOutcome(
   serving: readonly ServingBackend[],
   outcome: RequestOutcome,
   world: Served,
-  { failures, unevaluated }: Findings,
+  { failures, unevaluated }: AssertionResults,
 ): void {
-  if (outcome.kind !== 'proxy') failures.push(...complaintsOf(expect, outcome, world))
+  if (outcome.kind !== 'proxy') failures.push(...outcomeMismatches(expect, outcome, world))
   else {
     const outcomes = serving.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
-    failures.push(...new Set(outcomes.flatMap((one) => complaintsOf(expect, one, world))))
+    failures.push(...new Set(outcomes.flatMap((one) => outcomeMismatches(expect, one, world))))
     if (
       (expect.status ?? expect.notStatus) !== undefined &&
       outcomes.some((one) => echoStatus(one, world) === undefined)
@@ -146,21 +146,21 @@ function checkDistribution(
   { expect = {}, repeat = 1 }: RequestSpec,
   serving: readonly ServingBackend[],
   world: Served,
-  { failures, unevaluated }: Findings,
+  { failures, unevaluated }: AssertionResults,
 ): void {
-  for (const [name, [least, most]] of Object.entries(expect.distribution ?? {})) {
+  for (const [name, [min, max]] of Object.entries(expect.distribution ?? {})) {
     const named = serving.filter(({ backend }) => namesOf(backend.name, world).includes(name))
     const count = Math.round(repeat * named.reduce((sum, { probability }) => sum + probability, 0))
     const isEndpoint = world.backends.some((one) => one.name === name)
     if (isEndpoint && named.some(({ backend }) => backend.endpoints.length > 1))
       unevaluated.push(`distribution of ${name}`)
-    else if (count < least || count > most)
-      failures.push(`distribution of ${name}: expected ${least} to ${most}, found ${count}`)
+    else if (count < min || count > max)
+      failures.push(`distribution of ${name}: expected ${min} to ${max}, found ${count}`)
   }
 }
 
 // Returns why this kind of request cannot be simulated, or `undefined` if it can.
-function whyNot(spec: RequestSpec): string | undefined {
+function whyNotSimulated(spec: RequestSpec): string | undefined {
   if (spec.tcp !== undefined || spec.udp !== undefined) return 'stream services need a running nginx'
   if (spec.jar !== undefined) return 'cookies need a running nginx'
   if (spec.clientCert !== undefined || spec.sni !== undefined) return 'the TLS handshake needs a running nginx'
@@ -187,7 +187,7 @@ function whyUndecided(decision: Decision, { outcome }: Trace): string | undefine
 }
 
 // Returns why the real result may differ from the simulated one (TLS handshake, rate limits, …), or `undefined`.
-function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: Served): string | undefined {
+function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: Served): string | undefined {
   if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
     return 'the TLS handshake needs a running nginx'
   const isLimited = trace.location.some(({ children }) =>
@@ -213,36 +213,36 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: Served): string 
   return undefined
 }
 
-function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: Served): string[] {
-  const complaints: string[] = []
+function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: Served): string[] {
+  const mismatches: string[] = []
   const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
   const wanted = expect.status
   if (wanted !== undefined && wanted !== null && status !== undefined) {
     const isRight = typeof wanted === 'string' ? fits(wanted, String(status)) : [wanted].flat().includes(status)
-    if (!isRight) complaints.push(`status: expected ${JSON.stringify(wanted)}, found ${status}`)
+    if (!isRight) mismatches.push(`status: expected ${JSON.stringify(wanted)}, found ${status}`)
   }
   if (expect.location !== undefined && outcome.kind === 'refused')
-    complaints.push(`location: expected ${expect.location}, found no response`)
+    mismatches.push(`location: expected ${expect.location}, found no response`)
   if (wanted !== undefined && wanted !== null && outcome.kind === 'refused')
-    complaints.push(`status: expected ${JSON.stringify(wanted)}, found no response`)
+    mismatches.push(`status: expected ${JSON.stringify(wanted)}, found no response`)
   if (status !== undefined && [expect.notStatus].flat().includes(status))
-    complaints.push(`status: must not be ${status}`)
+    mismatches.push(`status: must not be ${status}`)
   if (expect.location !== undefined && outcome.kind === 'answer' && !fits(expect.location, outcome.location)) {
-    complaints.push(`location: expected ${expect.location}, found ${outcome.location}`)
+    mismatches.push(`location: expected ${expect.location}, found ${outcome.location}`)
   }
   if (outcome.kind !== 'proxy') {
-    if (expect.backend !== undefined) complaints.push(`backend: expected ${expect.backend}, found none`)
-    if (expect.upstream !== undefined) complaints.push('upstream: no backend gets the request')
-    return complaints
+    if (expect.backend !== undefined) mismatches.push(`backend: expected ${expect.backend}, found none`)
+    if (expect.upstream !== undefined) mismatches.push('upstream: no backend gets the request')
+    return mismatches
   }
   const names = namesOf(outcome.upstream, world)
   if (expect.backend !== undefined && !names.includes(expect.backend)) {
-    complaints.push(`backend: expected ${expect.backend}, found ${names.join(' or ') || 'none'}`)
+    mismatches.push(`backend: expected ${expect.backend}, found ${names.join(' or ') || 'none'}`)
   }
   const path = expect.upstream?.path
   if (path !== undefined && !fits(path, outcome.path))
-    complaints.push(`upstream path: expected ${path}, found ${outcome.path}`)
-  return complaints
+    mismatches.push(`upstream path: expected ${path}, found ${outcome.path}`)
+  return mismatches
 }
 
 // Predicts the backend's status: 200 for an echo server, 404 for the built-in default backend, otherwise `undefined`.

@@ -11,10 +11,10 @@ import { ownClass } from '../read/translate/select.ts'
  * Returns a warning for each Ingress that is ignored because its class or its Namespace is missing or undeclared. An
  * Ingress whose IngressClass names another controller gets no warning.
  */
-export function leftOutProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
-  const isOurs = ownClass(snapshot, options)
+export function unselectedProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
+  const hasOwnClass = ownClass(snapshot, options)
   return sortedObjects(snapshot.ingresses).flatMap((ingress): Problem | [] => {
-    const leftOut = (path: string, message: string): Problem => ({
+    const notSelected = (path: string, message: string): Problem => ({
       code: 'NGX_INGRESS_NOT_SELECTED',
       severity: 'warning',
       object: refOf(ingress, 'Ingress'),
@@ -24,24 +24,24 @@ export function leftOutProblems(snapshot: ClusterSnapshot, options: ControllerOp
     })
     const { namespace = 'default' } = ingress.metadata ?? {}
     if (options.watchNamespace && namespace !== options.watchNamespace) return []
-    if (isOurs(ingress)) {
+    if (hasOwnClass(ingress)) {
       const isByLabels = !options.watchNamespace && options.watchNamespaceSelector
       if (!isByLabels || snapshot.namespaces.get(namespace) !== undefined) return []
-      return leftOut(
+      return notSelected(
         'metadata.namespace',
         `watchNamespaceSelector needs the Namespace ${namespace}; add it to the objects`,
       )
     }
     const name = classOf(ingress)
     if (name === undefined)
-      return leftOut('spec.ingressClassName', 'it names no class; set one, or the option watchWithoutClass')
+      return notSelected('spec.ingressClassName', 'it names no class; set one, or the option watchWithoutClass')
     if (snapshot.ingressClasses.get(name) !== undefined) return []
     if (ingress.spec?.ingressClassName === undefined)
-      return leftOut(
+      return notSelected(
         'metadata.annotations',
         `its class is ${quoteFound(name)}; to serve it, set the option ingressClass`,
       )
     const remedy = `to serve it, add one with the controller ${options.controllerClass}`
-    return leftOut('spec.ingressClassName', `the objects have no IngressClass ${quoteFound(name)}; ${remedy}`)
+    return notSelected('spec.ingressClassName', `the objects have no IngressClass ${quoteFound(name)}; ${remedy}`)
   })
 }

@@ -19,7 +19,7 @@ import { defaultExtendedOptions, type ExtendedOptions } from '../read/model/exte
 import type { Model } from '../read/model/model.ts'
 import { allowedPart } from '../read/translate/allowed-part.ts'
 import { defaultBackend, finishBackend } from '../read/translate/backends.ts'
-import { blockLimit, overBlockBudget, wantsBlocks } from '../read/translate/block-budget.ts'
+import { blockLimit, needsServerBlocks, overBlockBudget } from '../read/translate/block-budget.ts'
 import { denialIn, denialOf } from '../read/translate/denial.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 import { type ReadGateways, readGateways } from '../read/translate/gateway.ts'
@@ -95,7 +95,7 @@ export function translateWith(
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
     : decideAliases(claimants)
   const wanting = groupBy(
-    readings.filter((one) => wantsBlocks(one, annotationsPrefix)),
+    readings.filter((one) => needsServerBlocks(one, annotationsPrefix)),
     (one) => one.namespace,
   )
   const overBudget = new Set([...wanting.values()].flatMap((all) => overBlockBudget(all, blockLimit(context.options))))

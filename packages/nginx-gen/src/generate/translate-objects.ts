@@ -5,7 +5,7 @@ import { type ClusterSnapshot, deepEqual } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
 import type { ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { leftOutProblems } from './left-out.ts'
+import { unselectedProblems } from './left-out.ts'
 import { type Translation, type Translator, translateCluster } from './translate-cluster.ts'
 
 /**
@@ -31,8 +31,8 @@ import { type Translation, type Translator, translateCluster } from './translate
  */
 export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
   const translation = translateCluster(snapshot, options)
-  const leftOut = [...skippedObjects(snapshot), ...leftOutProblems(snapshot, translation.value.options)]
-  return { ...translation, problems: [...translation.problems, ...leftOut] }
+  const ignored = [...skippedObjects(snapshot), ...unselectedProblems(snapshot, translation.value.options)]
+  return { ...translation, problems: [...translation.problems, ...ignored] }
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 import type { Model } from '../read/model/model.ts'
 import type { Server } from '../read/model/server.ts'
 
-const mostReasons = 10
+const maxReasons = 10
 
 /** The action that brings a running nginx to the wanted state. */
 export type UpdatePlan =
@@ -40,8 +40,8 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
     certificates: changedEntries(running.data.certificates, wanted.data.certificates),
     routes: changedEntries(running.data.routes, wanted.data.routes),
   }
-  const held = new Set(running.rendered)
-  const isNew = (name: string): boolean => !held.has(name)
+  const runningClasses = new Set(running.rendered)
+  const isNew = (name: string): boolean => !runningClasses.has(name)
   if (running.frame !== wanted.frame || wanted.classes.some(isNew)) {
     return {
       kind: 'reload',
@@ -137,9 +137,9 @@ function reasonsOf(running: NginxState, wanted: NginxState, isNew: (name: string
   const waiting = Object.entries(wanted.data.routes).filter(
     ([host, text]) => !host.startsWith('P') && running.data.routes[host] !== text && classesIn(text).some(isNew),
   )
-  const news = waiting.slice(0, mostReasons).map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
+  const news = waiting.slice(0, maxReasons).map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
   if (running.frame === wanted.frame) return news.length > 0 ? news : ['settings of routes are new']
-  return [...news, ...reloadReasons(serversOf(running), serversOf(wanted))].slice(0, mostReasons + 1)
+  return [...news, ...reloadReasons(serversOf(running), serversOf(wanted))].slice(0, maxReasons + 1)
 }
 
 function changedEntries(

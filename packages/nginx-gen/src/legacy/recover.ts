@@ -9,7 +9,7 @@ import { type IngressTest, isolateInvalid, type Rejection, withVariablesOf } fro
 import {
   keysByDependency,
   mainConfigMap,
-  plainIngress,
+  minimalIngress,
   withoutLeftOut,
   withoutSettings,
 } from '../control/quarantine/left-out-settings.ts'
@@ -87,7 +87,7 @@ async function rejectSetting<R extends Rejection>(
   const keys = keysByDependency(mainConfigMap(snapshot, parts.configMap)?.data ?? {})
   // Tests with one plain Ingress, because some settings, such as global authentication, appear only in an Ingress's
   // location.
-  const sample = served.slice(0, 1).map(plainIngress)
+  const sample = served.slice(0, 1).map(minimalIngress)
   const test = (kept: readonly string[]): Promise<R | undefined> =>
     testIn(
       parts,

@@ -24,7 +24,7 @@ export function refreshEndpoints(
   snapshot: ClusterSnapshot,
   services: ReadonlySet<ObjectKey>,
 ): Model | undefined {
-  if (decidesText(model, services)) return undefined
+  if (affectsConfigText(model, services)) return undefined
   const slicesOf = indexSlices(snapshot)
   const backends = model.backends.map((backend) =>
     services.has(serviceKey(backend))
@@ -36,7 +36,7 @@ export function refreshEndpoints(
 
 // Reports whether the endpoints of these Services can affect nginx.conf. Stream servers list their endpoints, and a
 // path with a `default-backend` annotation is rendered differently when its Service has none.
-function decidesText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
+function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
   if (model.options.balancing === 'static') return true
   if (model.stream.some(({ service }) => services.has(objectKey(service.namespace, service.name)))) return true
   const touched = new Set(model.backends.filter((one) => services.has(serviceKey(one))).map((one) => one.name))

@@ -20,7 +20,7 @@ import {
   type StateRendererOptions,
 } from '../control/quarantine/state-options.ts'
 import { createRenderer } from '../generate/nginx-conf/render.ts'
-import type { HeldClasses } from '../generate/routing/kept-classes.ts'
+import type { RunningClasses } from '../generate/routing/kept-classes.ts'
 import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/render-routed.ts'
 import { backendTexts, dynamicData } from '../generate/shared-memory/backends.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
@@ -92,7 +92,7 @@ export interface StateRenderer {
   giveUpExtension(): NamedExtension | undefined
 }
 
-const noClasses: HeldClasses = { all: [], entered: [] }
+const noClasses: RunningClasses = { all: [], entered: [] }
 
 /**
  * Creates a `StateRenderer` that has no last valid versions yet.
@@ -102,13 +102,13 @@ const noClasses: HeldClasses = { all: [], entered: [] }
 export function createStateRenderer(parts: StateRendererOptions): StateRenderer {
   const { resolve } = parts
   let { options } = parts
-  let heldClasses = noClasses
+  let runningClasses = noClasses
   let extension: NamedExtension | undefined
   let goodExtension: NamedExtension | undefined
   let good: ReadonlyMap<ObjectKey, Ingress> = new Map()
   let goodSettings: SettingTexts = {}
-  const whole = createPipeline(parts)
-  const partial = createPipeline(parts)
+  const whole = createCachedRenderer(parts)
+  const partial = createCachedRenderer(parts)
   const configure = (changed: Partial<ControllerOptions>): void => {
     options = { ...options, ...changed }
     for (const pipeline of [whole, partial])
@@ -119,7 +119,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     extension = next
     configure({})
   }
-  const render = (pipeline: Pipeline, snapshot: ClusterSnapshot, classes: HeldClasses): WantedState => {
+  const render = (pipeline: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
     const reference = options.configMap as ObjectKey | undefined
     const { value: kept, problems } = withLastGoodSettings(snapshot, reference, goodSettings)
     const first = pipeline.translator.translate(kept)
@@ -135,7 +135,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     }
   }
   return {
-    render: (snapshot, fateOf) => render(whole, withQuarantineApplied(snapshot, fateOf, good), heldClasses),
+    render: (snapshot, fateOf) => render(whole, withQuarantineApplied(snapshot, fateOf, good), runningClasses),
     renderOnly: (snapshot, ingresses) => render(partial, snapshotOfIngresses(snapshot, ingresses), noClasses),
     get goodSettings() {
       return goodSettings
@@ -154,7 +154,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     },
     accept: (state) => {
       good = state.served
-      heldClasses = { ...heldClasses, entered: state.classes }
+      runningClasses = { ...runningClasses, entered: state.classes }
       goodSettings = state.settingTexts
       goodExtension = extension
     },
@@ -163,7 +163,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     },
     hasGood: (key) => good.has(key),
     keepClasses: (names) => {
-      heldClasses = { ...heldClasses, all: names }
+      runningClasses = { ...runningClasses, all: names }
     },
     extend,
     giveUpExtension: () => {
@@ -175,16 +175,20 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
 }
 
 /** A translator and a renderer, with their caches. */
-interface Pipeline {
+interface CachedRenderer {
   translator: Translator
-  render(model: Model, extension: Extension | undefined, classes: HeldClasses): NginxState & Pick<WantedState, 'files'>
+  render(
+    model: Model,
+    extension: Extension | undefined,
+    classes: RunningClasses,
+  ): NginxState & Pick<WantedState, 'files'>
 }
 
-function createPipeline(parts: StateRendererOptions): Pipeline {
+function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
   const renderer = createRenderer()
   const routedRenderer = createRoutedRenderer()
   let sharedDicts: DictionarySizes = {}
-  const render: Pipeline['render'] = (model, extension, classes) => {
+  const render: CachedRenderer['render'] = (model, extension, classes) => {
     const { filesDir } = parts
     const certificate = defaultCertificateFile(model, parts.fallbackCertificate)
     const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }

@@ -116,12 +116,12 @@ export const extensionKit: ExtensionKit = {
 /**
  * Calls the default export of an extension module with `extensionKit`, and validates the result.
  *
- * @param made - the module's default export, a function that takes an `ExtensionKit`
+ * @param defaultExport - the module's default export, a function that takes an `ExtensionKit`
  * @throws Error if the export or its result is malformed, or if a family or annotation name is already in use
  */
-export function createExtension(made: unknown): Extension {
-  if (typeof made !== 'function') throw new Error('expected a function of the kit as the default export')
-  const extension: unknown = made(extensionKit)
+export function createExtension(defaultExport: unknown): Extension {
+  if (typeof defaultExport !== 'function') throw new Error('expected a function of the kit as the default export')
+  const extension: unknown = defaultExport(extensionKit)
   if (typeof extension !== 'object' || extension === null) throw new Error('expected an object from the default export')
   const { families: own = [], transform } = extension as { readonly families?: unknown; readonly transform?: unknown }
   if (!Array.isArray(own)) throw new Error('expected a list of families')

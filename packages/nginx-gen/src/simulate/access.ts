@@ -3,7 +3,7 @@
 // Source: nginx ngx_http_access_module, ngx_http_auth_basic_module, ngx_http_auth_request_module, satisfy.
 
 import { covers } from './address.ts'
-import { inForce, type SourceNode } from './source-tree.ts'
+import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 import { expand, type RequestState, variable } from './variables.ts'
 
@@ -29,7 +29,7 @@ export function checkAccess(
     (check) => check !== undefined,
   )
   const refused = checks.filter((check) => check.verdict === 'refused')
-  const satisfiesAny = inForce(levels, 'satisfy')[0]?.args[0] === 'any'
+  const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
   // With `satisfy all`, the first denial ends the phase, and later checks do not run.
   const [first] = refused
   if (!satisfiesAny && first !== undefined) {
@@ -67,8 +67,8 @@ function isRule(node: SourceNode): boolean {
 }
 
 function passwordCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
-  const node = inForce(levels, 'auth_basic')[0]
-  const users = inForce(levels, 'auth_basic_user_file')[0]
+  const node = effectiveDirectives(levels, 'auth_basic')[0]
+  const users = effectiveDirectives(levels, 'auth_basic_user_file')[0]
   // Without `auth_basic_user_file`, the module does nothing (ngx_http_auth_basic_handler).
   if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
   const has = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
@@ -77,8 +77,10 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
-  const luaAuthHook = inForce(levels, 'access_by_lua_block').find(({ code }) => code?.trim() === 'kubewire.ask()')
-  const node = luaAuthHook ?? inForce(levels, 'auth_request')[0]
+  const luaAuthHook = effectiveDirectives(levels, 'access_by_lua_block').find(
+    ({ code }) => code?.trim() === 'kubewire.ask()',
+  )
+  const node = luaAuthHook ?? effectiveDirectives(levels, 'auth_request')[0]
   const uri = luaAuthHook === undefined ? expand(node?.args[0] ?? 'off', state) : variable('auth_path', state)
   if (node === undefined || uri === 'off') return undefined
   return {

@@ -4,7 +4,7 @@ import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { type ShopOptions, shop } from '../testing/shop.ts'
 import { askController } from './ask-controller.ts'
 import { explainRequest } from './explain.ts'
-import { argumentInForce } from './host-block.ts'
+import { effectiveArgument } from './host-block.ts'
 import type { SimulatedRequest } from './request.ts'
 
 function ask(options: ShopOptions, request: Partial<SimulatedRequest> = {}) {
@@ -32,7 +32,7 @@ it.each<[string, ShopOptions, boolean]>([
   expect(trace.steps.map(({ phase }) => phase)).toEqual(['server', 'location', 'content'])
   expect(trace.location.map(({ args }) => args)).toEqual([['/cups/']])
   expect(explainRequest(trace).origin).toMatchObject([{ name: 'front' }])
-  expect(argumentInForce(model, trace, 'proxy_read_timeout')).toBe('60s')
+  expect(effectiveArgument(model, trace, 'proxy_read_timeout')).toBe('60s')
 })
 
 it('expands $subdomain in the rewrite-target of a wildcard host', () => {

@@ -3,7 +3,7 @@
 // Source: nginx ngx_http_proxy_module (URI and headers), headers and headers-more modules.
 
 import { escapePath } from '../language/encoding/escape-path.ts'
-import { inForce, type SourceNode } from './source-tree.ts'
+import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { RequestOutcome } from './trace.ts'
 import { expand, type RequestState } from './variables.ts'
 
@@ -19,10 +19,12 @@ export function contentOf(
   // Content handlers are not inherited from `http` or the server, but an `if` block inherits its location's handler.
   const handlers = levels.slice(2)
   const pass =
-    inForce(handlers, 'proxy_pass')[0] ?? inForce(handlers, 'grpc_pass')[0] ?? inForce(handlers, 'fastcgi_pass')[0]
+    effectiveDirectives(handlers, 'proxy_pass')[0] ??
+    effectiveDirectives(handlers, 'grpc_pass')[0] ??
+    effectiveDirectives(handlers, 'fastcgi_pass')[0]
   if (pass !== undefined) return { node: pass, outcome: proxied(pass, levels, locationText, state) }
   for (const name of ['content_by_lua_block', 'stub_status', 'try_files', 'alias', 'root']) {
-    const node = inForce(name === 'root' ? levels : handlers, name)[0]
+    const node = effectiveDirectives(name === 'root' ? levels : handlers, name)[0]
     if (node === undefined) continue
     const otherwise = name === 'try_files' ? node.args.at(-1) : undefined
     return { node, outcome: { kind: 'other', by: name, ...(otherwise === undefined ? {} : { otherwise }) } }
@@ -37,7 +39,7 @@ export function addedHeaders(
   state: RequestState,
 ): { readonly [name: string]: string } {
   const headers: { [name: string]: string } = {}
-  for (const node of inForce(levels, 'add_header')) {
+  for (const node of effectiveDirectives(levels, 'add_header')) {
     const [name = '', value = '', always] = node.args
     if (always !== 'always' && status !== undefined && !plainStatuses.has(status)) continue
     const text = expand(value, state)
@@ -75,7 +77,7 @@ function proxied(
   const name = state.values.get('proxy_upstream_name')
   const setHeader = pass.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
   const headers: { [name: string]: string } = {}
-  for (const node of inForce(levels, setHeader)) {
+  for (const node of effectiveDirectives(levels, setHeader)) {
     headers[(node.args[0] ?? '').toLowerCase()] = expand(node.args[1] ?? '', state)
   }
   return {
@@ -83,7 +85,7 @@ function proxied(
     by: pass.name,
     target,
     upstream: name !== undefined && name !== '' ? name : (url?.[1] ?? target),
-    method: expand(inForce(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
+    method: expand(effectiveDirectives(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
     path: backendPath(url?.[2], written, locationText, state),
     headers,
   }

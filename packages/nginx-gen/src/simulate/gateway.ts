@@ -13,7 +13,7 @@ import { challengeSocket, type MatchEntry, type TargetEntry } from '../generate/
 import { type GatewayMatch, type GatewayRequest, matchGateway } from '../generate/routing/gateway-match.ts'
 import { hasIngressHost } from '../generate/routing/gateway-problems.ts'
 import { matchRoute, variablesOf } from '../generate/routing/match.ts'
-import { earlyAnswers } from '../generate/routing/settings-class.ts'
+import { earlyResponses } from '../generate/routing/settings-class.ts'
 import { solverPaths } from '../generate/routing/solver-paths.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
 import { serveTarget } from '../generate/routing/target-features.ts'
@@ -206,7 +206,12 @@ function traceTarget(
       { route: target, lacksSlash: false },
       routedRequest(state),
     )
-    const variables = { [earlyAnswers.slash]: '', [earlyAnswers.tooLarge]: '', ...set, pass_port: String(clientPort) }
+    const variables = {
+      [earlyResponses.slash]: '',
+      [earlyResponses.tooLarge]: '',
+      ...set,
+      pass_port: String(clientPort),
+    }
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
     for (const [header, name] of Object.entries(target.identity ?? {})) identity[header] = name && variable(name, state)
     applyRouteData(target.data, lookupIn(runningConfig(model).table), state)

@@ -13,7 +13,7 @@ import { serverFor } from './decide.ts'
 import { matchServer, type ServerMatch } from './match-server.ts'
 import { fullRequest, hostName } from './request.ts'
 import { runningConfig } from './running-config.ts'
-import { httpLevel, inForce, sourceTree } from './source-tree.ts'
+import { effectiveDirectives, httpLevel, sourceTree } from './source-tree.ts'
 import type { Trace } from './trace.ts'
 
 const hostBlocks = oncePerObject((model: Model) => {
@@ -42,8 +42,8 @@ export function hostBlock(model: Model, host: string, routeHost: string = hostNa
 /**
  * Returns the first argument of a directive in the location that served the traced request, including an inherited one.
  */
-export function argumentInForce(model: Model, { server, location }: Trace, name: string): string | undefined {
+export function effectiveArgument(model: Model, { server, location }: Trace, name: string): string | undefined {
   const outer = [httpLevel(runningConfig(model).nodes), hostBlocks(model).inherited]
   const inner = [server, ...location].map((node) => node?.children ?? [])
-  return inForce([...outer, ...inner], name).at(-1)?.args[0]
+  return effectiveDirectives([...outer, ...inner], name).at(-1)?.args[0]
 }

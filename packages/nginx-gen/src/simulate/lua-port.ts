@@ -3,7 +3,7 @@
 // the rewrite phase (lua/kubewire/redirect.lua, canary.lua).
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
-import { earlyAnswers } from '../generate/routing/settings-class.ts'
+import { earlyResponses } from '../generate/routing/settings-class.ts'
 import { backendLabel, defaultBackendName, qualifiedBackendName } from '../read/model/backend.ts'
 import { hostName } from './request.ts'
 import { applyRouteData } from './route-data.ts'
@@ -117,8 +117,8 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
   // nginx checks the body size and the trailing slash before a location sets its variables, and the router does the
   // same.
-  const isEarly = Object.values(earlyAnswers).some((name) => name in match.set)
-  for (const name of Object.values(earlyAnswers)) state.values.set(name, '')
+  const isEarly = Object.values(earlyResponses).some((name) => name in match.set)
+  for (const name of Object.values(earlyResponses)) state.values.set(name, '')
   for (const [name, value] of Object.entries(match.set))
     if (!isEarly || name.startsWith('route_')) state.values.set(name, value)
   if (!applyRouteData(match.set['route_data'], lookup, state))
@@ -127,12 +127,13 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
 }
 
 function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
-  const wish = variable('ssl_redirect', state)
-  if (wish === '' || wish === 'off' || variable('pass_access_scheme', state) !== 'http') return undefined
+  const redirectMode = variable('ssl_redirect', state)
+  if (redirectMode === '' || redirectMode === 'off' || variable('pass_access_scheme', state) !== 'http')
+    return undefined
   const host = hostName(state.request.host)
   const mask = host.replace(/^[^.]+/, '*')
   const hasMask = dataPlane.hasCertificate(mask) && !dataPlane.isUnderAlias?.(host)
-  if (wish === 'tls' && !dataPlane.hasCertificate(host) && !hasMask) return undefined
+  if (redirectMode === 'tls' && !dataPlane.hasCertificate(host) && !hasMask) return undefined
   const named = variable('best_http_host', state) || state.request.host
   const target = state.request.target
   const uri = variable('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target
@@ -142,6 +143,6 @@ function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffec
     kind: 'answer',
     status: Number(variable('redirect_code', state) || 308),
     location: `https://${bare}${port === '' ? '' : `:${port}`}${uri}`,
-    what: wish === 'tls' ? 'the host has a certificate: redirect to https' : 'redirect to https is forced',
+    what: redirectMode === 'tls' ? 'the host has a certificate: redirect to https' : 'redirect to https is forced',
   }
 }

@@ -32,7 +32,7 @@ export function matchLocation(level: readonly SourceNode[], uri: string): Select
   const ofPrefix = prefix && joined(prefix, nested)
   if (nested !== undefined && isFinal(nested)) return ofPrefix
   if (prefix?.modifier === '^~') return ofPrefix
-  const expression = firstExpression(locations, uri)
+  const expression = firstRegex(locations, uri)
   return expression ?? ofPrefix
 }
 
@@ -70,7 +70,7 @@ function longestPrefix(locations: readonly ReadLocation[], uri: string): ReadLoc
   return best
 }
 
-function firstExpression(locations: readonly ReadLocation[], uri: string): SelectedLocation | undefined {
+function firstRegex(locations: readonly ReadLocation[], uri: string): SelectedLocation | undefined {
   for (const { node, modifier, text } of locations) {
     if (modifier !== '~' && modifier !== '~*') continue
     const match = compilePattern(text, modifier === '~*')?.exec(uri)

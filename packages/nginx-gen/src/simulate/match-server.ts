@@ -22,7 +22,7 @@ export function matchServer(http: readonly SourceNode[], request: FullRequest): 
   const host = hostName(request.host)
   const exact = listener.exact.get(host)
   if (exact !== undefined) return found(exact.server, `server_name ${exact.name} is the host`)
-  const matched = wildcard(listener.wildcards, host) ?? expression(listener.expressions, host)
+  const matched = wildcard(listener.wildcards, host) ?? matchRegexName(listener.expressions, host)
   if (matched !== undefined) return matched
   const { server, isDefault } = listener.fallback
   const why = isDefault ? 'no name matches; it is the default server' : 'no name matches; it is the first'
@@ -128,7 +128,7 @@ function closingLabel(name: string): string | undefined {
   return name.endsWith('.*') ? name.slice(0, -1) : undefined
 }
 
-function expression(names: readonly NamedServer[], host: string): ServerMatch | undefined {
+function matchRegexName(names: readonly NamedServer[], host: string): ServerMatch | undefined {
   for (const { server, name } of names) {
     // nginx matches regex server names case-insensitively.
     const match = compilePattern(name.slice(1), true)?.exec(host)

@@ -49,7 +49,7 @@ function runLevel(
   for (const node of level) {
     if (progress.stopped) return undefined
     if (node.name === 'if') {
-      if (!holds(node, state)) continue
+      if (!isConditionTrue(node, state)) continue
       recordStep(node, 'the condition holds')
       progress.ifBlocks.push(node)
       const ended = runLevel(node.children, state, recordStep, progress)
@@ -107,7 +107,7 @@ function rewriteUri(
 }
 
 /** Evaluates the condition of an `if`. File tests such as `-f` assume that the file does not exist. */
-function holds(node: SourceNode, state: RequestState): boolean {
+function isConditionTrue(node: SourceNode, state: RequestState): boolean {
   const [left = '', operator, right = ''] = node.args
   if (left.startsWith('-') || left.startsWith('!-')) return left.startsWith('!')
   const value = expand(left, state)

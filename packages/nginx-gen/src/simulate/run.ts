@@ -11,7 +11,7 @@ import { matchServer } from './match-server.ts'
 import { afterPreread, followPreread } from './preread.ts'
 import { fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
 import { type RewriteResult, runRewrite } from './rewrite.ts'
-import { childrenNamed, httpLevel, inForce, type SourceNode, sourceTree } from './source-tree.ts'
+import { childrenNamed, effectiveDirectives, httpLevel, type SourceNode, sourceTree } from './source-tree.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
 import { unknownPatternSteps } from './unknown-patterns.ts'
 import { unreadIncludeSteps } from './unread-includes.ts'
@@ -67,13 +67,13 @@ export function simulateSource(
   }
   const { server } = matched
   steps.push({ phase: 'server', node: server, what: `server ${matched.serverName || '""'}`, why: matched.why })
-  const [rejection] = inForce([http, server.children], 'ssl_reject_handshake')
+  const [rejection] = effectiveDirectives([http, server.children], 'ssl_reject_handshake')
   if (full.scheme === 'https' && rejection?.args[0] === 'on') {
     steps.push({ phase: 'server', node: rejection, what: 'the TLS handshake is rejected' })
     return emptyTrace(steps, { kind: 'refused' })
   }
   steps.push(...unknownPatternSteps(server, full.target.split('?')[0] ?? ''))
-  const mergesSlashes = inForce([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
+  const mergesSlashes = effectiveDirectives([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
   const target = normalizeTarget(full.target, mergesSlashes)
   if (target === undefined) return emptyTrace(steps, { kind: 'answer', status: 400 })
   const state: RequestState = {
@@ -127,10 +127,10 @@ function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
 }
 
 // nginx answers 500 after ten internal redirects to another location.
-const mostRewrites = 10
+const maxRewrites = 10
 
 function runLocations(run: Run): RequestOutcome {
-  for (let round = 0; round <= mostRewrites; round++) {
+  for (let round = 0; round <= maxRewrites; round++) {
     const match = matchLocation(run.server.children, run.state.uri)
     if (match === undefined) {
       run.steps.push({ phase: 'location', node: run.server, what: 'no location matches; the server answers' })
@@ -166,14 +166,14 @@ function enter(run: Run, path: readonly SourceNode[]): void {
 
 function runContent(run: Run, location: SourceNode | undefined): RequestOutcome {
   const { state, steps, levels } = run
-  const script = inForce(levels, 'rewrite_by_lua_block')[0]
-  const said = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
-  const late = said?.kind === 'answer' && said.followsAccess ? said : undefined
-  if (script !== undefined && said !== undefined && late === undefined) {
-    const fact = said.kind === 'enter' ? 'enters-class' : said.kind === 'answer' ? said.fact : undefined
-    steps.push({ phase: 'rewrite', node: script, what: said.what, ...(fact && { fact }) })
-    if (said.kind === 'answer') return { kind: 'answer', status: said.status, ...locationOf(said.location) }
-    if (said.kind === 'enter') return enterNamed(run, said.location)
+  const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
+  const effect = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
+  const late = effect?.kind === 'answer' && effect.followsAccess ? effect : undefined
+  if (script !== undefined && effect !== undefined && late === undefined) {
+    const fact = effect.kind === 'enter' ? 'enters-class' : effect.kind === 'answer' ? effect.fact : undefined
+    steps.push({ phase: 'rewrite', node: script, what: effect.what, ...(fact && { fact }) })
+    if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationOf(effect.location) }
+    if (effect.kind === 'enter') return enterNamed(run, effect.location)
   }
   const access = checkAccess(levels, state)
   for (const { node, what, verdict, fact } of access.checks)
@@ -197,7 +197,7 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
 // recursively.
 function errorPages(run: Run, outcome: RequestOutcome, depth: number): RequestOutcome {
   if (outcome.kind !== 'answer' || outcome.status < 300 || depth > 0) return outcome
-  for (const node of inForce(run.levels, 'error_page')) {
+  for (const node of effectiveDirectives(run.levels, 'error_page')) {
     const target = node.args.at(-1) ?? ''
     const codes = node.args.slice(0, -1).filter((arg) => !arg.startsWith('='))
     if (!codes.includes(String(outcome.status))) continue
@@ -243,11 +243,12 @@ function answer(
 // Makes a redirect to a path absolute, as ngx_http_header_filter does. It prepends the scheme, the normalized host, and
 // the port unless that is the scheme's default.
 function absolute({ state, levels }: Run, target: string): string {
-  const isOff = (name: string): boolean => inForce(levels, name)[0]?.args[0] === 'off'
+  const isOff = (name: string): boolean => effectiveDirectives(levels, name)[0]?.args[0] === 'off'
   if (!target.startsWith('/') || isOff('absolute_redirect')) return target
   const { scheme, port, host } = state.request
   const isUsual = port === (scheme === 'https' ? 443 : 80)
-  const name = inForce(levels, 'server_name_in_redirect')[0]?.args[0] === 'on' ? state.serverName : hostName(host)
+  const name =
+    effectiveDirectives(levels, 'server_name_in_redirect')[0]?.args[0] === 'on' ? state.serverName : hostName(host)
   return `${scheme}://${name}${isUsual || isOff('port_in_redirect') ? '' : `:${port}`}${target}`
 }
 

@@ -82,7 +82,7 @@ export function httpLevel(nodes: readonly SourceNode[]): readonly SourceNode[] {
  *
  * @param levels - the children of `http`, the server and each location, outermost first
  */
-export function inForce(levels: readonly (readonly SourceNode[])[], name: string): readonly SourceNode[] {
+export function effectiveDirectives(levels: readonly (readonly SourceNode[])[], name: string): readonly SourceNode[] {
   for (let at = levels.length - 1; at >= 0; at--) {
     const found = childrenNamed(levels[at] ?? [], name)
     if (found.length > 0) return found

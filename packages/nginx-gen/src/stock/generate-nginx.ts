@@ -98,7 +98,7 @@ export interface GeneratedNginx {
 }
 
 /** The intermediate results that a later call reuses through the `previous` option. */
-interface Memory extends Translated {
+interface CachedResult extends Translated {
   readonly flags: Partial<ControllerOptions>
   readonly read: ReadObjects
   readonly given: ClusterSnapshot
@@ -112,7 +112,7 @@ interface Translated {
   readonly warnings: readonly Problem[]
 }
 
-const memories = new WeakMap<GeneratedNginx, Memory>()
+const cachedResults = new WeakMap<GeneratedNginx, CachedResult>()
 
 /**
  * Generates the files with which stock nginx (1.22 or later) serves Ingresses, with the behaviour of ingress-nginx.
@@ -141,7 +141,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
       throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
-  const remembered = previous && memories.get(previous)
+  const remembered = previous && cachedResults.get(previous)
   const before = deepEqual(remembered?.flags, flags) ? remembered : undefined
   const read = readObjects(objects, flags, { findProtections: protectionsUnder(flags.annotationsPrefix) }, before?.read)
   const given = indexObjects(read.objects, before?.given)
@@ -173,7 +173,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     ...unservedProblems(read.objects, translation, resolvers),
   ])
   const result = { files: files.map(toWritable), problems }
-  memories.set(result, { flags, read, given, renderer, input, translation, warnings })
+  cachedResults.set(result, { flags, read, given, renderer, input, translation, warnings })
   return result
 }
 
@@ -193,7 +193,11 @@ const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespace
  * Updates the previous translation if only EndpointSlices have changed. Returns `undefined` if a full translation is
  * needed.
  */
-function withNewEndpoints(before: Memory, { unread }: ReadObjects, given: ClusterSnapshot): Translated | undefined {
+function withNewEndpoints(
+  before: CachedResult,
+  { unread }: ReadObjects,
+  given: ClusterSnapshot,
+): Translated | undefined {
   const isRestSame =
     translatedKinds.every((name) => given[name] === before.given[name]) &&
     unread.length === before.read.unread.length &&

@@ -13,7 +13,7 @@ import {
 } from '@kubewire/kube-model'
 import { assumeClasses } from '@kubewire/kube-model/infer'
 import { indexObjects, type ReadObjects, withDefaultClass } from '@kubewire/kube-model/internal/input'
-import { leftOutProblems } from '../generate/left-out.ts'
+import { unselectedProblems } from '../generate/left-out.ts'
 import { parseSettings } from '../read/config-map/parse.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
@@ -52,7 +52,7 @@ export function readInput(input: ReadObjects, given: Partial<ControllerOptions>)
     snapshot.ingresses,
     denied.map(({ denial }) => denial),
   )
-  const problems = [...missingClasses(input.objects, classes), ...leftOutProblems(snapshot, options), ...updated]
+  const problems = [...missingClasses(input.objects, classes), ...unselectedProblems(snapshot, options), ...updated]
   return { snapshot: { ...snapshot, ingresses }, flags, problems }
 }
 

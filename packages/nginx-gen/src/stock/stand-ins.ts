@@ -6,7 +6,7 @@
 import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Unread } from '@kubewire/kube-model/internal/input'
-import { leftOutProblems } from '../generate/left-out.ts'
+import { unselectedProblems } from '../generate/left-out.ts'
 import { denialOf, effectOfDenial, strictDenialOf } from '../read/translate/denial.ts'
 import type { ReadContext } from '../read/translate/drafts.ts'
 import { ownClass, selectIngresses } from '../read/translate/select.ts'
@@ -27,25 +27,25 @@ export interface Replacement {
 export function denyingReplacements(unread: readonly Unread[], context: Context): readonly Replacement[] {
   const { snapshot, options } = context
   const { value: served, problems: invalid } = selectIngresses(snapshot, options)
-  const mayBeOurs = nearOwnClass(context)
+  const isNearOwnClass = nearOwnClass(context)
   const withSource = (problem: Problem): { source: Ingress; problem: Problem } | [] => {
     const source = snapshot.ingresses.get(problem.object.name, problem.object.namespace)
     return source === undefined ? [] : { source, problem }
   }
-  const slips = leftOutProblems(snapshot, options)
+  const mistyped = unselectedProblems(snapshot, options)
     .flatMap(withSource)
-    .filter(({ source }) => mayBeOurs(source))
-  const candidates: readonly Unread[] = [...unread, ...invalid.flatMap(withSource), ...slips]
+    .filter(({ source }) => isNearOwnClass(source))
+  const candidates: readonly Unread[] = [...unread, ...invalid.flatMap(withSource), ...mistyped]
   if (candidates.length === 0) return []
   const taken = new Set(served.map(keyOf))
-  const isOurs = ownClass(snapshot, options)
+  const hasOwnClass = ownClass(snapshot, options)
   const neighbours = neighboursAmong(served)
   return candidates.flatMap((candidate): Replacement | [] => {
     const { problem } = candidate
     const salvaged = salvageIngress(candidate)
     if (salvaged === undefined) return []
     const { ingress } = salvaged
-    if (classOf(ingress) && !isOurs(ingress) && !mayBeOurs(ingress)) return []
+    if (classOf(ingress) && !hasOwnClass(ingress) && !isNearOwnClass(ingress)) return []
     const denial = denialFor(withFreeName(salvaged, taken), neighbours, context)
     if (denial === undefined) return []
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
@@ -60,7 +60,7 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
  */
 function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
   const declared = [...ingressClasses].filter(({ spec }) => spec?.controller === options.controllerClass)
-  const ours = [options.ingressClass, ...declared.map(keyOf)]
+  const ownClassNames = [options.ingressClass, ...declared.map(keyOf)]
   return (ingress) => {
     const name = classOf(ingress)
     if (name === undefined || typeof ingressClasses.get(name)?.spec?.controller === 'string') return false
@@ -71,7 +71,7 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
       !ingress.metadata?.uid
     const isRejected =
       field !== undefined && (contradictsAnnotation || !/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field))
-    return isRejected || ours.some((own) => isSlip(name, own))
+    return isRejected || ownClassNames.some((own) => isTypo(name, own))
   }
 }
 
@@ -79,7 +79,7 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
  * Reports whether `name` looks like a typo of `own`, as `ngnix` does for `nginx`. Names that differ in a number or
  * short word (`nginx2`, or `nginx-a` and `nginx-b`) are taken to be separate classes.
  */
-function isSlip(name: string, own: string): boolean {
+function isTypo(name: string, own: string): boolean {
   const [words = [], ownWords = []] = [name, own].map((text): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? [])
   if (words.join('') === ownWords.join('')) return name !== own
   const differing = ownWords.find((word, at) => word !== words[at]) ?? ''
@@ -105,11 +105,11 @@ function neighboursAmong(served: readonly Ingress[]): Neighbours {
 function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): Ingress | undefined {
   const { snapshot, options } = context
   const { ingress, hasAllAnnotations } = salvaged
-  const isOurs = ownClass(snapshot, options)(ingress)
+  const hasOwnClass = ownClass(snapshot, options)(ingress)
   const neighbours = served.byNamespace.get(ingress.metadata?.namespace) ?? []
   const rules = salvaged.rules.flatMap(({ hosts, paths }) => {
     if (hosts === undefined) return guessedRules({ hosts: neighbours.flatMap(hostsOf), paths }, served)
-    return isOurs
+    return hasOwnClass
       ? hosts.map((host) => ({ host, http: { paths: paths ?? [] } }))
       : guessedRules({ hosts, paths }, served)
   })

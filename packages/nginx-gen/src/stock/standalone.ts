@@ -13,13 +13,13 @@ import { oncePerTerms } from '../read/model/once-per-object.ts'
  * @param defaultCertificate - the path by which the tree refers to the default certificate, even if the model has none
  */
 export function standalone(tree: ConfigTree, model: Model, defaultCertificate: string): ConfigTree {
-  const terms: Terms = {
+  const context: ServerContext = {
     statusAddress: `127.0.0.1:${model.options.statusPort}`,
     missingCertificate: model.tls.defaultCertificate === undefined ? defaultCertificate : undefined,
     hasCertificates: model.tls.certificates.length > 0,
   }
   const inHttp = (node: ConfigNode): ConfigNode | [] =>
-    node.kind === 'block' && node.name === 'server' ? standaloneServer(node, terms) : node
+    node.kind === 'block' && node.name === 'server' ? standaloneServer(node, context) : node
   return without(tree, 'load_module', 'stream').map((node) => {
     if (node.kind !== 'block') return node
     if (node.name === 'events') return { ...node, children: without(node.children, 'use') }
@@ -28,24 +28,24 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
 }
 
 /** The inputs, other than the server itself, that determine how a server is adapted. */
-interface Terms {
+interface ServerContext {
   readonly statusAddress: string
   readonly missingCertificate: string | undefined
   readonly hasCertificates: boolean
 }
 
-const standaloneServer = oncePerTerms((server: Block, terms: Terms): Block | [] => {
-  if (server.children.some((one) => has(one, 'listen', terms.statusAddress))) return []
-  return terms.missingCertificate === undefined
+const standaloneServer = oncePerTerms((server: Block, context: ServerContext): Block | [] => {
+  if (server.children.some((one) => has(one, 'listen', context.statusAddress))) return []
+  return context.missingCertificate === undefined
     ? server
-    : withoutDefaultCertificate(server, terms, terms.missingCertificate)
+    : withoutDefaultCertificate(server, context, context.missingCertificate)
 })
 
 /**
  * Removes the missing default certificate from a server, which then rejects TLS handshakes unless it has its own. If no
  * host has a certificate, the HTTPS listeners are removed instead.
  */
-function withoutDefaultCertificate(server: Block, { hasCertificates }: Terms, path: string): Block {
+function withoutDefaultCertificate(server: Block, { hasCertificates }: ServerContext, path: string): Block {
   const isTlsListener = (node: ConfigNode): boolean => has(node, 'listen', 'ssl')
   const children = server.children.filter(
     (node) => !has(node, 'ssl_certificate', path) && !has(node, 'ssl_certificate_key', path),

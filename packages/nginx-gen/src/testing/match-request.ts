@@ -16,43 +16,45 @@ import type { ExpectedAnswer } from './request-row.ts'
 export const requestMatchers: { readonly toServe: typeof toServe } = { toServe }
 
 function toServe(
-  front: IngressUnderTest,
+  controller: IngressUnderTest,
   requestInput: string | SimulatedRequest,
   answer: ExpectedAnswer,
 ): MatchResult {
-  if (typeof front?.request !== 'function') throw new Error('expected the result of ingressOf or loadCluster')
+  if (typeof controller?.request !== 'function') throw new Error('expected the result of ingressOf or loadCluster')
   const request = readRequest(requestInput)
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
-  const wanted = readAnswer(front, answer)
-  const { gateway: routed, branches } = askController(front.model, request, undefined, () => front.request(request))
+  const wanted = readAnswer(controller, answer)
+  const { gateway: routed, branches } = askController(controller.model, request, undefined, () =>
+    controller.request(request),
+  )
   const [{ trace: first, decision }] = branches
   const isServed = routed ? routed.rules.length > 0 : Boolean(first.variables['ingress_name'])
   const doubt =
     routed?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
       ? 'a regular expression could not be evaluated'
-      : branches.map(({ trace }) => front.doubt?.(request, trace, isServed)).find(Boolean)
-  const found = branches.flatMap((branch) => spellings(front, branch))
+      : branches.map(({ trace }) => controller.doubt?.(request, trace, isServed)).find(Boolean)
+  const found = branches.flatMap((branch) => matchingExpectations(controller, branch))
   const pass = found.some((names) => names.includes(wanted))
   // If this controller has a rule for the request, a passing result stands even if another controller also serves the
   // host.
   const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
   if (doubt !== undefined && !(pass && hasRule && !routed?.isUncertain))
     throw new Error(`the answer is not known: ${doubt}`)
-  if (front.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
+  if (controller.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
     throw new Error(
       'the answer is not known: the older of several Ingresses or routes wins, and they have no creationTimestamp',
     )
   const message = (): string => {
     const { steps = [] } = explainRequest(first)
     const { namespace, ingress_name: name } = first.variables
-    const problems = (front.problems ?? []).filter(
+    const problems = (controller.problems ?? []).filter(
       ({ code, object }) =>
         !code.startsWith('CLI_ASSUMED') &&
         (!name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)),
     )
     // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always listed.
-    const rejections = (front.problems ?? []).filter(({ effect }) => effect === 'rejects')
+    const rejections = (controller.problems ?? []).filter(({ effect }) => effect === 'rejects')
     return [
       `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
       ...steps
@@ -70,7 +72,7 @@ function toServe(
 }
 
 /**
- * Validates an expectation and converts it to the format of `spellings`. Throws if it is malformed or names an unknown
+ * Validates an expectation and converts it to the format of `matchingExpectations`. Throws if it is malformed or names an unknown
  * Service.
  */
 function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: ExpectedAnswer): string {
@@ -104,7 +106,10 @@ function namesOf({ name, service, port, servicePort }: Backend): readonly string
 }
 
 /** Returns, for each backend that may get the request, all the expectations that match it. */
-function spellings(front: IngressUnderTest, { trace, decision }: Branch): readonly (readonly string[])[] {
+function matchingExpectations(
+  controller: IngressUnderTest,
+  { trace, decision }: Branch,
+): readonly (readonly string[])[] {
   const { outcome } = trace
   const { backends: serving } = decision
   if (outcome.kind !== 'proxy' || serving.length === 0) return [answersOf(outcome)]
@@ -113,7 +118,7 @@ function spellings(front: IngressUnderTest, { trace, decision }: Branch): readon
 
     const spelled = [
       ...names,
-      ...(front.servicePorts?.find((aliases) => aliases.includes(names[1] ?? '')) ?? []),
+      ...(controller.servicePorts?.find((aliases) => aliases.includes(names[1] ?? '')) ?? []),
       outcome.upstream,
     ].flatMap((name) => [`backend ${name}`, `backend ${name} ${outcome.path}`])
     return isBuiltInBackend(backend) ? ['404', ...spelled] : spelled

@@ -121,7 +121,7 @@ export const withSnippets: Texts = { 'allow-snippet-annotations': 'true', 'annot
 export const tea: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
 
 /** The base objects for Gateway API tests: a GatewayClass, the Gateway `shop/edge` and the Service `tea`. */
-export const around: readonly KubeObject[] = [
+export const gatewayBasics: readonly KubeObject[] = [
   {
     apiVersion,
     kind: 'GatewayClass',
@@ -132,7 +132,7 @@ export const around: readonly KubeObject[] = [
   ...tea,
 ]
 
-/** Prepends the base objects: `around` if any of the objects belongs to Gateway API, and otherwise `tea`. */
+/** Prepends the base objects: `gatewayBasics` if any of the objects belongs to Gateway API, and otherwise `tea`. */
 export function withBasics(objects: readonly KubeObject[]): readonly KubeObject[] {
-  return [...(objects.some((one) => one.apiVersion === apiVersion) ? around : tea), ...objects]
+  return [...(objects.some((one) => one.apiVersion === apiVersion) ? gatewayBasics : tea), ...objects]
 }

@@ -4,8 +4,8 @@ import { fakeClock } from '@kubewire/daemon-kit'
 import type { Node } from '@kubewire/kube-model'
 import { parseGoDuration } from '@kubewire/kube-model'
 import {
-  healthAnswer,
   healthQueued,
+  healthResponse,
   healthUpdated,
   initialHealth,
   isNodeEligible,
@@ -60,8 +60,8 @@ export async function healthCase(data: Row, checks: Checks): Promise<void> {
     for (const family of (entry['updated'] as string[] | undefined) ?? []) health = healthUpdated(health, family, nowMs)
     for (const family of (entry['queued'] as string[] | undefined) ?? []) health = healthQueued(health, family, nowMs)
     if (entry['node'] !== undefined) node = nodeOf(entry['node'] as Row | null)
-    const healthz = healthAnswer(health, nowMs, period, isNodeEligible(node))
-    const livez = healthAnswer(health, nowMs, period, undefined)
+    const healthz = healthResponse(health, nowMs, period, isNodeEligible(node))
+    const livez = healthResponse(health, nowMs, period, undefined)
     for (const [path, status] of Object.entries((entry['get'] as Row | undefined) ?? {}))
       checks.equal(`${name} ${path}`, status, path === '/livez' ? livez.status : healthz.status)
     const body = JSON.parse(healthz.body) as Row

@@ -51,7 +51,7 @@ function typeOf(expression: Expression, scope: Scope): ValueType {
       return binaryType(expression.operator, typeOf(expression.left, scope), typeOf(expression.right, scope))
     case 'choice': {
       const test = typeOf(expression.test, scope)
-      if (!fits(test, 'bool')) throw new TypeProblem(`non-bool expression (type ${test}) used as condition`)
+      if (!isAssignable(test, 'bool')) throw new TypeProblem(`non-bool expression (type ${test}) used as condition`)
       return common([typeOf(expression.yes, scope), typeOf(expression.no, scope)])
     }
     case 'member':
@@ -78,25 +78,28 @@ function elementOf(type: ValueType): ValueType {
   return type.startsWith('list ') ? (type.slice(5) as ValueType) : 'any'
 }
 
-function fits(type: ValueType, ...wanted: readonly ValueType[]): boolean {
+function isAssignable(type: ValueType, ...wanted: readonly ValueType[]): boolean {
   return type === 'any' || wanted.includes('any') || wanted.includes(type)
 }
 
 function isNumber(type: ValueType): boolean {
-  return fits(type, 'int', 'float')
+  return isAssignable(type, 'int', 'float')
 }
 
 function unaryType(operator: string, operand: ValueType): ValueType {
-  const isGood = operator === 'not' ? fits(operand, 'bool') : isNumber(operand)
-  if (!isGood) throw new TypeProblem(`invalid operation: ${operator} (mismatched type ${shown(operand)})`)
+  const isGood = operator === 'not' ? isAssignable(operand, 'bool') : isNumber(operand)
+  if (!isGood) throw new TypeProblem(`invalid operation: ${operator} (mismatched type ${goTypeName(operand)})`)
   return operand
 }
 
 function binaryType(operator: string, left: ValueType, right: ValueType): ValueType {
-  const both = (...wanted: readonly ValueType[]): boolean => fits(left, ...wanted) && fits(right, ...wanted)
+  const both = (...wanted: readonly ValueType[]): boolean =>
+    isAssignable(left, ...wanted) && isAssignable(right, ...wanted)
   const result = resultOf(operator, left, right, both)
   if (result !== undefined) return result
-  throw new TypeProblem(`invalid operation: ${operator} (mismatched types ${shown(left)} and ${shown(right)})`)
+  throw new TypeProblem(
+    `invalid operation: ${operator} (mismatched types ${goTypeName(left)} and ${goTypeName(right)})`,
+  )
 }
 
 function resultOf(
@@ -150,7 +153,7 @@ function inType(left: ValueType, right: ValueType): ValueType | undefined {
   if (!right.startsWith('list ')) return left === 'any' && right === 'string' ? 'bool' : undefined
   const element = elementOf(right)
   if (areComparable(left, element)) return 'bool'
-  throw new TypeProblem(`cannot use ${shown(left)} as type ${shown(element)} in array`)
+  throw new TypeProblem(`cannot use ${goTypeName(left)} as type ${goTypeName(element)} in array`)
 }
 
 function sumType(left: ValueType, right: ValueType): ValueType {
@@ -169,10 +172,10 @@ function memberType({ object, key }: Expression & { readonly kind: 'member' }, s
   const by = typeOf(key, scope)
   if (of === 'any' || of === 'map' || of === 'nil') return 'any'
   if (of.startsWith('list ')) {
-    if (fits(by, 'int')) return elementOf(of)
-    throw new TypeProblem(`array elements can only be selected using an integer (got ${shown(by)})`)
+    if (isAssignable(by, 'int')) return elementOf(of)
+    throw new TypeProblem(`array elements can only be selected using an integer (got ${goTypeName(by)})`)
   }
-  throw new TypeProblem(`type ${of}[${shown(by)}] is undefined`)
+  throw new TypeProblem(`type ${of}[${goTypeName(by)}] is undefined`)
 }
 
 interface Signature {
@@ -217,16 +220,16 @@ function callType(name: string, args: readonly Expression[], scope: Scope): Valu
   const { takes, gives }: Signature = signatures.get(name) ?? { gives: 'any' }
   if (takes !== undefined && types.length !== takes.length)
     throw new TypeProblem(`${types.length < takes.length ? 'not enough' : 'too many'} arguments to call ${name}`)
-  const wrong = types.findIndex((type, at) => !fits(type, takes?.[at] ?? type))
+  const wrong = types.findIndex((type, at) => !isAssignable(type, takes?.[at] ?? type))
   if (wrong >= 0)
     throw new TypeProblem(
-      `cannot use ${shown(types[wrong] ?? 'any')} as argument (type ${takes?.[wrong]}) to call ${name} `,
+      `cannot use ${goTypeName(types[wrong] ?? 'any')} as argument (type ${takes?.[wrong]}) to call ${name} `,
     )
   return gives
 }
 
 /** Formats a type as Go prints it, for error messages. */
-function shown(type: ValueType): string {
+function goTypeName(type: ValueType): string {
   if (type.startsWith('list ')) return `[]${elementOf(type) === 'any' ? 'interface {}' : elementOf(type)}`
   return type === 'float' ? 'float64' : type === 'map' ? 'map[string]interface {}' : type
 }

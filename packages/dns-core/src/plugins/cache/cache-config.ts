@@ -5,9 +5,9 @@ import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import type { Name } from '../../message/name.ts'
 import {
   durationArgument,
-  durationProblem,
   integerArgument,
-  integerProblem,
+  parseDurationOrError,
+  parseIntegerOrError,
   zonesOrBlock,
 } from '../shared/zone-arguments.ts'
 
@@ -170,7 +170,7 @@ function prefetchOf(input: ConfigureInput, line: Directive): NonNullable<CacheCo
 }
 
 function percentOf(input: ConfigureInput, token: DirectiveToken): number {
-  const read = integerProblem(token.text.replace(/%$/, ''), 'Atoi')
+  const read = parseIntegerOrError(token.text.replace(/%$/, ''), 'Atoi')
   if (typeof read === 'string' && token.text.endsWith('%')) input.fail(read, token)
   return typeof read === 'string' ? Number.NaN : read
 }
@@ -183,7 +183,7 @@ function staleDuration(
   negative: string,
 ): number {
   if (token === undefined) return 0
-  const read = durationProblem(token.text)
+  const read = parseDurationOrError(token.text)
   if (typeof read === 'string') input.fail(`invalid serve_stale ${what}: ${read}`, token)
   else if (read < 0) input.fail(`invalid negative ${negative}`, token)
   return Number(read)

@@ -10,7 +10,7 @@ import { hasAnswers, mapRecords, type Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
 
 /** The class of a reply. `other` is never stored. */
-export type ReplySort = 'success' | 'delegation' | 'nodata' | 'nxdomain' | 'failure' | 'other'
+export type ReplyClass = 'success' | 'delegation' | 'nodata' | 'nxdomain' | 'failure' | 'other'
 
 /** A cached reply. It expires `ttlSeconds` after `storedMs`. */
 export interface CacheItem {
@@ -21,7 +21,7 @@ export interface CacheItem {
   /** The links of the eviction list in `ItemQueue`. */
   older: CacheItem | undefined
   newer: CacheItem | undefined
-  readonly sort: ReplySort
+  readonly sort: ReplyClass
   readonly ttlSeconds: number
   readonly storedMs: number
   hits: number
@@ -37,7 +37,7 @@ export interface CacheItem {
 }
 
 /** Classifies a reply for caching. */
-export function sortReply(query: Query, reply: Reply): ReplySort {
+export function classifyReply(query: Query, reply: Reply): ReplyClass {
   if (query.opcode !== opcode.QUERY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'other'
   const soa = hasSoa(reply)
   if (reply.rcode === rcode.NOERROR && hasAnswers(reply)) {
@@ -54,17 +54,17 @@ export function sortReply(query: Query, reply: Reply): ReplySort {
  * Returns the TTL that the cache gives a reply, within the configured limits. It also applies to replies that are not
  * stored.
  */
-export function lifetimeSeconds(config: CacheConfig, sort: ReplySort, reply: Reply): number {
-  if (sort === 'failure') return config.failSeconds
-  const { minTtl, maxTtl } = sort === 'nodata' || sort === 'nxdomain' ? config.denial : config.success
-  return Math.min(maxTtl, Math.max(minTtl, smallestTtl(sort, reply)))
+export function lifetimeSeconds(config: CacheConfig, replyClass: ReplyClass, reply: Reply): number {
+  if (replyClass === 'failure') return config.failSeconds
+  const { minTtl, maxTtl } = replyClass === 'nodata' || replyClass === 'nxdomain' ? config.denial : config.success
+  return Math.min(maxTtl, Math.max(minTtl, smallestTtl(replyClass, reply)))
 }
 
 /** Reports whether a reply may be cached. */
-export function isStorable(query: Query, sort: ReplySort, reply: Reply): boolean {
-  if (reply.truncated || reply.hasQuestion === false || sort === 'other') return false
-  if (sort === 'nxdomain') return hasSoa(reply)
-  return !(sort === 'success' && reply.answer.length > 0 && !hasSoa(reply) && !answersType(query, reply))
+export function isStorable(query: Query, replyClass: ReplyClass, reply: Reply): boolean {
+  if (reply.truncated || reply.hasQuestion === false || replyClass === 'other') return false
+  if (replyClass === 'nxdomain') return hasSoa(reply)
+  return !(replyClass === 'success' && reply.answer.length > 0 && !hasSoa(reply) && !answersType(query, reply))
 }
 
 /**
@@ -75,7 +75,7 @@ export function replacesStale(query: Query, reply: Reply, prefersPositive: boole
   if (reply.truncated || reply.hasQuestion === false) return false
   if (prefersPositive) return reply.rcode === rcode.NOERROR && hasAnswers(reply) && answersType(query, reply)
   const isAnswer = reply.rcode === rcode.NOERROR || reply.rcode === rcode.NXDOMAIN
-  return isAnswer && sortReply(query, reply) !== 'other'
+  return isAnswer && classifyReply(query, reply) !== 'other'
 }
 
 /** Sets one TTL on all records, and clears AD unless the query had DO or AD set. */
@@ -104,7 +104,7 @@ export function remainingSeconds(item: CacheItem, nowMs: number): number {
 export function createItem(
   key: string,
   packed: string,
-  { reply, sort, seconds }: SortedReply,
+  { reply, sort: replyClass, seconds }: ClassifiedReply,
   nowMs: number,
 ): CacheItem {
   return {
@@ -113,7 +113,7 @@ export function createItem(
     rcode: reply.rcode,
     older: undefined,
     newer: undefined,
-    sort,
+    sort: replyClass,
     ttlSeconds: seconds,
     storedMs: nowMs,
     hits: 0,
@@ -127,9 +127,9 @@ export function createItem(
 }
 
 /** A reply with its class and its TTL in the cache. */
-export interface SortedReply {
+export interface ClassifiedReply {
   readonly reply: Reply
-  readonly sort: ReplySort
+  readonly sort: ReplyClass
   readonly seconds: number
 }
 
@@ -142,14 +142,19 @@ export function supersede(item: CacheItem): void {
   item.repeat = undefined
 }
 
-function smallestTtl(sort: ReplySort, { answer, authority, additional, encoded }: Reply): number {
+function smallestTtl(replyClass: ReplyClass, { answer, authority, additional, encoded }: Reply): number {
   if (encoded !== undefined) return encoded.leastTtlSeconds
-  if (sort === 'other' || sort === 'delegation' || answer.length + authority.length + additional.length === 0) return 5
+  if (
+    replyClass === 'other' ||
+    replyClass === 'delegation' ||
+    answer.length + authority.length + additional.length === 0
+  )
+    return 5
   return additional.reduce(lowerTtl, authority.reduce(lowerTtl, answer.reduce(lowerTtl, 2 ** 31 - 1)))
 }
 
-function lowerTtl(least: number, { ttlSeconds }: DnsRecord): number {
-  return Math.min(least, ttlSeconds)
+function lowerTtl(lowest: number, { ttlSeconds }: DnsRecord): number {
+  return Math.min(lowest, ttlSeconds)
 }
 
 function hasSoa(reply: Reply): boolean {

@@ -16,8 +16,8 @@ import { RecentChanges } from './recent-changes.ts'
 type Side = 'success' | 'denial'
 
 /** Returns the side of the cache that stores a class of replies. */
-export function sideOf(sort: CacheItem['sort']): Side {
-  return sort === 'success' || sort === 'delegation' ? 'success' : 'denial'
+export function sideOf(replyClass: CacheItem['sort']): Side {
+  return replyClass === 'success' || replyClass === 'delegation' ? 'success' : 'denial'
 }
 
 /** The cached replies by key. As in CoreDNS, successes and denials are stored separately. */
@@ -43,8 +43,8 @@ export class CacheStore {
   }
 
   /** Reports whether replies of this class may be stored for a name, which `disable` can forbid. */
-  accepts(sort: CacheItem['sort'], name: Name): boolean {
-    return longestZone(this.config[sideOf(sort)].except, foldName(name)) === undefined
+  accepts(replyClass: CacheItem['sort'], name: Name): boolean {
+    return longestZone(this.config[sideOf(replyClass)].except, foldName(name)) === undefined
   }
 
   /** Returns the item of a key even if it has expired, preferring a denial. */
@@ -77,19 +77,19 @@ export class CacheStore {
   }
 
   /**
-   * Stores an item that depends on `subjects`. If `ousts` is set, a success also removes the denial with the same key.
+   * Stores an item that depends on `subjects`. If `replacesDenial` is set, a success also removes the denial with the same key.
    * Returns the number of old items that were evicted to stay within the capacity and the memory limit.
    */
-  set(item: CacheItem, subjects: readonly string[], ousts: boolean): number {
+  set(item: CacheItem, subjects: readonly string[], replacesDenial: boolean): number {
     const { key } = item
     const side = sideOf(item.sort)
     const queue = this.sides[side]
     this.remove(side, key)
     // `get` now decides which side is served, so the item on the other side must no longer be resent as a pre-encoded
     // response.
-    const beside = this.peek(key)
-    if (beside !== undefined) supersede(beside)
-    if (side === 'success' && ousts) this.remove('denial', key)
+    const otherSide = this.peek(key)
+    if (otherSide !== undefined) supersede(otherSide)
+    if (side === 'success' && replacesDenial) this.remove('denial', key)
     for (const subject of subjects) this.remember(item, subject)
     queue.add(item)
     let evicted = 0

@@ -7,7 +7,7 @@ import { queryOf } from '../../message/query.ts'
 import { addressRecord, type DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
-import { queryServer, type TestWorld, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, type TestFixture, testServer } from '../../testing/ask-corefile.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 
 const soa = (minimum: number): DnsRecord => ({
@@ -32,7 +32,7 @@ function setUp(lines: string, first: Partial<Reply>) {
   const transports: string[] = []
   const world = { nowMs: 1_000_000, asked: 0, transports, reply: { ...emptyReply, ...first } as Reply | undefined }
   const delayed: (() => void)[] = []
-  const ports: TestWorld['ports'] = {
+  const ports: TestFixture['ports'] = {
     nowMs: () => world.nowMs,
     schedule: (_delayMs, callback) => {
       delayed.push(callback)

@@ -22,13 +22,13 @@ import { isKubernetes } from '../kubernetes/kubernetes.ts'
 import { type CacheConfig, cacheProperties, configureCache } from './cache-config.ts'
 import {
   type CacheItem,
+  type ClassifiedReply,
+  classifyReply,
   createItem,
   isStorable,
   lifetimeSeconds,
   remainingSeconds,
   replacesStale,
-  type SortedReply,
-  sortReply,
   withoutOpt,
   withUniformTtl,
 } from './cache-item.ts'
@@ -116,12 +116,13 @@ function serveItem(
   }
   if (left > 0) {
     countHit(config, item, nowMs)
-    if (!isNearEnd(config, item, left)) offerRepeat(caching, item, context)
-    else if (item.hits >= (config.prefetch?.hits ?? 0)) refreshBehind(caching, item, query, key, context, 'prefetch')
+    if (!isNearExpiry(config, item, left)) offerRepeat(caching, item, context)
+    else if (item.hits >= (config.prefetch?.hits ?? 0))
+      refreshInBackground(caching, item, query, key, context, 'prefetch')
     return stored()
   }
   if (config.stale?.mode !== 'verify') {
-    refreshBehind(caching, item, query, key, context, 'stale')
+    refreshInBackground(caching, item, query, key, context, 'stale')
     return stored()
   }
   return verifyFirst(caching, item, query, key, context, stored)
@@ -156,7 +157,7 @@ function verifyFirst(
 }
 
 /** Refreshes an item in the background, unless a refresh is running or must wait for the recheck interval. */
-function refreshBehind(
+function refreshInBackground(
   caching: Caching,
   item: CacheItem,
   query: Query,
@@ -230,7 +231,7 @@ function refresh(
       return failed(outcome.rcode, outcome.error)
     }
     if (outcome.kind === 'stream') {
-      return { kind: 'stream', replies: outcome.replies.map((reply) => limited(caching, query, reply).reply) }
+      return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(caching, query, reply).reply) }
     }
     if (outcome.kind === 'fail') {
       // An error response uses the RD flag that the query had before the cache, so discard any change by later plugins.
@@ -239,10 +240,10 @@ function refresh(
       return failure
     }
     if (outcome.kind !== 'reply') return outcome
-    const { reply, seconds, sort } = limited(caching, query, outcome.reply)
-    const isTaken = shouldStore(config, mode, query, outcome.reply)
-    if (seconds > 0 && isTaken && isStorable(query, sort, outcome.reply)) {
-      keep(caching, key, query, { reply: outcome.reply, sort, seconds }, mode, context, changeCountAtQuery)
+    const { reply, seconds, sort: replyClass } = withCacheTtl(caching, query, outcome.reply)
+    const mayStore = shouldStore(config, mode, query, outcome.reply)
+    if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
+      keep(caching, key, query, { reply: outcome.reply, sort: replyClass, seconds }, mode, context, changeCountAtQuery)
     }
     return replied(reply)
   })
@@ -253,14 +254,14 @@ function keep(
   caching: Caching,
   key: string,
   query: Query,
-  sorted: SortedReply,
+  classified: ClassifiedReply,
   mode: RefreshMode,
   context: Context,
   changeCountAtQuery: number,
 ): void {
   const { config, store, ports } = caching
-  const { reply, sort } = sorted
-  if (!store.accepts(sort, query.name)) return
+  const { reply, sort: replyClass } = classified
+  if (!store.accepts(replyClass, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
   const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
@@ -268,12 +269,12 @@ function keep(
   const subjects = [...store.subjectsOfNames(names), ...readers.map(({ subject }) => subject)]
   if (subjects.some((subject) => store.changes.hasChanged(subject, changeCountAtQuery))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
-  const isBehind = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
+  const isBackground = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
   // A success replaces a stored denial if it may come from a background refresh, or with `prefer_positive`.
-  const ousts = config.prefersPositive ? replacesStale(query, reply, true) : isBehind
-  const evicted = store.set(createItem(key, packed, sorted, ports.nowMs()), subjects, ousts)
+  const replacesDenial = config.prefersPositive ? replacesStale(query, reply, true) : isBackground
+  const evicted = store.set(createItem(key, packed, classified, ports.nowMs()), subjects, replacesDenial)
   if (evicted > 0)
-    ports.metrics.add('coredns_cache_evictions_total', sideLabels(caching, context, sideOf(sort)), evicted)
+    ports.metrics.add('coredns_cache_evictions_total', sideLabels(caching, context, sideOf(replyClass)), evicted)
   ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'success'), store.size('success'))
   ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'denial'), store.size('denial'))
 }
@@ -281,10 +282,10 @@ function keep(
 /**
  * Prepares a fresh reply for the client: removes its OPT record, and gives every record the TTL that it is cached with.
  */
-function limited(caching: Caching, query: Query, reply: Reply): SortedReply {
-  const sort = sortReply(query, reply)
-  const seconds = lifetimeSeconds(caching.config, sort, reply)
-  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, sort }
+function withCacheTtl(caching: Caching, query: Query, reply: Reply): ClassifiedReply {
+  const replyClass = classifyReply(query, reply)
+  const seconds = lifetimeSeconds(caching.config, replyClass, reply)
+  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, sort: replyClass }
 }
 
 function offerRepeat(caching: Caching, item: CacheItem, context: Context): void {
@@ -314,7 +315,7 @@ class ItemRepeat implements Repeat {
     const { config, ports } = this.caching
     const nowMs = ports.nowMs()
     const left = remainingSeconds(item, nowMs)
-    if (left <= 0 || item.isSuperseded || isNearEnd(config, item, left)) return undefined
+    if (left <= 0 || item.isSuperseded || isNearExpiry(config, item, left)) return undefined
     countHit(config, item, nowMs)
     this.requests.value++
     this.hits.value++
@@ -337,7 +338,7 @@ function countHit({ prefetch }: CacheConfig, item: CacheItem, nowMs: number): vo
 }
 
 /** Reports whether an item's remaining TTL is within the prefetch percentage. */
-function isNearEnd({ prefetch }: CacheConfig, item: CacheItem, left: number): boolean {
+function isNearExpiry({ prefetch }: CacheConfig, item: CacheItem, left: number): boolean {
   if (prefetch === undefined || prefetch.hits <= 0) return false
   return left <= Math.ceil((prefetch.percent / 100) * item.ttlSeconds)
 }

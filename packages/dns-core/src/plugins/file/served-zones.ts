@@ -12,7 +12,7 @@ import { decodeZoneText } from '../../zone/words.ts'
 import { parseZoneFile, type ZoneData, zoneSerial } from '../../zone/zone-data.ts'
 import { lookupZoneData, type ZoneResult } from '../../zone/zone-lookup.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
-import { durationProblem, fallsThrough } from '../shared/zone-arguments.ts'
+import { fallsThrough, parseDurationOrError } from '../shared/zone-arguments.ts'
 
 /** How often zone files are checked without a `reload` line. */
 export const defaultReloadMs = 60_000
@@ -58,7 +58,7 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
     input.failPlain('reload duration value is expected')
     return otherwise
   }
-  const read = durationProblem(token.text)
+  const read = parseDurationOrError(token.text)
   if (typeof read === 'number' && read >= 0) return read
   // COMPAT: the message has a second plugin prefix, which is `plugin/file` even in `auto`.
   input.failPlain(`plugin/file: ${typeof read === 'number' ? 'invalid duration' : read}`)

@@ -8,7 +8,7 @@ import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import { parseRcodeMnemonic } from '../shared/known-words.ts'
-import { durationArgument, integerArgument, integerProblem, pathAtRoot } from '../shared/zone-arguments.ts'
+import { durationArgument, integerArgument, parseIntegerOrError, pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** How the next upstream is chosen. */
 export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
@@ -337,7 +337,7 @@ function positiveInteger(input: ConfigureInput, token: DirectiveToken | undefine
 
 function unsignedInteger(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = integerProblem(token.text, 'ParseUint', 32)
+  const read = parseIntegerOrError(token.text, 'ParseUint', 32)
   if (typeof read === 'number') return read
   input.fail(read, token)
   return undefined

@@ -11,7 +11,7 @@ import type { UpstreamHealth } from './upstream-health.ts'
  * How long an exchange can be joined. It is above the usual round trip to an upstream, and below the time after which
  * resolvers retry.
  */
-const youngMs = 100
+const joinWindowMs = 100
 /** The estimated memory of a query that has joined an exchange. */
 const joinedQueryBytes = 3072
 
@@ -41,7 +41,7 @@ export class SharedExchanges {
     const key = mergeKey(query)
     const startMs = group.ports.nowMs()
     const running = key === undefined ? undefined : latest.get(key)
-    const joined = running && this.join(running, running.startMs + youngMs - startMs, query, acceptsEncoded)
+    const joined = running && this.join(running, running.startMs + joinWindowMs - startMs, query, acceptsEncoded)
     if (joined !== undefined) return joined
     const exchange: Exchange = { startMs, upstream: undefined, attempt: undefined, joined: undefined }
     const attempt = queryUpstreams(group, query, acceptsEncoded, exchange)

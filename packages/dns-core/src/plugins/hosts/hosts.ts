@@ -17,10 +17,10 @@ import { authoritativeReply } from '../../message/reply.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
 import { pollEvery } from '../shared/poll-every.ts'
 import {
-  durationProblem,
   fallsThrough,
   fallthroughZones,
-  integerProblem,
+  parseDurationOrError,
+  parseIntegerOrError,
   pathAtRoot,
   zonesOrBlock,
 } from '../shared/zone-arguments.ts'
@@ -81,7 +81,7 @@ function configureHosts(input: ConfigureInput): HostsConfig {
         continue
       case 'ttl': {
         const [token] = line.args
-        const ttl = token === undefined ? Number.NaN : Number(integerProblem(token.text, 'Atoi'))
+        const ttl = token === undefined ? Number.NaN : Number(parseIntegerOrError(token.text, 'Atoi'))
         if (token === undefined) input.fail('ttl needs a time in second', line.end)
         else if (Number.isNaN(ttl)) input.fail('ttl needs a number of second', line.end)
         else if (ttl <= 0 || ttl > 65535) input.fail('ttl provided is invalid', line.end)
@@ -90,7 +90,7 @@ function configureHosts(input: ConfigureInput): HostsConfig {
       }
       case 'reload': {
         const [token, ...others] = line.args
-        const ms = token === undefined ? Number.NaN : Number(durationProblem(token.text))
+        const ms = token === undefined ? Number.NaN : Number(parseDurationOrError(token.text))
         if (token === undefined || others.length > 0)
           input.fail('reload needs a duration (zero seconds to disable)', line.end)
         else if (Number.isNaN(ms)) input.fail(`invalid duration for reload '${token.text}'`, line.end)

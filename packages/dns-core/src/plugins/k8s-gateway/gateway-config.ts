@@ -79,9 +79,9 @@ function configureDirective(input: ConfigureInput): GatewayConfig {
     lines(name)
       .at(-1)
       ?.args.map(({ text }) => text) ?? []
-  const check = (holds: boolean, name: string, message: string): void => {
+  const check = (isValid: boolean, name: string, message: string): void => {
     const at = lines(name).at(-1)?.name
-    if (!holds && at !== undefined) input.fail(message, at)
+    if (!isValid && at !== undefined) input.fail(message, at)
   }
   const ttlSeconds = integerArgument(input, lines('ttl').at(-1)?.args[0]) ?? 60
   check(ttlSeconds >= 0 && ttlSeconds <= 3600, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)

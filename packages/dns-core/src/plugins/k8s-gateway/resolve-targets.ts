@@ -10,7 +10,7 @@ import type { Reply } from '../../message/reply.ts'
 import type { HostnameTarget } from './gateway-sources.ts'
 
 /** An A or AAAA query, and the functions with which its targets are resolved. */
-export interface Resolving {
+export interface ResolveContext {
   readonly query: Query
   readonly context: PluginContext
   readonly resolveHost: PluginPorts['resolveHost']
@@ -33,7 +33,10 @@ const maxAliasSteps = 2
 const maxHostnames = 4
 
 /** Resolves targets to addresses. The result is a promise only if a lookup has to wait. */
-export function resolveTargets(resolving: Resolving, targets: readonly HostnameTarget[]): Eventually<ResolvedTargets> {
+export function resolveTargets(
+  resolving: ResolveContext,
+  targets: readonly HostnameTarget[],
+): Eventually<ResolvedTargets> {
   const given = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const named = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
   const hostnames = [...new Map(named.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(
@@ -60,7 +63,7 @@ export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readon
  * Resolves one hostname. Returns `undefined` if it is unknown, and an empty list if it has no address of the query's
  * type.
  */
-function resolveHostname(resolving: Resolving, name: Name): Eventually<readonly string[] | undefined> {
+function resolveHostname(resolving: ResolveContext, name: Name): Eventually<readonly string[] | undefined> {
   const { context, resolveHost, ownTargets } = resolving
   // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']

@@ -9,10 +9,10 @@ import type { ClusterAccess, WatchRequest, WatchScope } from '../../kube/cluster
 import { isReverseName, type PodMode, type ZoneOptions } from '../../kube/zone-options.ts'
 import type { Name } from '../../message/name.ts'
 import {
-  durationProblem,
   fallthroughZones,
   goSyntaxError,
-  integerProblem,
+  parseDurationOrError,
+  parseIntegerOrError,
   plainInteger,
   zoneList,
   zonesOrBlock,
@@ -189,7 +189,7 @@ function ignoresEmpty(input: ConfigureInput, lines: readonly Directive[]): boole
 function startupTimeout(input: ConfigureInput, line: Directive | undefined): number {
   const text = line?.args[0]?.text
   if (text === undefined) return 5000
-  const read = durationProblem(text)
+  const read = parseDurationOrError(text)
   if (typeof read === 'string') input.failPlain(`failed to parse startup_timeout: ${text}, ${read}`)
   return typeof read === 'string' ? 5000 : read
 }
@@ -231,7 +231,7 @@ function accessOf(input: ConfigureInput, lines: (name: string) => Directive[]): 
 function positiveInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
   if (line === undefined) return 0
   const text = line.args[0]?.text ?? ''
-  const value = integerProblem(text, 'Atoi')
+  const value = parseIntegerOrError(text, 'Atoi')
   if (typeof value === 'string') input.fail(`invalid ${name} ${JSON.stringify(text)}: ${value}`, line.end)
   else if (value < 0) input.fail(`${name} must be >= 0`, line.end)
   return Number(value)

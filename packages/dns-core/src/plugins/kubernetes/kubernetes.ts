@@ -54,8 +54,8 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       const onAlias = (target: Name): void => {
         answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
       }
-      const at: ZoneLookup = { index, options, localAddresses, zone, queryZone, lookup, onAlias }
-      return whenReady(lookupZone(at, query), (result) => outcomeOf(result, at, config, query))
+      const zoneLookup: ZoneLookup = { index, options, localAddresses, zone, queryZone, lookup, onAlias }
+      return whenReady(lookupZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, config, query))
     },
     isReady: () => index.hasSynced(),
     searchPath(query) {
@@ -87,10 +87,14 @@ function ownIndex({ options, watch: request }: KubernetesConfig, ports: Ports): 
   return { index, close: () => watch.close() }
 }
 
-function outcomeOf(result: LookupResult, at: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
+function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
   const soa = (): Outcome & { kind: 'reply' } => ({
     kind: 'reply',
-    reply: authoritativeReply([], [], [soaRecord(at.index, at.options, at.zone, at.queryZone)]),
+    reply: authoritativeReply(
+      [],
+      [],
+      [soaRecord(zoneLookup.index, zoneLookup.options, zoneLookup.zone, zoneLookup.queryZone)],
+    ),
   })
   switch (result.kind) {
     case 'records':
@@ -99,7 +103,7 @@ function outcomeOf(result: LookupResult, at: ZoneLookup, config: KubernetesConfi
       return soa()
     case 'nxdomain': {
       if (fallsThrough(config.fallthrough, query.name)) return next
-      const code = at.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
+      const code = zoneLookup.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
       return replied({ ...soa().reply, rcode: code })
     }
     case 'refused':

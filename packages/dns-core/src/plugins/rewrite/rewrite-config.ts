@@ -75,12 +75,12 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
     )
   }
   const rename = hasMetadata ? metadataRenamer(from, to) : renamer(kind as MatchKind, from, to)
-  const suffixes = kind === 'suffix' && answers.isAuto ? suffixUndo(closed(to), closed(from)) : []
+  const suffixes = kind === 'suffix' && answers.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
   const isAuto = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
   return {
     mode,
     dependsOnClient: hasMetadata,
-    ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: closed(foldName(from)) } : {}),
+    ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: absoluteLowerCase(foldName(from)) } : {}),
     apply(query, metadata) {
       const name = foldName(query.name)
       const renamed = rename(name, (label) => metadata.get(label)?.() ?? '')
@@ -96,18 +96,26 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
   const [folded, target] = [foldName(from), foldName(to)]
   switch (kind) {
     case 'exact':
-      return (name) => (name === closed(folded) ? closed(target) : undefined)
+      return (name) => (name === absoluteLowerCase(folded) ? absoluteLowerCase(target) : undefined)
     case 'prefix':
       // COMPAT: prefixes and substrings get a final dot, like names, so they match only up to a label boundary
       // (plugin.Name.Normalize).
-      return (name) => (name.startsWith(closed(from)) ? closed(to) + name.slice(closed(from).length) : undefined)
+      return (name) =>
+        name.startsWith(absoluteLowerCase(from))
+          ? absoluteLowerCase(to) + name.slice(absoluteLowerCase(from).length)
+          : undefined
     case 'suffix':
       return (name) => {
-        const suffix = closed(folded)
-        return name.endsWith(suffix) ? name.slice(0, name.length - suffix.length) + closed(target) : undefined
+        const suffix = absoluteLowerCase(folded)
+        return name.endsWith(suffix)
+          ? name.slice(0, name.length - suffix.length) + absoluteLowerCase(target)
+          : undefined
       }
     case 'substring':
-      return (name) => (name.includes(closed(from)) ? name.replaceAll(closed(from), closed(to)) : undefined)
+      return (name) =>
+        name.includes(absoluteLowerCase(from))
+          ? name.replaceAll(absoluteLowerCase(from), absoluteLowerCase(to))
+          : undefined
     case 'regex': {
       const pattern = patternOf(from, to)
       return (name) => {
@@ -295,7 +303,7 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
   }
   switch (kind) {
     case 'exact':
-      return (target) => (target === closed(from) ? closed(to) : undefined)
+      return (target) => (target === absoluteLowerCase(from) ? absoluteLowerCase(to) : undefined)
     case 'prefix':
       return (target) => (target.startsWith(from) ? to + target.slice(from.length) : undefined)
     case 'suffix':
@@ -318,7 +326,7 @@ function patternOf(from: string, to: string, where = ''): GoRegexp {
 }
 
 /** Converts a name to lower case and ensures that it ends with a dot. */
-function closed(text: string): string {
+function absoluteLowerCase(text: string): string {
   return foldName(text.endsWith('.') ? text : `${text}.`)
 }
 

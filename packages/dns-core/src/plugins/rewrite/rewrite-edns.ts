@@ -117,9 +117,9 @@ function codeOf(text: string, fail: (text: string) => Error): number {
   return code
 }
 
-function bitsOf(text: string, most: number, fail: (text: string) => Error): number {
+function bitsOf(text: string, max: number, fail: (text: string) => Error): number {
   if (!/^[0-9]{1,3}$/.test(text)) throw fail(goSyntaxError('ParseUint', text))
-  if (Number(text) > most) throw fail(`invalid IPv${most === 32 ? 4 : 6} bit mask length ${text}`)
+  if (Number(text) > max) throw fail(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${text}`)
   return Number(text)
 }
 

@@ -60,9 +60,9 @@ export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
 }
 
 /** COMPAT: the DO bit is stored in the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. */
-function clampDnssecOk(says: boolean | undefined, rule: ReplyRule): boolean | undefined {
-  if (rule.kind !== 'ttl' || says === undefined) return says
-  return (Math.min(rule.max, Math.max(rule.min, says ? 0x8000 : 0)) & 0x8000) !== 0
+function clampDnssecOk(dnssecOk: boolean | undefined, rule: ReplyRule): boolean | undefined {
+  if (rule.kind !== 'ttl' || dnssecOk === undefined) return dnssecOk
+  return (Math.min(rule.max, Math.max(rule.min, dnssecOk ? 0x8000 : 0)) & 0x8000) !== 0
 }
 
 function applyToRecord(record: DnsRecord, rule: ReplyRule): DnsRecord {

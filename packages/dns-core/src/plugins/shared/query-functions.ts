@@ -57,7 +57,7 @@ export function compileExpression(
 }
 
 /** Reports whether an expression evaluates to `true`. A runtime error counts as false. */
-export function holds(expression: Expression, scope: ExpressionScope): boolean {
+export function evaluatesToTrue(expression: Expression, scope: ExpressionScope): boolean {
   try {
     return evaluate(expression, scope) === true
   } catch {

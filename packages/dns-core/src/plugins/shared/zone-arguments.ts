@@ -41,7 +41,7 @@ export function fallsThrough(zones: readonly Name[], name: Name): boolean {
 /** Parses an optional integer argument. An invalid one is reported with Go's error message. */
 export function integerArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = integerProblem(token.text, 'Atoi')
+  const read = parseIntegerOrError(token.text, 'Atoi')
   if (typeof read === 'number') return read
   input.fail(read, token)
   return undefined
@@ -55,7 +55,7 @@ export function goSyntaxError(parser: string, text: string): string {
 /** Parses an optional duration argument into milliseconds. An invalid one is reported with Go's error message. */
 export function durationArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = durationProblem(token.text)
+  const read = parseDurationOrError(token.text)
   if (typeof read === 'number') return read
   input.fail(read, token)
   return undefined
@@ -64,7 +64,7 @@ export function durationArgument(input: ConfigureInput, token: DirectiveToken | 
 /** Like `durationArgument`, but reports errors without a file position. COMPAT: some CoreDNS plugins omit it. */
 export function plainDuration(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = durationProblem(token.text)
+  const read = parseDurationOrError(token.text)
   if (typeof read === 'number') return read
   input.failPlain(read)
   return undefined
@@ -80,14 +80,18 @@ export function plainInteger(
   parser: 'Atoi' | 'ParseInt' | 'ParseUint' = 'Atoi',
 ): number | undefined {
   if (token === undefined) return undefined
-  const read = integerProblem(token.text, parser)
+  const read = parseIntegerOrError(token.text, parser)
   if (typeof read === 'number') return read
   input.failPlain(read)
   return undefined
 }
 
 /** Parses an integer of at most `bits` bits (unsigned for `ParseUint`). Returns the number, or Go's error message. */
-export function integerProblem(text: string, parser: 'Atoi' | 'ParseInt' | 'ParseUint', bits = 64): number | string {
+export function parseIntegerOrError(
+  text: string,
+  parser: 'Atoi' | 'ParseInt' | 'ParseUint',
+  bits = 64,
+): number | string {
   const pattern = parser === 'ParseUint' ? /^[0-9]+$/ : /^[+-]?[0-9]+$/
   if (!pattern.test(text)) return goSyntaxError(parser, text)
   const limit = parser === 'ParseUint' ? 2 ** bits : 2 ** (bits - 1)
@@ -96,7 +100,7 @@ export function integerProblem(text: string, parser: 'Atoi' | 'ParseInt' | 'Pars
 }
 
 /** Parses a Go duration. Returns milliseconds, or Go's error message. */
-export function durationProblem(text: string): number | string {
+export function parseDurationOrError(text: string): number | string {
   const ms = parseGoDuration(text)
   if (ms !== undefined) return ms
   // Go reports a number that overflows 63 bits as invalid, before it checks for a unit.

@@ -20,7 +20,7 @@ import { className, rcode, rrClass, rrType, typeName } from '../../message/recor
 import { emptyReply, extendedError, type Reply } from '../../message/reply.ts'
 import { parseRecord } from '../../zone/parse-record.ts'
 import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/known-words.ts'
-import { fallsThrough, fallthroughZones, integerProblem, zonesOrBlock } from '../shared/zone-arguments.ts'
+import { fallsThrough, fallthroughZones, parseIntegerOrError, zonesOrBlock } from '../shared/zone-arguments.ts'
 import { conditionsOf, type TemplateConditions, variablesOf } from './template-expressions.ts'
 
 interface SectionTemplate {
@@ -135,7 +135,7 @@ function checkLine(input: ConfigureInput, { name, args, end }: Directive): void 
 
 function extendedErrorOf(input: ConfigureInput, { args, end }: Directive): { code: number; text: string } {
   const [code, text] = args
-  const read = integerProblem(code?.text ?? '', 'ParseUint', 16)
+  const read = parseIntegerOrError(code?.text ?? '', 'ParseUint', 16)
   if (typeof read === 'string') input.fail(`error parsing extended DNS error code ${code?.text}, ${read}`, end)
   return { code: Number(read), text: text?.text ?? '' }
 }

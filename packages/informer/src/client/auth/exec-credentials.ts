@@ -22,23 +22,23 @@ export function execCredentials(
   plugin: ExecPlugin,
   clusterInfo: () => Promise<object>,
 ): { credentials(signal?: AbortSignal): Promise<ExecCredential>; forget(): void } {
-  let held: ExecCredential | undefined
+  let cached: ExecCredential | undefined
   let running: Promise<ExecCredential> | undefined
   const renew = async (signal?: AbortSignal): Promise<ExecCredential> => {
-    held = await runPlugin(plugin, plugin.provideClusterInfo ? await clusterInfo() : undefined, signal)
-    return held
+    cached = await runPlugin(plugin, plugin.provideClusterInfo ? await clusterInfo() : undefined, signal)
+    return cached
   }
   return {
     credentials: (signal) => {
-      const isExpiring = Date.parse(held?.expirationTimestamp ?? '') - renewBeforeMs <= Date.now()
-      if (held !== undefined && !isExpiring) return Promise.resolve(held)
+      const isExpiring = Date.parse(cached?.expirationTimestamp ?? '') - renewBeforeMs <= Date.now()
+      if (cached !== undefined && !isExpiring) return Promise.resolve(cached)
       running ??= renew(signal).finally(() => {
         running = undefined
       })
       return running
     },
     forget: () => {
-      held = undefined
+      cached = undefined
     },
   }
 }

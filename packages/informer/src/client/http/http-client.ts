@@ -29,7 +29,7 @@ export interface ApiHttpRequest {
 }
 
 /** A successful (2xx) response whose body has not been read yet. */
-export interface HttpAnswer {
+export interface ApiHttpResponse {
   readonly statusCode: number
   readonly contentType: string
   /** The decompressed body. Iteration ends or throws a `WatchError` when the request's signal aborts. */
@@ -39,7 +39,7 @@ export interface HttpAnswer {
 /** An authenticated HTTP client for one API server. */
 export interface HttpClient {
   /** Resolves when the response headers arrive. Rejects with a `WatchError` unless the status is 2xx. */
-  send(request: ApiHttpRequest): Promise<HttpAnswer>
+  send(request: ApiHttpRequest): Promise<ApiHttpResponse>
   /** Waits `ms` before `request` is sent. Rejects if the request is aborted or the client is closed in the meantime. */
   delay(request: ApiHttpRequest, ms: number): Promise<void>
   /** Aborts all requests and delays, and resolves when all sockets are closed. */
@@ -92,7 +92,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     }
   }
 
-  const send = async (request: ApiHttpRequest): Promise<HttpAnswer> => {
+  const send = async (request: ApiHttpRequest): Promise<ApiHttpResponse> => {
     let response = await attempt(request)
     if (response.statusCode === 401) {
       response.cancel()

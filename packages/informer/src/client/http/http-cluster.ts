@@ -49,7 +49,7 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
   signal?.addEventListener('abort', abort)
   const timer = setTimeout(abort, timeoutMs)
   try {
-    const answer = await client.send({
+    const response = await client.send({
       step: 'request',
       method,
       target: path + printQuery(query),
@@ -58,9 +58,9 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
       signal: limit.signal,
     })
     const pieces: Buffer[] = []
-    for await (const chunk of answer.body) pieces.push(chunk)
+    for await (const chunk of response.body) pieces.push(chunk)
     const text = Buffer.concat(pieces).toString('utf8')
-    return (/\bjson\b/.test(answer.contentType) ? JSON.parse(text) : text) as T
+    return (/\bjson\b/.test(response.contentType) ? JSON.parse(text) : text) as T
   } catch (thrown) {
     if (thrown instanceof SyntaxError) {
       const message = `${method} ${path}: the response is not valid JSON`

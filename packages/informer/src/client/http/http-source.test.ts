@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Resource } from '../../api/resource.ts'
 import type { ListOptions, Scope, WatchOptions } from '../../api/source.ts'
 import { ConfigMaps, Nodes } from '../../resources.ts'
-import type { ApiHttpRequest, HttpAnswer } from './http-client.ts'
+import type { ApiHttpRequest, ApiHttpResponse } from './http-client.ts'
 import { createHttpSource } from './http-source.ts'
 
 const signal = new AbortController().signal
@@ -13,13 +13,13 @@ async function* bodyOf(text: string): AsyncGenerator<Buffer> {
 }
 
 function sourceOf(
-  answer: Partial<HttpAnswer> & { readonly text?: string } = {},
+  answer: Partial<ApiHttpResponse> & { readonly text?: string } = {},
   resource: Resource<KubeObject> = ConfigMaps as Resource<KubeObject>,
   scope?: Scope,
 ) {
   const requests: ApiHttpRequest[] = []
   const client = {
-    send: async (request: ApiHttpRequest): Promise<HttpAnswer> => {
+    send: async (request: ApiHttpRequest): Promise<ApiHttpResponse> => {
       requests.push(request)
       return {
         statusCode: 200,

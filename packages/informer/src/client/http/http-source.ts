@@ -26,7 +26,7 @@ export function createHttpSource<T extends KubeObject>(
     list: async (options, signal) => {
       const target = path + printQuery({ ...scopedSelectors(scope, options), ...listQuery(options) })
       const accept = acceptOf(scope, 'PartialObjectMetadataList')
-      const answer = await client.send({
+      const response = await client.send({
         step: 'list',
         method: 'GET',
         target,
@@ -34,20 +34,20 @@ export function createHttpSource<T extends KubeObject>(
         signal,
         idleTimeoutMs: listIdleMs,
       })
-      if (!/\bjson\b/.test(answer.contentType)) throw notJson('list', answer.contentType)
-      return readPage(answer.body, resource, scope)
+      if (!/\bjson\b/.test(response.contentType)) throw notJson('list', response.contentType)
+      return readPage(response.body, resource, scope)
     },
     watch: async (options, signal) => {
       const target = path + printQuery({ watch: 1, ...scopedSelectors(scope, options), ...watchQuery(options) })
-      const answer = await client.send({
+      const response = await client.send({
         step: 'watch',
         method: 'GET',
         target,
         accept: acceptOf(scope, 'PartialObjectMetadata'),
         signal,
       })
-      if (!/\bjson\b/.test(answer.contentType)) throw notJson('watch', answer.contentType)
-      return readFrames(answer.body, resource, scope)
+      if (!/\bjson\b/.test(response.contentType)) throw notJson('watch', response.contentType)
+      return readFrames(response.body, resource, scope)
     },
   }
 }

@@ -37,7 +37,7 @@ export async function readStatus(response: WireResponse, nowMs: number): Promise
     size += chunk.length
     if (size > errorBodyBytes) break
   }
-  return statusOfAnswer(response, Buffer.concat(pieces).toString('utf8'), nowMs)
+  return statusOfResponse(response, Buffer.concat(pieces).toString('utf8'), nowMs)
 }
 
 /** Returns the texts of the `Warning` headers with code 299, which Kubernetes uses (RFC 7234 §5.5). */
@@ -48,7 +48,7 @@ export function readWarnings({ headers }: WireResponse): readonly string[] {
 
 // Parses the body as a `Status` only if the content type is JSON. Proxies and kube-apiserver's own throttling respond
 // with plain text or HTML.
-function statusOfAnswer(response: WireResponse, text: string, nowMs: number): Status {
+function statusOfResponse(response: WireResponse, text: string, nowMs: number): Status {
   const code = response.statusCode
   const isJson = /\bjson\b/.test(response.headers['content-type'] ?? '')
   let status: Status = { message: text.trim().slice(0, 200) }

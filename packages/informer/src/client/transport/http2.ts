@@ -66,7 +66,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
   })
   void closed.then(async () => {
     clearInterval(timer)
-    await parsed(wire)
+    await waitUntilDrained(wire)
     destroy(socket.errored ?? lostError())
     wire.destroy()
   })
@@ -119,7 +119,7 @@ function withoutHandle(socket: Socket): Duplex {
  * Resolves when the session has consumed all received data. The session pauses during each write until the next turn of
  * the event loop, so this waits for two idle turns.
  */
-async function parsed(wire: Duplex): Promise<void> {
+async function waitUntilDrained(wire: Duplex): Promise<void> {
   for (let quietTurns = 0; quietTurns < 2 && !wire.destroyed; ) {
     await nextTurn()
     quietTurns = wire.readableLength + wire.writableLength === 0 ? quietTurns + 1 : 0

@@ -85,23 +85,23 @@ export class ConnectionPool {
     if (signal.aborted) throw abortError()
     // Retires the reusable connections. The cause of a hung request, such as a load balancer, may block the next
     // request too, which would cost another timeout.
-    const distrust = (): void => {
+    const retireReusable = (): void => {
       for (const other of this.#connections) if (other.canSend()) other.retire()
     }
-    const distrustIfLate = (): void => {
-      if (performance.now() - sentAtMs >= suspectAfterMs) distrust()
+    const retireReusableIfLate = (): void => {
+      if (performance.now() - sentAtMs >= suspectAfterMs) retireReusable()
     }
-    signal.addEventListener('abort', distrustIfLate)
+    signal.addEventListener('abort', retireReusableIfLate)
     try {
       const response = await connection.send(request)
       // HTTP/1.1 has no ping to check the idle connections, so they are also retired if reading the body is aborted.
       if (!connection.isMultiplexed) {
-        signal.addEventListener('abort', distrust)
-        response.body.once('close', () => signal.removeEventListener('abort', distrust))
+        signal.addEventListener('abort', retireReusable)
+        response.body.once('close', () => signal.removeEventListener('abort', retireReusable))
       }
       return response
     } finally {
-      signal.removeEventListener('abort', distrustIfLate)
+      signal.removeEventListener('abort', retireReusableIfLate)
       if (this.#isRetired) connection.retire()
     }
   }

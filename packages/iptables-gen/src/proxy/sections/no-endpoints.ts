@@ -13,16 +13,16 @@ export const noEndpointsSection: PortSection = (port) => {
   if (endpoints.hasInternal && endpoints.hasExternal) return []
   const toClusterIp = endpoints.hasInternal
     ? []
-    : inChain('filter', chainNames.services, refusal(port, facts.port, toAddress(facts.clusterIp)))
+    : inChain('filter', chainNames.services, blockingRule(port, facts.port, toAddress(facts.clusterIp)))
   if (endpoints.hasExternal) return toClusterIp
   const toAddresses = [...facts.externalIps, ...facts.vips].flatMap((ip) =>
-    inChain('filter', chainNames.externalServices, refusal(port, facts.port, toAddress(ip))),
+    inChain('filter', chainNames.externalServices, blockingRule(port, facts.port, toAddress(ip))),
   )
   // COMPAT: this rule matches every local address, regardless of `nodePortAddresses`.
   const toNodePort =
     facts.nodePort === undefined
       ? []
-      : inChain('filter', chainNames.externalServices, refusal(port, facts.nodePort, undefined))
+      : inChain('filter', chainNames.externalServices, blockingRule(port, facts.nodePort, undefined))
   return [...toClusterIp, ...toAddresses, ...toNodePort]
 }
 
@@ -30,7 +30,7 @@ export const noEndpointsSection: PortSection = (port) => {
  * Builds the REJECT or DROP rule for one destination. Without `destination`, it matches any local address, for a
  * NodePort.
  */
-function refusal(port: PortView, number: number, destination: Match | undefined) {
+function blockingRule(port: PortView, number: number, destination: Match | undefined) {
   const { facts, endpoints } = port
   const { header, module } = transport(facts.protocol, number)
   const why = endpoints.hasEndpoints ? 'has no local endpoints' : 'has no endpoints'

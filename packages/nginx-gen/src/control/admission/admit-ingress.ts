@@ -30,7 +30,7 @@ import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/e
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { inspect, ownClass, selectIngresses, watchedNamespace } from '../../read/translate/select.ts'
-import { expressionWarnings } from './expression-warnings.ts'
+import { regexWarnings } from './expression-warnings.ts'
 
 /** The admission webhook's decision on one object. */
 export interface Admission {
@@ -62,14 +62,14 @@ export function admitIngress(
 /**
  * Like `admitIngress`, but the snapshot need only contain the Ingresses that share a host with this one.
  *
- * @param whyForeign - called with `--host-ownership`; returns why the Ingress may not use its host names, or
+ * @param ownershipError - called with `--host-ownership`; returns why the Ingress may not use its host names, or
  * `undefined` if it may
  */
 export function admitAmong(
   snapshot: ClusterSnapshot,
   ingress: Ingress,
   given: Partial<ExtendedOptions>,
-  whyForeign: (claimant: Claimant) => string | undefined,
+  ownershipError: (claimant: Claimant) => string | undefined,
 ): Admission {
   const options = { ...defaultExtendedOptions, ...definedOptions(given) }
   if (ingress.metadata?.deletionTimestamp !== undefined) return allowed([])
@@ -82,24 +82,22 @@ export function admitAmong(
     const message = check({ ingress, options, settings })
     if (message !== undefined) return refused(message)
   }
-  const foreign = options.hostOwnership ? whyForeign(ingressClaimant(ingress, options.annotationsPrefix)) : undefined
+  const foreign = options.hostOwnership
+    ? ownershipError(ingressClaimant(ingress, options.annotationsPrefix))
+    : undefined
   if (foreign !== undefined) return refused(foreign)
   // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
   const candidate = withIngress(snapshot, {
     ...ingress,
-    metadata: { ...ingress.metadata, creationTimestamp: youngest },
+    metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
   })
-  const {
-    value: model,
-    problems,
-    refused: setAside,
-  } = translateCluster(candidate, { ...options, hostOwnership: false })
+  const { value: model, problems, refused: skipped } = translateCluster(candidate, { ...options, hostOwnership: false })
   const own = problems.filter(({ object }) => isRefTo(object, ingress))
   const firstError = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
   // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
   // answer 503 (see Extract in ingress-nginx).
-  const isSetAside = setAside.some((object) => isRefTo(object, ingress))
-  if (isSetAside && firstError !== undefined) return refused(messageOf(firstError))
+  const isSkipped = skipped.some((object) => isRefTo(object, ingress))
+  if (isSkipped && firstError !== undefined) return refused(messageOf(firstError))
   const overlap = findOverlap(model, candidate, ingress, options)
   if (overlap !== undefined) return refused(overlap)
   const servers = model.servers.filter(({ locations }) =>
@@ -109,16 +107,16 @@ export function admitAmong(
   const configBytes = printConfig(tree).length
   const broken = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (broken !== undefined) return { ...refused(messageOf(broken)), configBytes }
-  const oddPath = settings['strict-validate-path-type'] ? undefined : wrongPath(ingress)
+  const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   const warnings = [
     ...own.map(messageOf),
-    ...(oddPath === undefined ? [] : [oddPath]),
-    ...expressionWarnings(model, ingress),
+    ...(pathWarning === undefined ? [] : [pathWarning]),
+    ...regexWarnings(model, ingress),
   ]
   return { ...allowed(warnings), configBytes }
 }
 
-const youngest = '9999-12-31T23:59:59Z'
+const newestTimestamp = '9999-12-31T23:59:59Z'
 
 interface Checked {
   readonly ingress: Ingress
@@ -138,7 +136,7 @@ const ownChecks: readonly ((checked: Checked) => string | undefined)[] = [
     /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i.test(ingress.metadata?.uid ?? '')
       ? undefined
       : `expected a UUID in metadata.uid, got ${quoteFound(ingress.metadata?.uid ?? '')}: invalid uid`,
-  ({ ingress, settings }) => (settings['strict-validate-path-type'] ? wrongPath(ingress) : undefined),
+  ({ ingress, settings }) => (settings['strict-validate-path-type'] ? strictPathError(ingress) : undefined),
   ({ ingress, options }) => {
     if (options.annotationsPrefix === standardPrefix) return undefined
     const name = annotationNames(ingress).find((one) => one.startsWith(`${standardPrefix}/`))
@@ -155,7 +153,7 @@ const ownChecks: readonly ((checked: Checked) => string | undefined)[] = [
 ]
 
 /** Returns the error for the first Exact or Prefix path that `strict-validate-path-type` forbids, if there is one. */
-export function wrongPath(ingress: Ingress): string | undefined {
+export function strictPathError(ingress: Ingress): string | undefined {
   for (const rule of ingress.spec?.rules ?? []) {
     for (const { path = '/', pathType } of rule.http?.paths ?? []) {
       const isStrict = pathType === 'Exact' || pathType === 'Prefix'
@@ -180,15 +178,16 @@ function findOverlap(
   ingress: Ingress,
   options: ControllerOptions,
 ): string | undefined {
-  const wish = canaryWish(ingress, options)
-  if (wish === 'no') return undefined
-  const servedBy = wish === 'yes' ? canariesAt(candidate, ingress, options) : ownersIn(model)
+  const canaryValue = canaryAnnotationOf(ingress, options)
+  if (canaryValue === 'no') return undefined
+  const servedBy = canaryValue === 'yes' ? canariesAt(candidate, ingress, options) : ownersIn(model)
   for (const { host, path } of pathsOf(ingress)) {
     const others = servedBy.get(hostPathKey(host, path)) ?? []
     const other = others.find(
       (one) =>
         objectKey(one.namespace, one.name) !== keyOf(ingress) &&
-        (wish === 'yes' || canaryWish(candidate.ingresses.get(one.name, one.namespace), options) === 'absent'),
+        (canaryValue === 'yes' ||
+          canaryAnnotationOf(candidate.ingresses.get(one.name, one.namespace), options) === 'absent'),
     )
     if (other !== undefined)
       return `host "${host}" and path "${path}" is already defined in ingress ${objectKey(other.namespace, other.name)}`
@@ -223,7 +222,7 @@ function ownersIn(model: Model): Owners {
 function canariesAt(candidate: ClusterSnapshot, ingress: Ingress, options: ControllerOptions): Owners {
   const owners = new Map<string, ObjectRef[]>()
   for (const other of selectIngresses(candidate, options).value) {
-    if (keyOf(other) === keyOf(ingress) || canaryWish(other, options) !== 'yes') continue
+    if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'yes') continue
     for (const { host, path } of pathsOf(other)) owners.set(hostPathKey(host, path), [refOf(other, 'Ingress')])
   }
   return owners
@@ -241,7 +240,7 @@ function hostPathKey(host: string, path: string): string {
   return `${host}\n${path}`
 }
 
-function canaryWish(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'yes' | 'no' {
+function canaryAnnotationOf(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'yes' | 'no' {
   const value = ingress?.metadata?.annotations?.[`${options.annotationsPrefix}/canary`]
   if (value === undefined) return 'absent'
   return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(value) ? 'yes' : 'no'

@@ -11,14 +11,14 @@ import type { Admission } from './admit-ingress.ts'
 /**
  * Decides whether `route` may be created, or may replace the route of the same name. `route.kind` must be set.
  *
- * @param whyForeign - called with `--host-ownership`; returns why the route may not use its hostnames, or `undefined`
+ * @param ownershipError - called with `--host-ownership`; returns why the route may not use its hostnames, or `undefined`
  * if it may
  */
 export function admitRoute(
   snapshot: GatewaySnapshot,
   route: GatewayRoute,
   options: Partial<ControllerOptions>,
-  whyForeign: (claimant: Claimant) => string | undefined = () => undefined,
+  ownershipError: (claimant: Claimant) => string | undefined = () => undefined,
 ): Admission {
   const none = collectionOf<never>([])
   const only = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
@@ -37,7 +37,7 @@ export function admitRoute(
     (options.hostOwnership
       ? claimantsOf(alone, options)
           .filter(({ ref }) => ref.kind === route.kind)
-          .map(whyForeign)
+          .map(ownershipError)
           .find(Boolean)
       : undefined)
   return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }

@@ -12,7 +12,7 @@ import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 
 /** Returns the warnings about the paths of one Ingress, without duplicates. */
-export function expressionWarnings(model: Model, ingress: Ingress): readonly string[] {
+export function regexWarnings(model: Model, ingress: Ingress): readonly string[] {
   const key = keyOf(ingress)
   const warnings = model.servers.flatMap((server) => (server.usesRegex ? warningsOf(server, key) : []))
   return [...new Set(warnings)]
@@ -22,14 +22,14 @@ function warningsOf({ host, locations }: Server, key: string): readonly string[]
   const rules = locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
   const own = rules.filter((location) => ownerOf(location) === key)
   const others = new Set(rules.map(ownerOf).filter((owner) => owner !== key))
-  const changesOthers = others.size > 0 && own.some(isExpression)
+  const changesOthers = others.size > 0 && own.some(isRegexLocation)
   return [
     ...(changesOthers
       ? [
           `host ${host}: rewrite-target or use-regex makes regexes of all its paths, also those of ${[...others].join(', ')}`,
         ]
       : []),
-    ...own.filter((location) => !isExpression(location)).map((location) => plainPathWarning(host, location)),
+    ...own.filter((location) => !isRegexLocation(location)).map((location) => plainPathWarning(host, location)),
   ]
 }
 
@@ -37,7 +37,7 @@ function plainPathWarning(host: string, { route: { pathType, rulePath } }: Locat
   return `host ${host}: its paths are regexes, so ${pathType} ${rulePath} matches every path that begins with it, ignoring case`
 }
 
-function isExpression({ features, route }: Location): boolean {
+function isRegexLocation({ features, route }: Location): boolean {
   return forcesRegex(featureOf(features, rewrite), route.rulePath)
 }
 

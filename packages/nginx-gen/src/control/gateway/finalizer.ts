@@ -12,16 +12,16 @@ const finalizer = `gateway-exists-finalizer.${gatewayGroup}`
  * Returns this controller's GatewayClasses whose finalizer must be added or removed, each with its new list of
  * finalizers.
  *
- * @param isLeaving - whether the last replica is stopping. The finalizer is then removed, because no controller would
+ * @param isLastReplicaStopping - whether the last replica is stopping. The finalizer is then removed, because no controller would
  * remove it later.
  */
 export function planClassFinalizers(
   { gatewayClasses, gateways }: GatewaySnapshot,
   options: Partial<ControllerOptions>,
-  isLeaving: boolean,
+  isLastReplicaStopping: boolean,
 ): readonly GatewayClass[] {
   if (gatewayClasses === undefined || gateways === undefined) return []
-  const used = new Set(Array.from(isLeaving ? [] : gateways, ({ spec }) => spec?.gatewayClassName))
+  const used = new Set(Array.from(isLastReplicaStopping ? [] : gateways, ({ spec }) => spec?.gatewayClassName))
   return [...gatewayClasses].flatMap((gatewayClass) => {
     const { metadata = {}, spec } = gatewayClass
     const { name, finalizers = [], deletionTimestamp } = metadata
@@ -29,7 +29,7 @@ export function planClassFinalizers(
     if (spec?.controllerName !== options.gateway?.controllerName || has === used.has(name)) return []
     // A GatewayClass that is being deleted cannot get a new finalizer. A controller that watches one namespace keeps
     // the finalizer of a live class, because a controller in another namespace may have added it.
-    if (has ? options.watchNamespace && !deletionTimestamp && !isLeaving : deletionTimestamp) return []
+    if (has ? options.watchNamespace && !deletionTimestamp && !isLastReplicaStopping : deletionTimestamp) return []
     const changed = has ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]
     return { ...gatewayClass, metadata: { ...metadata, finalizers: changed } }
   })

@@ -80,11 +80,13 @@ export interface ExposedPort {
  * to nginx's TLS passthrough port.
  */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
-  const fronts = new Map(passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])))
+  const passthroughPorts = new Map(
+    passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])),
+  )
   const exposed = ports.map((one) => ({
     ...one,
     protocol: one.scheme.toUpperCase(),
-    localPort: fronts.get(one.localPort ?? 0) ?? one.localPort,
+    localPort: passthroughPorts.get(one.localPort ?? 0) ?? one.localPort,
   }))
   return [...exposed, ...streams]
 }
@@ -113,7 +115,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
     return (
       found === undefined ||
-      (isGatewayService(found, options, snapshot) && !deepEqual(essentials(found), essentials(service)))
+      (isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service)))
     )
   }
   // A load balancer address is hard to get back, so a missing GatewayClass does not delete the Service. When the
@@ -263,7 +265,7 @@ function serviceOf(
 }
 
 /** Returns the fields that are compared to decide whether a Service must be applied again. */
-function essentials({ metadata, spec }: Service): unknown {
+function comparedFields({ metadata, spec }: Service): unknown {
   return [
     metadata?.annotations?.[hashAnnotation],
     spec?.type,
@@ -325,8 +327,9 @@ function sliceOf(
     ports: (spec?.ports ?? []).flatMap((one) => {
       const socket = socketOf(service, one)
       // Use the TLS passthrough port only once the Service targets it, which shows that nginx has opened it.
-      const front = recorded.get(passthroughSocket(socket))
-      const port = front !== undefined && front === one.targetPort ? front : recorded.get(socket)
+      const passthroughPort = recorded.get(passthroughSocket(socket))
+      const port =
+        passthroughPort !== undefined && passthroughPort === one.targetPort ? passthroughPort : recorded.get(socket)
       return port === undefined ? [] : { name: one.name ?? '', protocol: one.protocol === 'UDP' ? 'UDP' : 'TCP', port }
     }),
   }

@@ -3,7 +3,15 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, gateway, gatewayObject, httpRoute, settings, site, withDefault } from '../../testing/sync-objects.ts'
+import {
+  gateway,
+  gatewayBasics,
+  gatewayObject,
+  httpRoute,
+  settings,
+  site,
+  withDefault,
+} from '../../testing/sync-objects.ts'
 
 const names = ['tea', 'sorry', 'vault']
 const ports = (port) => ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, ...port }))
@@ -13,7 +21,7 @@ const routeOf = (kind, parent, spec = {}) =>
   gatewayObject(kind, parent, { parentRefs: [{ name: parent }], rules: [{ backendRefs }], ...spec })
 
 const fixed = [
-  ...around,
+  ...gatewayBasics,
   gateway('shop/edge', [{}, { ...tls, port: 443, hostname: 'vault.test' }]),
   gateway('shop/own', [
     { protocol: 'TCP', port: 1 },

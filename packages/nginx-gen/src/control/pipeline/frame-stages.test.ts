@@ -3,7 +3,7 @@ import { raw } from '../../language/syntax/node.ts'
 import { configMap } from '../../testing/objects.ts'
 import { problemsOf, wantedBy } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, backend, httpRoute, settings, site, tea, withDefault } from '../../testing/sync-objects.ts'
+import { backend, gatewayBasics, httpRoute, settings, site, tea, withDefault } from '../../testing/sync-objects.ts'
 
 const ewma = { 'load-balance': 'ewma' }
 const at = (name, minute, annotations = {}) => site(name, annotations, { minute })
@@ -83,7 +83,7 @@ it.each([
 })
 
 it('passes every host, backend and route to the transform of an extension', () => {
-  const cluster = new SimulatedCluster([...around, site('a'), httpRoute('r')])
+  const cluster = new SimulatedCluster([...gatewayBasics, site('a'), httpRoute('r')])
   const transform = (tree, { servers, backends, gateway }) => {
     const names = [servers.at(-1).host, backends[0].name, gateway.ports[0].listeners[0].routes[0].ref.name]
     return [...tree, raw(`# ${names.join(' ')}`)]

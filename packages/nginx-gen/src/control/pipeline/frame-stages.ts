@@ -5,7 +5,7 @@
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
-import { notesPassthrough } from '../../generate/nginx-conf/sessions.ts'
+import { recordsPassthrough } from '../../generate/nginx-conf/sessions.ts'
 import { type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
 import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderBaseConfig, withClasses } from '../../generate/routing/frame.ts'
@@ -76,14 +76,14 @@ export function addBaseConfigStages(
     ...(model.gateway && { gateway: { ...model.gateway, streams: isIncluded ? (gateway.streams.get('') ?? []) : [] } }),
   })
   // Streams go to the TCP/UDP nginx, unless an extension transforms the whole tree and so expects to find them there.
-  const areStreamsApart = (): boolean =>
+  const usesStreamNginx = (): boolean =>
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)
   // Adds the njs script to the files of the HTTP nginx, if TLS passthrough needs it.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
-    if (script === undefined || (headlessBackends(model).length === 0 && !notesPassthrough(model))) return {}
+    if (script === undefined || (headlessBackends(model).length === 0 && !recordsPassthrough(model))) return {}
     const name = scriptName(script)
     outputs.files.put(name, { name, content: script, isSecret: false })
     return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
@@ -98,7 +98,7 @@ export function addBaseConfigStages(
       ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
       hasBackends,
     )
-    const model = { ...withStreams(joined, !areStreamsApart()), tableNames: outputs.tableNames.values() }
+    const model = { ...withStreams(joined, !usesStreamNginx()), tableNames: outputs.tableNames.values() }
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
     const own = { filesDir, sharedDicts: options.sharedDicts(), defaultCertificate: `${filesDir}/${certificate.name}` }
@@ -118,15 +118,15 @@ export function addBaseConfigStages(
     const text = printConfig(extension?.transform?.(tree, model) ?? tree)
     frames.put('', { id: text, textWith: () => text, model, routed: new Set(), classes: [] })
   })
-  const apart = addStreamStage(
+  const streamStage = addStreamStage(
     parts,
-    () => withStreams((frames.get('') as WantedBaseConfig).model, areStreamsApart()),
+    () => withStreams((frames.get('') as WantedBaseConfig).model, usesStreamNginx()),
     () => frames.committed('')?.model,
     options,
   )
   return {
-    singles: [flagStage, frameStage, apart.stage],
-    wantedStreams: apart.wanted,
+    singles: [flagStage, frameStage, streamStage.stage],
+    wantedStreams: streamStage.wanted,
     frameStage,
     frames,
     model: () => {

@@ -4,11 +4,11 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { accept, problemsOf, wantedBy } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, backend, gateway, httpRoute, settings, site, tlsPolicy } from '../../testing/sync-objects.ts'
+import { backend, gateway, gatewayBasics, httpRoute, settings, site, tlsPolicy } from '../../testing/sync-objects.ts'
 import { pendingChange, wholeData } from '../sync/pending.ts'
 
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
-const clusterOf = (objects, flags = {}, more = {}) => new SimulatedCluster([...around, ...objects], flags, more)
+const clusterOf = (objects, flags = {}, more = {}) => new SimulatedCluster([...gatewayBasics, ...objects], flags, more)
 const ofKind = (kind, ...args) => ({ ...httpRoute(...args), kind })
 const sending = (more, name = 'tea') => ({ rules: [{ backendRefs: [{ name, port: 80 }], ...more }] })
 const onX = { hostnames: ['x.example'] }

@@ -68,7 +68,7 @@ export class IngressGroups {
    */
   update(changes: ReadonlyMap<string, ReadIngress | undefined>): ReadonlySet<string> {
     const changed = new Set<string>()
-    const loose = new Set(changes.keys())
+    const ungrouped = new Set(changes.keys())
     const dissolve = (key: string): void => {
       const group = this.#groupOf.get(key)
       if (group === undefined) return
@@ -76,15 +76,15 @@ export class IngressGroups {
         for (const [name] of backendsOf(one)) if (this.#changedBy.get(name) === group) this.#changedBy.delete(name)
       for (const member of this.#members.get(group) ?? []) {
         this.#groupOf.delete(member)
-        loose.add(member)
+        ungrouped.add(member)
       }
       this.#members.delete(group)
       changed.add(group)
     }
     for (const key of changes.keys()) dissolve(key)
     for (const [key, reading] of changes) this.#replace(key, reading)
-    for (const key of loose) {
-      loose.delete(key)
+    for (const key of ungrouped) {
+      ungrouped.delete(key)
       if (!this.#readings.has(key) || this.#groupOf.has(key)) continue
       this.#collect(key, dissolve)
       changed.add(key)

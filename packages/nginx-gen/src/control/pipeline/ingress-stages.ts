@@ -10,7 +10,7 @@ import { blockPatterns, createNeedsListing, namesOfHosts } from '../../generate/
 import { areRedirectsServers, whyNoRouter } from '../../generate/routing/plan-hosts.ts'
 import { routesOf } from '../../generate/routing/routing.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
-import { serverWishes } from '../../read/annotations/server.ts'
+import { serverAnnotations } from '../../read/annotations/server.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../../read/model/backend.ts'
@@ -81,7 +81,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
   // These tables are keyed by group: all groups, those that influence the layout, and (`inBaseConfig`) those in the base
   // configuration.
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
-  const shaping = graph.table<Group>()
+  const layoutGroups = graph.table<Group>()
   const layout = graph.table<HostLayout>({ isEqual: deepEqual })
   const inBaseConfig = graph.table<Group>()
 
@@ -102,19 +102,19 @@ export function addIngressStages(parts: StageParts): IngressStages {
       parts,
     )
     translated.put(key, group)
-    if (group.blocks.length > 0 || hasWildcardPassthrough(group)) shaping.put(key, group)
+    if (group.blocks.length > 0 || hasWildcardPassthrough(group)) layoutGroups.put(key, group)
   })
   const layoutStage = graph.stage('layout', () => {
     const { model, form, routingOf } = settings()
     const builtIn = builtInHosts().servers.map(({ server }) => server)
     const blocks = [
-      ...builtIn.filter((server) => routingOf(model).lookAt(server).reason !== undefined),
-      ...shaping.values().flatMap((group) => group.blocks),
+      ...builtIn.filter((server) => routingOf(model).inspectServer(server).reason !== undefined),
+      ...layoutGroups.values().flatMap((group) => group.blocks),
     ]
     layout.put('', {
       isWhole: !hasRoutingTable(form) || whyNoRouter(model) !== undefined,
       patterns: blockPatterns(blocks).toSorted((a, b) => compareText(a.name, b.name)),
-      hasWildcardPassthrough: shaping.values().some(hasWildcardPassthrough),
+      hasWildcardPassthrough: layoutGroups.values().some(hasWildcardPassthrough),
     })
   })
   const placementStage = graph.stage('placement', (key) => {
@@ -165,7 +165,7 @@ function translateGroup(
   // read them, so an endpoint change recomputes only the backend's cell.
   const hasEndpoints = members.some(
     ({ features }) =>
-      featureOf(features, errorHandling).service !== undefined || featureOf(features, serverWishes).passthrough,
+      featureOf(features, errorHandling).service !== undefined || featureOf(features, serverAnnotations).passthrough,
   )
   const problems: Problem[] = []
   const slicesOf = hasEndpoints ? base.slicesOf : () => []
@@ -193,7 +193,7 @@ function translateGroup(
       })
   if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, blocks: [], routes: undefined }
   const routing = base.routingOf(model)
-  const blocks = model.servers.filter((server) => routing.lookAt(server).reason !== undefined)
+  const blocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
   const isInBaseConfig =
     hasCatchAll ||
     (areRedirectsServers(model) && redirects.length > 0) ||

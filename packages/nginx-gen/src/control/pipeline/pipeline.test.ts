@@ -6,9 +6,9 @@ import { pem } from '../../testing/pem.ts'
 import { accept, problemsOf, wantedBy, withFullTranslation } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
-  around,
   backend,
   gateway,
+  gatewayBasics,
   httpRoute,
   ingressClass,
   ofClass,
@@ -197,9 +197,9 @@ const scenarios = {
     httpRoute('r', { hostnames: ['x.tea.example', 'b.example'] }),
     gateway('shop/edge', [{ hostname: '*.tea.example' }, https]),
     gone(pair),
-    gone(around[1]),
-    around[1],
-    gone(around[0]),
+    gone(gatewayBasics[1]),
+    gatewayBasics[1],
+    gone(gatewayBasics[0]),
   ],
   'a newer Gateway has a listener for the hostname of a route': [
     httpRoute('r'),
@@ -302,7 +302,10 @@ it.each([
   ...Object.entries(scenarios).map(([name, changes]) => [name, {}, changes]),
   ...Object.entries(withFlags).map(([name, row]) => [name, ...row]),
 ])('matches a full translation when %s', (_, options, changes) => {
-  const world = new SimulatedCluster(JSON.stringify(changes).includes('gateway.networking') ? around : tea, options)
+  const world = new SimulatedCluster(
+    JSON.stringify(changes).includes('gateway.networking') ? gatewayBasics : tea,
+    options,
+  )
   for (const [at, change] of changes.entries()) {
     const [found, wanted] = withFullTranslation(change.gone ? world.remove(change.gone) : world.put(change))
     expect(found, `change ${at}`).toEqual(wanted)
@@ -353,7 +356,7 @@ it('grows a shared dictionary beyond its configured size to fit its data, and sh
 })
 
 it('note() requests a sync only for an object that is served or referenced', () => {
-  const pipeline = new SimulatedCluster([...around, httpRoute('r'), site('a', {}, { tls: 'cert' })]).updated()
+  const pipeline = new SimulatedCluster([...gatewayBasics, httpRoute('r'), site('a', {}, { tls: 'cert' })]).updated()
   const changeOf = (line) => ({ kind: line.split(' ')[0], key: line.split(' ')[1] })
   const used = ['services shop/tea', 'endpointSlices shop/tea', 'secrets shop/cert'].map(changeOf)
   const unused = ['secrets', 'configMaps', 'services', 'endpointSlices', 'names'].map((kind) => ({
@@ -366,7 +369,7 @@ it('note() requests a sync only for an object that is served or referenced', () 
 })
 
 it('reads Gateway API objects once their kinds appear in the cluster', () => {
-  const world = new SimulatedCluster([...around, httpRoute('r')])
+  const world = new SimulatedCluster([...gatewayBasics, httpRoute('r')])
   const snapshot = world.pipeline.view.snapshot()
   const whole = { ...snapshot }
   for (const kind of Object.values(gatewayKinds)) delete snapshot[kind]

@@ -267,14 +267,14 @@ export class Pipeline {
   acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
     const { gateways, routes, complete } = this.gateway
     const [frame, gateway] = [this.#baseConfig.frames.committed(''), gateways.committed('')]
-    const isApart = this.options.streamNginx !== undefined
-    const apart = this.acceptedStreams?.model
-    if (frame === undefined || gateway === undefined || (isApart && apart === undefined)) return undefined
+    const hasStreamNginx = this.options.streamNginx !== undefined
+    const streamModel = this.acceptedStreams?.model
+    if (frame === undefined || gateway === undefined || (hasStreamNginx && streamModel === undefined)) return undefined
     const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
       (key) => routes.committed(key) ?? [],
     )
-    const stream = [...frame.model.stream, ...(apart?.stream ?? [])]
-    const streams = [frame.model, apart].flatMap((model) => model?.gateway?.streams ?? [])
+    const stream = [...frame.model.stream, ...(streamModel?.stream ?? [])]
+    const streams = [frame.model, streamModel].flatMap((model) => model?.gateway?.streams ?? [])
     const passthrough = frame.model.gateway?.passthrough ?? []
     return {
       ...frame,

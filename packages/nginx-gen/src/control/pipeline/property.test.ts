@@ -8,7 +8,16 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { withFullTranslation } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, backend, gateway, gatewayObject, httpRoute, settings, site, tea } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  gateway,
+  gatewayBasics,
+  gatewayObject,
+  httpRoute,
+  settings,
+  site,
+  tea,
+} from '../../testing/sync-objects.ts'
 import { faults, Simulation } from '../../testing/sync-simulation.ts'
 import { planGatewayStatuses } from '../status/gateway-status.ts'
 import { wholeData } from '../sync/pending.ts'
@@ -106,7 +115,7 @@ function aRoute(mayBeRejected) {
 
 const https = { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'cert' }] } }
 const others = [
-  ...around,
+  ...gatewayBasics,
   gateway('shop/edge', [{ hostname: '*.tea.example' }, https]),
   gateway('bar/edge', [{ hostname: 'b.example.org' }], 1),
   gateway('bar/edge', [{}], 1),
@@ -159,7 +168,7 @@ it('the pipeline matches a full translation of the cluster after each random cha
   const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
   const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
   const property = fc.property(flags, changes, (options, all) => {
-    const world = new SimulatedCluster(around, options)
+    const world = new SimulatedCluster(gatewayBasics, options)
     for (const one of all) {
       const [found, wanted] = withFullTranslation(apply(world, one))
       expect(found).toEqual(wanted)
@@ -176,7 +185,7 @@ it('the pipeline matches a full translation of the cluster after each random cha
 it('the pipeline and a full translation report the same for a route with both HostnameOwned and HostnameConflict', () => {
   const parentRefs = [{ namespace: 'bar', name: 'edge' }]
   const objects = [
-    ...around,
+    ...gatewayBasics,
     gateway('shop/edge', [{ hostname: '*.tea.example' }]),
     gateway('bar/edge', [{}], 1),
     site('one', {}, { host: '*.tea.example' }),
@@ -196,7 +205,7 @@ const step = fc.oneof(
 
 it('nginx ends in the same state as after a fresh start, after random changes, rejections and crashes', async () => {
   const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
-    const world = await new Simulation(around).settled()
+    const world = await new Simulation(gatewayBasics).settled()
     for (const one of steps) {
       if (one.calls) await world.run(one.calls)
       else if (one.pushes) await world.runPushes()

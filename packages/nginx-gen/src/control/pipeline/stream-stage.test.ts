@@ -2,7 +2,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, gateway, gatewayObject } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBasics, gatewayObject } from '../../testing/sync-objects.ts'
 
 const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
 const exposed = configMap('shop/tcp', { 9000: 'shop/tea:80' })
@@ -133,7 +133,7 @@ it('changes only the stream tables when a listener or route is removed, until a 
     Object.fromEntries([1, 2, 3].map((port) => [20_000 + port, `shop/edge:${port}/UDP`])),
   )
   const world = new SimulatedCluster(
-    [...around, listening(1, 2), route, record, service('shop/dns', { ports: [{ port: 53, protocol: 'UDP' }] })],
+    [...gatewayBasics, listening(1, 2), route, record, service('shop/dns', { ports: [{ port: 53, protocol: 'UDP' }] })],
     {
       ...options,
       gateway: { controllerName: 'kubewire/ingress-ts', serviceType: 'ClusterIP', portsConfigMap: 'shop/ports' },

@@ -9,10 +9,10 @@ import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printRef, refO
 import { keepsLastGood } from '../../generate/translate-cluster.ts'
 import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
 import { planOwnerRecord, recordedOwners } from '../../read/claims/owner-record.ts'
-import { decideAliases, decideOwnership, isAliasRival } from '../../read/claims/ownership.ts'
+import { competesWithAliases, decideAliases, decideOwnership } from '../../read/claims/ownership.ts'
 import { rejectedListeners } from '../../read/claims/without-claims.ts'
 import { allowedPart } from '../../read/translate/allowed-part.ts'
-import { blockLimit, overBlockBudget, wantsBlocks } from '../../read/translate/block-budget.ts'
+import { blockLimit, needsServerBlocks, overBlockBudget } from '../../read/translate/block-budget.ts'
 import { denialOf } from '../../read/translate/denial.ts'
 import type { ReadIngress } from '../../read/translate/drafts.ts'
 import { gainsProtection } from '../access/host-changes.ts'
@@ -49,10 +49,11 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const { annotationsPrefix, hostOwnership } = settings().context.options
     const served = chosen?.version === 'last-good' ? chosen.reading.ingress : wanted
     const claimant = ingressClaimant(wanted, annotationsPrefix, served)
-    if (hostOwnership || claimant.claims.some(isAliasRival)) claimants.put(key, claimant)
+    if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
     versions.put(key, chosen)
-    if (wantsBlocks(chosen.reading, annotationsPrefix)) wantingBlocks.put(chosen.reading.namespace, chosen.reading)
+    if (needsServerBlocks(chosen.reading, annotationsPrefix))
+      wantingBlocks.put(chosen.reading.namespace, chosen.reading)
   })
   const ownership = graph.stage('ownership', () => {
     const { snapshot, options } = settings().context

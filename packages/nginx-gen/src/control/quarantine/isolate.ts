@@ -47,7 +47,9 @@ export async function isolateInvalid<R extends Rejection>(
     // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
     if (
       batch.length === 1 ||
-      (named.length === 1 && holdsStatement(named[0] ?? {}, rejection) && !/duplicate|already/.test(rejection.message))
+      (named.length === 1 &&
+        containsStatement(named[0] ?? {}, rejection) &&
+        !/duplicate|already/.test(rejection.message))
     )
       certain.push(...named)
     for (const one of certain) invalid.set(one, rejection)
@@ -107,7 +109,7 @@ function unknownVariableOf({ message }: Rejection): string | undefined {
 }
 
 /** Reports whether one of the Ingress's snippets contains the line that nginx rejected. */
-function holdsStatement(ingress: Ingress, { statement = '' }: Rejection): boolean {
+function containsStatement(ingress: Ingress, { statement = '' }: Rejection): boolean {
   return (
     /[;{]/.test(statement) &&
     snippetsOf(ingress).some((text) => text.split('\n').some((line) => line.trim() === statement))
@@ -116,7 +118,7 @@ function holdsStatement(ingress: Ingress, { statement = '' }: Rejection): boolea
 
 /** Reports whether the error refers to a line, variable or value in this Ingress's annotations. */
 export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
-  if (holdsStatement(ingress, rejection)) return true
+  if (containsStatement(ingress, rejection)) return true
   const variable = unknownVariableOf(rejection)
   if (variable !== undefined)
     return snippetsOf(ingress).some((text) => new RegExp(`\\$\\{?${variable}\\b`, 'i').test(text))
@@ -135,5 +137,5 @@ export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
 function hasSameError(ingress: Ingress, rejection: Rejection): boolean {
   const unknown = /unknown directive "([^"]+)"/.exec(rejection.message)?.[1]
   if (unknown !== undefined) return directivesOf(ingress).has(unknown)
-  return /invalid (?:number of arguments|value)/.test(rejection.message) && holdsStatement(ingress, rejection)
+  return /invalid (?:number of arguments|value)/.test(rejection.message) && containsStatement(ingress, rejection)
 }

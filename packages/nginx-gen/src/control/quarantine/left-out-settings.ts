@@ -153,7 +153,7 @@ function mapSettings(
  * Returns a minimal Ingress that is always valid, with the class and namespace of the given one. It is used to test
  * settings that appear only in an Ingress's location.
  */
-export function plainIngress({ metadata, spec }: Ingress): Ingress {
+export function minimalIngress({ metadata, spec }: Ingress): Ingress {
   const annotations = Object.entries(metadata?.annotations ?? {}).filter(
     ([key]) => key === 'kubernetes.io/ingress.class',
   )

@@ -31,15 +31,15 @@ export async function confirmSuspects<S extends Suspect>(
 ): Promise<readonly S[]> {
   const fresh = suspects.filter(({ isServed }) => !isServed)
   // If any suspect is new, examine only the new ones, because they may have broken the others.
-  let left = fresh.length > 0 ? fresh : suspects
-  const controls = new Set(left.map(({ without }) => without))
+  let remaining = fresh.length > 0 ? fresh : suspects
+  const controls = new Set(remaining.map(({ without }) => without))
   if (fresh.length === 0 && running !== undefined) controls.add(running)
-  for (let rounds = fresh.length > 0 ? 1 : 2; left.length > 0; rounds--) {
+  for (let rounds = fresh.length > 0 ? 1 : 2; remaining.length > 0; rounds--) {
     for (const control of controls) if ((await control()) !== undefined) return []
     if (rounds === 0) break
-    left = await rejectedOf(left, parallel)
+    remaining = await rejectedOf(remaining, parallel)
   }
-  return left
+  return remaining
 }
 
 async function rejectedOf<S extends Suspect>(suspects: readonly S[], parallel: number): Promise<readonly S[]> {

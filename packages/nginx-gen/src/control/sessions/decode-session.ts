@@ -19,7 +19,7 @@ export function decodeSession(value: unknown): Session | undefined {
   const fields = text.split('\t')
   const session = text.startsWith('@')
     ? decodeRequest(fields, notes)
-    : (decodeStream(fields) ?? decodeReleasedRequest(fields, notes))
+    : (decodeStream(fields) ?? decodeLegacyRequest(fields, notes))
   return session && typeof heir === 'string' ? { ...session, owner: parseOrigin(heir).owner } : session
 }
 
@@ -50,7 +50,7 @@ function decodeRequest(fields: readonly string[], { client, login, backend, head
 }
 
 /** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
-function decodeReleasedRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
+function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
   const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...more] = fields
   const [backend = '', logins = '', verified, target, ...path] = more
   if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined

@@ -7,14 +7,14 @@ import type { Settings } from '../../read/config-map/registry.ts'
  * The default `worker-shutdown-timeout` of ingress-nginx, which fits into the Helm chart's termination grace period of
  * 300 s.
  */
-export const usualTimeoutMs = 240_000
+export const defaultTimeoutMs = 240_000
 
 /**
  * Returns how long a session continues after it loses its access. The delay keeps sessions alive when an object is
  * deleted and recreated.
  */
 export function graceMs(settings: Settings): number {
-  return msOf(settings['worker-shutdown-timeout']) || usualTimeoutMs
+  return msOf(settings['worker-shutdown-timeout']) || defaultTimeoutMs
 }
 
 const unitSeconds: Readonly<Record<string, number>> = { ms: 0.001, m: 60, h: 3600, d: 86_400, w: 604_800 }

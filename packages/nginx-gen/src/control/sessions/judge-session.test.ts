@@ -4,9 +4,9 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
-  around,
   backend,
   gateway,
+  gatewayBasics,
   gatewayObject,
   httpRoute,
   settings,
@@ -21,7 +21,7 @@ const ref = (kind, name, namespace = 'shop') => ({ kind, namespace, name })
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const common = [
-  ...around,
+  ...gatewayBasics,
   ...backend('shop/next', '10.20.3.5'),
   ...backend('bank/tea', '10.20.3.6'),
   secret('shop/users', { auth: 'ann:hash' }),
@@ -378,8 +378,8 @@ describe('an open request of an HTTPRoute', () => {
   const byHeader = { matches: [{ headers: [{ name: 'X-Team', value: 'blue' }] }], filters }
   const inBank = { services: [ref('Service', 'tea', 'bank')] }
   const withParameters = {
-    ...around[1],
-    spec: { ...around[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } },
+    ...gatewayBasics[1],
+    spec: { ...gatewayBasics[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } },
   }
 
   it.each([

@@ -35,13 +35,13 @@ export function findRouteRules(
   const found = matchEntries(rules, socket, session, isUnrecorded)
   const port = found && rules.port(listenerKey(socket, found.listener))
   if (found === undefined || port === undefined) return { candidates: [], isNamed: false }
-  const doubtful = findDoubtful(found, session)
-  const candidates = [...doubtful, ...found.matches].flatMap((match) => {
+  const uncertain = findUncertainMatches(found, session)
+  const candidates = [...uncertain, ...found.matches].flatMap((match) => {
     const route = routeOf(match)
     const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === match.source[3])
     if (rule === undefined) return []
     const path = match.exact ?? match.prefix ?? match.pattern ?? ''
-    const isCertain = !doubtful.includes(match) && !match.headers?.some(({ name }) => isUnrecorded(name))
+    const isCertain = !uncertain.includes(match) && !match.headers?.some(({ name }) => isUnrecorded(name))
     return candidateOf({ route, rule, path, port }, isCertain, session, rules)
   })
   return { candidates, isNamed: found.hostnames.some((name) => name !== anyHostname || found.listener !== anyHostname) }
@@ -51,7 +51,10 @@ export function findRouteRules(
  * Returns the matches that have the session's rule path and may apply although they did not match here. That happens if
  * a regex cannot be evaluated outside nginx, or if a worker of release 0.3.0 reported too few details.
  */
-function findDoubtful({ matches, all, isUncertain }: GatewayMatch, session: RequestSession): readonly MatchEntry[] {
+function findUncertainMatches(
+  { matches, all, isUncertain }: GatewayMatch,
+  session: RequestSession,
+): readonly MatchEntry[] {
   // The last variable that a target sets is `$location_path`, which holds the rule's path.
   const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
   const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))

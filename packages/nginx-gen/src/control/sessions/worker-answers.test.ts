@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, backend, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
+import { backend, gatewayBasics, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
 import { WorkerAnswers } from './worker-answers.ts'
 import { decodeWorkerQuery } from './worker-question.ts'
 
@@ -16,7 +16,7 @@ const web = request('web.example.org')
 const barred = 'client 192.0.2.1 to web.example.org: the source ranges of Ingress shop/web bar the client'
 
 function start(...objects) {
-  const [cluster, answers] = [new SimulatedCluster([...around, ...objects], { host }), new WorkerAnswers()]
+  const [cluster, answers] = [new SimulatedCluster([...gatewayBasics, ...objects], { host }), new WorkerAnswers()]
   let sequence = 0
   const ask = (sessions = [], more = {}, hasTime = true) => {
     const question = decodeWorkerQuery({ pid: 7, sequence: ++sequence, sessions, ...more })
@@ -97,7 +97,7 @@ it('gives the same decisions after random changes as a freshly started controlle
     ...[site('web'), site('web', others), site('any', {}, { host: '' }), site('alias', { 'server-alias': '*.org' })],
     ...[route({}), route({ filters }), route({}, 'bank'), settings({ 'block-cidrs': '192.0.2.1' })],
     ...[configMap('shop/rules', others), configMap('shop/rules', { 'proxy-read-timeout': '9' })],
-    ...[...around.slice(1), backend('bank/tea')[0]],
+    ...[...gatewayBasics.slice(1), backend('bank/tea')[0]],
     gatewayObject('ReferenceGrant', 'bank/shop', { from, to: [{ group: '', kind: 'Service' }] }),
   ]
   const sessions = [
@@ -116,7 +116,7 @@ it('gives the same decisions after random changes as a freshly started controlle
       for (const [at, one] of sessions.entries())
         if (changed.includes(notes[at].site)) refusals[at] = ask([one]).refusals[0]
       const fresh = start()
-      fresh.cluster.remove(...around).put(...cluster.objects())
+      fresh.cluster.remove(...gatewayBasics).put(...cluster.objects())
       expect(refusals).toEqual(fresh.ask(sessions).refusals)
     }
   })

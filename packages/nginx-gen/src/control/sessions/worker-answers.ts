@@ -14,7 +14,7 @@ import type { SessionRules } from './session-rules.ts'
 import type { SubmittedSession, WorkerQuery } from './worker-question.ts'
 
 /** The controller's instructions to a worker, apart from the decisions on its sessions. */
-export interface WorkerOrders {
+export interface WorkerInstructions {
   /** Whether an old worker must end all its sessions. */
   readonly stop: boolean
   /** Whether a denied HTTP/2 stream ends its whole connection, even if that carries other requests. */
@@ -22,7 +22,7 @@ export interface WorkerOrders {
 }
 
 /** The response that is sent to the worker as JSON. */
-export interface WorkerAnswer extends WorkerOrders {
+export interface WorkerAnswer extends WorkerInstructions {
   /**
    * For each session, why it is denied, or false. The list is shorter if time ran out, and the worker then submits the
    * rest again.
@@ -76,10 +76,10 @@ export class WorkerAnswers {
   }
 
   /** Answers one query. It decides on at least one session, and continues while `hasTime` returns true. */
-  answer(query: WorkerQuery, orders: WorkerOrders, rules: SessionRules, hasTime: () => boolean): AnsweredQuery {
+  answer(query: WorkerQuery, orders: WorkerInstructions, rules: SessionRules, hasTime: () => boolean): AnsweredQuery {
     const worker = this.#catchUp(query, rules)
     // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
-    const isReleased = query.sequence === undefined
+    const isLegacyWorker = query.sequence === undefined
     const refusals: (string | false)[] = []
     const notes: WorkerAnswer['notes'][number][] = []
     const begun: Refusal[] = []
@@ -87,7 +87,7 @@ export class WorkerAnswers {
       const { site, refusal, reason, heir } = this.#reauthorize(submitted, worker)
       refusals.push(reason ?? false)
       notes.push({ site, cause: refusal?.cause, heir })
-      if (isReleased) continue
+      if (isLegacyWorker) continue
       if (refusal !== undefined && !submitted.wasRefused) begun.push(refusal)
       if (!hasTime()) break
     }

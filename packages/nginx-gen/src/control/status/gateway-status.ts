@@ -145,10 +145,10 @@ function pendingPorts(
     message: `Service ${name} has no endpoints; see --gateway-endpoints-service`,
   }
   // One Service port covers two sockets: the TLS passthrough port and the HTTPS port behind it.
-  const fronts = (model.passthrough ?? []).filter(({ own }) =>
+  const passthroughPorts = (model.passthrough ?? []).filter(({ own }) =>
     open.some(({ localPort }) => localPort === own?.localPort),
   )
-  return open.length + fronts.length === listenersBySocket(resolved).size
+  return open.length + passthroughPorts.length === listenersBySocket(resolved).size
     ? hasEndpoints
       ? undefined
       : noEndpoints

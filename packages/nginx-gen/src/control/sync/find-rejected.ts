@@ -13,7 +13,7 @@ import {
   isVitalSetting,
   keysByDependency,
   mainConfigMap,
-  plainIngress,
+  minimalIngress,
   type SettingTexts,
 } from '../quarantine/left-out-settings.ts'
 import { type ConfigCheck, confirmSuspects } from '../quarantine/proof.ts'
@@ -62,7 +62,7 @@ export function findRejected(
 export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<ConfigCheck | undefined> {
   const renderer = new SubsetRenderer(pipeline)
   const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
-  const sample = all.slice(0, 1).map(plainIngress)
+  const sample = all.slice(0, 1).map(minimalIngress)
   // An Ingress or a setting may be invalid too, so also try with a minimal Ingress, and then with default settings.
   for (const part of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
     const without = retestOf(test, renderer.render({ ...part, hasGoodExtension: true }))
@@ -108,7 +108,7 @@ class Search {
     this.#entryOf = pipeline.quarantiner()
     this.#all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
     this.#served = new Set(this.#all.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)))
-    this.#sample = this.#all.slice(0, 1).map(plainIngress)
+    this.#sample = this.#all.slice(0, 1).map(minimalIngress)
     this.#settings = { used: pipeline.settings.texts, written: configMap?.data ?? {}, good: lastGood.settings }
   }
 
@@ -264,16 +264,16 @@ class Search {
     return found.flatMap(({ item, message, before }) => this.#entriesFor([item], message, item, before))
   }
 
-  // Builds the quarantine entries for `blamed`. They are released when a test of `ingress` together with `rivals`
+  // Builds the quarantine entries for `blamed`. They are released when a test of `ingress` together with `conflicting`
   // passes.
   #entriesFor(
     invalidIngresses: readonly Ingress[],
     message: string,
     ingress: Ingress,
-    rivals: readonly Ingress[],
+    conflicting: readonly Ingress[],
   ): readonly RetestableEntry[] {
-    const candidate = this.#renderer.render({ ingresses: [...rivals, ingress] })
-    const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, rivals, candidate })
+    const candidate = this.#renderer.render({ ingresses: [...conflicting, ingress] })
+    const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, rivals: conflicting, candidate })
     return invalidIngresses.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))
   }
 }

@@ -2,7 +2,7 @@
 // which keeps long sessions alive but uses memory. ingress-ts stops them when they exceed a memory budget or
 // `worker-shutdown-timeout`.
 
-import { msOf, usualTimeoutMs } from '../sessions/grace.ts'
+import { defaultTimeoutMs, msOf } from '../sessions/grace.ts'
 
 /** A worker that a reload has replaced, and that is only finishing its connections. */
 export interface OldWorker {
@@ -24,7 +24,7 @@ export interface MemoryUse {
 }
 
 /** The maximum number of old workers. nginx supports 1,024 processes in total (NGX_MAX_PROCESSES). */
-const mostWorkers = 512
+const maxOldWorkers = 512
 
 /**
  * Returns the bytes that old workers may use. With a memory limit, it reserves room for a second copy of nginx during a
@@ -48,14 +48,14 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + 10_000)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
   return byAge.filter(({ bytes, ageMs, isLatest }, at) => {
-    const isSpared = ageMs < usualTimeoutMs && (isLatest || memory.limitBytes === undefined)
-    const mustGo = workers.length - at > mostWorkers || (excessBytes > 0 && !isSpared)
-    if (mustGo) excessBytes -= bytes
-    return mustGo
+    const isSpared = ageMs < defaultTimeoutMs && (isLatest || memory.limitBytes === undefined)
+    const mustStop = workers.length - at > maxOldWorkers || (excessBytes > 0 && !isSpared)
+    if (mustStop) excessBytes -= bytes
+    return mustStop
   })
 }
 
 /** Returns how long nginx may take to finish its sessions when the Pod stops, given `worker-shutdown-timeout`. */
 export function shutdownLimitMs(timeout: string): number {
-  return msOf(timeout) === 0 ? usualTimeoutMs : 290_000
+  return msOf(timeout) === 0 ? defaultTimeoutMs : 290_000
 }

@@ -3,7 +3,7 @@ import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { accept } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, backend, httpRoute, settings, site, withBasics } from '../../testing/sync-objects.ts'
+import { backend, gatewayBasics, httpRoute, settings, site, withBasics } from '../../testing/sync-objects.ts'
 import { checkpoint, earlyChange, newCertificates, reasonsToReload } from './pending.ts'
 
 const timeout = (name, seconds, options = {}) => site(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
@@ -80,8 +80,8 @@ describe('the push before a reload', () => {
   it('keeps the entry of a hostname whose route moves to another listener', () => {
     const { cluster, classes } = running([httpRoute('r')])
     const moved = {
-      ...around[1],
-      spec: { ...around[1].spec, listeners: [{ ...around[1].spec.listeners[0], hostname: '*.example' }] },
+      ...gatewayBasics[1],
+      spec: { ...gatewayBasics[1].spec, listeners: [{ ...gatewayBasics[1].spec.listeners[0], hostname: '*.example' }] },
     }
     expect(Object.values(earlyChange(cluster.put(moved).updated(), classes).routes)).not.toContain(null)
   })
@@ -117,7 +117,7 @@ describe('the reasons for a reload', () => {
     ['at most ten hosts', many, many.slice(0, 10).map(({ spec }) => isNew(spec.rules[0].host))],
     ['no host if none has changed', [], [expect.not.stringContaining('host')]],
   ])('name %s', (_, objects, reasons) => {
-    const { cluster, frame, classes } = running([site('a'), ...(objects.includes(own) ? around : [])])
+    const { cluster, frame, classes } = running([site('a'), ...(objects.includes(own) ? gatewayBasics : [])])
     expect(
       reasonsToReload(cluster.put(...objects).updated(), { frame: frame.id, classes }, frame).map(({ text }) => text),
     ).toEqual(reasons)
@@ -151,7 +151,7 @@ describe('a checkpoint', () => {
   })
 
   it('records the captured objects as last good, and leaves later changes pending', () => {
-    const cluster = new SimulatedCluster([...around, site('a'), httpRoute('r'), settings({ hsts: 'false' })])
+    const cluster = new SimulatedCluster([...gatewayBasics, site('a'), httpRoute('r'), settings({ hsts: 'false' })])
     const confirm = checkpoint(cluster.updated())
     const pipeline = cluster.put(timeout('a', 61), httpRoute('later'), settings({})).updated()
     expect(pipeline.acceptedState()).toBeUndefined()

@@ -10,7 +10,7 @@ import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
 import type { Outputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
-import type { Loaded } from './sync-machine.ts'
+import type { LoadedConfig } from './sync-machine.ts'
 import type { Accepted } from './sync-port.ts'
 
 function byKind<T>(
@@ -42,8 +42,8 @@ export function pendingChange(outputs: Outputs): DataChange {
  * configuration may still use.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
-  const passing = passingBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
-  const awaited = [...passing, ...added(outputs.files).map(([name]) => name)]
+  const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
+  const awaited = [...reassigned, ...added(outputs.files).map(([name]) => name)]
   const isReady = (text: string): boolean =>
     classesIn(text).every((name) => classes.has(name)) && !awaited.some((name) => text.includes(name))
   // Remove an entry early only if its host is really gone. Entries are also removed when a host moves to a server
@@ -64,7 +64,7 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
  * Returns the backend names that now refer to a Service in another namespace. Such a backend must not be pushed while
  * old routes still use the name.
  */
-function passingBackends({ backends }: Outputs): readonly string[] {
+function reassignedBackends({ backends }: Outputs): readonly string[] {
   // Treat new backends as committed, because nginx may have them from this push on.
   backends.commitValues(added(backends))
   return backends.changes().flatMap(([name, now]) => {
@@ -83,7 +83,7 @@ export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V
 /** Returns the reasons for a reload, for the log. */
 export function reasonsToReload(
   { outputs, frame }: Pipeline,
-  loaded: Loaded,
+  loaded: LoadedConfig,
   before: WantedBaseConfig,
 ): readonly ReloadCause[] {
   const hosts = outputs.data.routes
@@ -124,7 +124,7 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
   ] as PipelineTable<unknown>[]
   const changes = tables.map((table) => table.changes())
   const served = outputs.served.changes()
-  const news = {
+  const accepted = {
     problems: added(outputs.problems).map(([, problem]) => problem),
     routes: gateway.routes.changes().map(([key]) => key),
     haveGatewaysChanged:
@@ -142,6 +142,6 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
     lastGood.settings = settings.texts
     lastGood.extension = settings.extension
     for (const [at, table] of tables.entries()) table.commitValues(changes[at] ?? [])
-    return { ...news, ingresses }
+    return { ...accepted, ingresses }
   }
 }

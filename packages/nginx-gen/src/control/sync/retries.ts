@@ -30,7 +30,7 @@ interface Retry {
 }
 
 const firstDelayMs = 5000
-const longestDelayMs = 30_000
+const maxDelayMs = 30_000
 
 /** Schedules the repeated tests. */
 export class Retries {
@@ -56,12 +56,12 @@ export class Retries {
   enforce(quarantine: Quarantine, entry: Quarantined, retest: ConfigCheck): void {
     const replaced = quarantine.current(entry)
     const good = entry.kind === 'ingress' ? quarantine.lastGood.ingresses.get(entry.key) : undefined
-    const leadsHere = (one: Quarantined | undefined): boolean =>
-      one !== undefined && (one === entry || leadsHere(this.#replaced.get(one)))
+    const isOrReplacesEntry = (one: Quarantined | undefined): boolean =>
+      one !== undefined && (one === entry || isOrReplacesEntry(this.#replaced.get(one)))
     this.#replaced.set(entry, replaced)
     quarantine.add(entry)
     this.add(retest, {
-      isInForce: () => leadsHere(quarantine.current(entry)),
+      isInForce: () => isOrReplacesEntry(quarantine.current(entry)),
       end: () => {
         if (replaced === undefined) return quarantine.release(entry)
         if (good !== undefined) quarantine.lastGood.ingresses.set(entry.key, good)
@@ -91,7 +91,7 @@ export class Retries {
       () => false,
     )
     this.#freeTests++
-    retry.delayMs = Math.min(2 * retry.delayMs, longestDelayMs)
+    retry.delayMs = Math.min(2 * retry.delayMs, maxDelayMs)
     retry.dueMs = this.#nowMs() + retry.delayMs
     if (isAccepted) {
       this.#retries.delete(retest)

@@ -38,13 +38,13 @@ export type SyncPhase =
  * The configuration that nginx's workers have loaded: the ID of its base configuration (`frame`), and the names of its
  * settings classes.
  */
-export interface Loaded {
+export interface LoadedConfig {
   readonly frame: string
   readonly classes: ReadonlySet<string>
 }
 
 /** A summary of the configuration that was last rendered. */
-export interface Wanted {
+export interface WantedConfig {
   readonly frame: string
   readonly classes: readonly string[]
   /** Whether there are regexes that nginx has not yet checked. */
@@ -66,9 +66,9 @@ export interface NginxSyncState {
   /** Whether anything has changed since the last rendering. */
   readonly isDirty: boolean
   /** `undefined` before the first rendering, and after nginx has exited, so that the sync starts over. */
-  readonly wanted: Wanted | undefined
+  readonly wanted: WantedConfig | undefined
   /** `undefined` while nginx is not running, or is running an unknown configuration. */
-  readonly loaded: Loaded | undefined
+  readonly loaded: LoadedConfig | undefined
   /** Whether another controller process started nginx, so that its shared-memory data is unknown. */
   readonly isForeign: boolean
   readonly hasStarted: boolean
@@ -90,10 +90,10 @@ export interface NginxSyncState {
  */
 export type NginxSyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' | 'overdue' }
-  | { readonly kind: 'rendered'; readonly wanted: Wanted }
+  | { readonly kind: 'rendered'; readonly wanted: WantedConfig }
   | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' | 'pushed-meanwhile' }
   | { readonly kind: 'rejected'; readonly message: string }
-  | { readonly kind: 'reloaded'; readonly loaded: Loaded }
+  | { readonly kind: 'reloaded'; readonly loaded: LoadedConfig }
   /** `hasUnpushed` means that part of the change can still be pushed despite the failure. */
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
@@ -104,7 +104,7 @@ export type NginxSyncEvent =
 export type NginxSyncCommand =
   | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' }
   | { readonly kind: 'push'; readonly scope: PushScope }
-  | { readonly kind: 'push-early' | 'push-meanwhile'; readonly loaded: Loaded }
+  | { readonly kind: 'push-early' | 'push-meanwhile'; readonly loaded: LoadedConfig }
   | { readonly kind: 'isolate'; readonly message: string }
   | { readonly kind: 'report-failure'; readonly error: unknown; readonly failures: number }
   | { readonly kind: 'wake'; readonly atMs: number }
@@ -124,7 +124,7 @@ export interface SyncContext {
 /** The minimum time between renderings, so that a burst of changes becomes one push. */
 const renderIntervalMs = 50
 const serialReloadPollMs = 1000
-const longestBackoffMs = 30_000
+const maxBackoffMs = 30_000
 /**
  * The maximum backoff after a failed test or reload. It is shorter, because an attempt just before an outage ends may
  * itself take 30 s to fail.
@@ -134,7 +134,7 @@ const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'rel
 const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
 /** Returns the state before the first change. Pass `found` if an nginx is already running. */
-export function initialSyncState(found?: { readonly loaded: Loaded | undefined }): NginxSyncState {
+export function initialSyncState(found?: { readonly loaded: LoadedConfig | undefined }): NginxSyncState {
   return {
     ...{ phase: 'idle', isDirty: false, wanted: undefined, loaded: found?.loaded, isForeign: found !== undefined },
     ...{ hasStarted: false, nextPush: 'all', nextRenderMs: 0, nextReloadMs: 0, failures: 0 },
@@ -146,7 +146,7 @@ export function initialSyncState(found?: { readonly loaded: Loaded | undefined }
 export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
   if (state.sidePush !== undefined && endsOfSlowPhases.has(event.kind))
     return { state: { ...state, sidePush: { waiting: event } }, commands: [] }
-  const step = react(state, event, context)
+  const step = applyEvent(state, event, context)
   const { phase, hasUnpushed, sidePush, loaded, isForeign, failures } = step.state
   const isHeldUp = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
   if (!isHeldUp || !hasUnpushed || sidePush || loaded === undefined || isForeign) return step
@@ -156,7 +156,7 @@ export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: 
   }
 }
 
-function react(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
+function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
   const { nowMs } = context
   switch (event.kind) {
     case 'changed':
@@ -165,7 +165,7 @@ function react(state: NginxSyncState, event: NginxSyncEvent, context: SyncContex
       return { state: { ...state, hasUnpushed: true }, commands: [] }
     case 'pushed-meanwhile': {
       const [next, waiting] = [{ ...state, sidePush: undefined }, state.sidePush?.waiting]
-      return waiting === undefined ? resume(next, nowMs) : react(next, waiting, context)
+      return waiting === undefined ? resume(next, nowMs) : applyEvent(next, waiting, context)
     }
     case 'elapsed':
       return state.phase === 'waiting' ? resume({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
@@ -188,25 +188,25 @@ function react(state: NginxSyncState, event: NginxSyncEvent, context: SyncContex
       return proceed({ ...state, wanted: state.wanted && { ...state.wanted, hasNewPatterns: false } }, context)
     case 'pushed':
       if (state.phase === 'pushing-early') return reloadWhenAllowed(state, context)
-      return rest({ ...state, hasStarted: true, failures: 0 }, nowMs, { kind: 'accept' })
+      return finishSync({ ...state, hasStarted: true, failures: 0 }, nowMs, { kind: 'accept' })
     case 'tested':
-      return state.wanted === undefined ? rest(state, nowMs) : enter(state, 'reloading', { kind: 'reload' })
+      return state.wanted === undefined ? finishSync(state, nowMs) : enter(state, 'reloading', { kind: 'reload' })
     case 'rejected':
       return enter(state, 'isolating', { kind: 'isolate', message: event.message })
     case 'quarantined':
       // A reload that `nginx -t` rejected does not count against the rate limit.
       return render({ ...state, nextReloadMs: state.phase === 'isolating' ? 0 : state.nextReloadMs }, nowMs)
     case 'reloaded':
-      if (state.wanted === undefined) return rest(state, nowMs)
+      if (state.wanted === undefined) return finishSync(state, nowMs)
       return proceed({ ...state, loaded: event.loaded, isForeign: false, nextPush: 'all-but-routes' }, context)
     case 'failed': {
       const failures = state.failures + 1
       const nextRenderMs =
-        nowMs + Math.min(500 * 2 ** failures, slowPhases.has(state.phase) ? reloadBackoffMs : longestBackoffMs)
+        nowMs + Math.min(500 * 2 ** failures, slowPhases.has(state.phase) ? reloadBackoffMs : maxBackoffMs)
       const loaded = state.phase === 'reloading' ? eitherConfig(state) : state.loaded
       const hasUnpushed = state.hasUnpushed || event.hasUnpushed === true
       const next = { ...state, isDirty: true, nextPush: 'all', nextRenderMs, failures, loaded, hasUnpushed } as const
-      return rest(next, nowMs, { kind: 'report-failure', error: event.error, failures })
+      return finishSync(next, nowMs, { kind: 'report-failure', error: event.error, failures })
     }
   }
 }
@@ -215,7 +215,7 @@ function react(state: NginxSyncState, event: NginxSyncEvent, context: SyncContex
  * Describes nginx after a failed reload, which may still have taken effect. Its base configuration is then unknown, and
  * only the settings classes in both configurations are safe to use.
  */
-function eitherConfig({ loaded, wanted }: NginxSyncState): Loaded | undefined {
+function eitherConfig({ loaded, wanted }: NginxSyncState): LoadedConfig | undefined {
   return loaded && { frame: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
 
@@ -238,7 +238,7 @@ function resume(state: NginxSyncState, nowMs: number): SyncStep {
 }
 
 /** Ends the current sync after the commands `first`, and starts the next one if something has changed. */
-function rest(state: NginxSyncState, nowMs: number, ...first: readonly NginxSyncCommand[]): SyncStep {
+function finishSync(state: NginxSyncState, nowMs: number, ...first: readonly NginxSyncCommand[]): SyncStep {
   const next = resume({ ...state, phase: 'idle' }, nowMs)
   return { state: next.state, commands: [...first, ...next.commands] }
 }
@@ -246,8 +246,8 @@ function rest(state: NginxSyncState, nowMs: number, ...first: readonly NginxSync
 /** Chooses the next phase that brings nginx closer to the wanted configuration. */
 function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
   const { loaded, isForeign, wanted } = state
-  if (wanted === undefined) return rest(state, context.nowMs)
-  if (!state.hasStarted && wanted.unreadSecrets > 0) return rest(state, context.nowMs, { kind: 'report-unread' })
+  if (wanted === undefined) return finishSync(state, context.nowMs)
+  if (!state.hasStarted && wanted.unreadSecrets > 0) return finishSync(state, context.nowMs, { kind: 'report-unread' })
   if (loaded === undefined) return reloadWhenAllowed(state, context)
   const fits = loaded.frame === wanted.frame && wanted.classes.every((name) => loaded.classes.has(name))
   if (isForeign) return fits ? enter(state, 'adopting', { kind: 'adopt' }) : reloadWhenAllowed(state, context)
@@ -262,5 +262,5 @@ function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: S
     state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, isDelayed ? nowMs + serialReloadPollMs : 0)
   if (atMs <= nowMs)
     return enter({ ...state, nextReloadMs: nowMs + 1000 / reloadsPerSecond }, 'testing', { kind: 'test' })
-  return state.isDirty ? rest(state, nowMs) : enter(state, 'waiting', { kind: 'wake', atMs })
+  return state.isDirty ? finishSync(state, nowMs) : enter(state, 'waiting', { kind: 'wake', atMs })
 }

@@ -3,7 +3,16 @@ import { describe, expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { answerOf, hostsIn } from '../../testing/sync-checks.ts'
-import { around, backend, gateway, httpRoute, settings, site, tea, withBasics } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  gateway,
+  gatewayBasics,
+  httpRoute,
+  settings,
+  site,
+  tea,
+  withBasics,
+} from '../../testing/sync-objects.ts'
 import { Simulation } from '../../testing/sync-simulation.ts'
 import { wholeData } from './pending.ts'
 
@@ -197,7 +206,7 @@ describe('the reports of the synchronizer', () => {
   })
 
   it('name only what nginx serves, while later changes are still pending', async () => {
-    const world = await started(...around, site('a'))
+    const world = await started(...gatewayBasics, site('a'))
     await world.put(timeout('a', 61), httpRoute('r')).runUntil('reload')
     await world.put(timeout('a', 62), httpRoute('later')).runUntil('test')
     expect(reportsOf(world, 'accepted').at(-1)).toMatchObject({

@@ -27,7 +27,7 @@ import { commitAccess, pendingAccess, pushedAccess } from './pending-access.ts'
 import { type RetestableEntry, Retries } from './retries.ts'
 import {
   initialSyncState,
-  type Loaded,
+  type LoadedConfig,
   type NginxSyncCommand,
   type NginxSyncEvent,
   type NginxSyncState,
@@ -331,7 +331,7 @@ export class Synchronizer {
   }
 
   /** Pushes, during a slow phase, the changes that both the running and the next configuration can serve. */
-  async #pushMeanwhile(loaded: Loaded): Promise<NginxSyncEvent> {
+  async #pushMeanwhile(loaded: LoadedConfig): Promise<NginxSyncEvent> {
     try {
       while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
       const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))

@@ -32,8 +32,8 @@ export function connectionsOf({ settings, options }: Model): number {
  */
 export function streamConnectionsOf(model: Model): number {
   const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
-  const held = ports * listenAddresses(model).length + ownConnections
-  return (connectionsOf(model) || defaultConnections) + 2 * held
+  const reserved = ports * listenAddresses(model).length + ownConnections
+  return (connectionsOf(model) || defaultConnections) + 2 * reserved
 }
 
 /**
@@ -53,15 +53,15 @@ export function renderSessionZones(): readonly ConfigNode[] {
  * One TCP port may use three quarters. All sessions together may use three quarters if this nginx also serves HTTP, and
  * seven eighths otherwise, so a saturated port (in a proxy loop, for example) leaves an eighth for the other ports.
  *
- * @param isAlone - whether this is the TCP/UDP nginx, which serves no HTTP traffic
+ * @param isStreamOnly - whether this is the TCP/UDP nginx, which serves no HTTP traffic
  */
-export function renderSessionLimits(isUdp: boolean, model: Model, isAlone: boolean): readonly ConfigNode[] {
+export function renderSessionLimits(isUdp: boolean, model: Model, isStreamOnly: boolean): readonly ConfigNode[] {
   const connections = connectionsOf(model) || defaultConnections
   // A session uses two connections (client and backend), and `limit_conn` accepts at most 65,535.
   const sessions = Math.min(connections / 2, 65_535)
   const limit = (zone: string, share: number): ConfigNode => directive('limit_conn', zone, Math.ceil(sessions * share))
   return [
-    limit('stream_sessions', isAlone ? 7 / 8 : 3 / 4),
+    limit('stream_sessions', isStreamOnly ? 7 / 8 : 3 / 4),
     isUdp ? limit('udp_sessions', 1 / 2) : limit('port_sessions', 3 / 4),
   ]
 }

@@ -6,7 +6,7 @@ import { simulateGateway } from '../../simulate/gateway.ts'
 import { sourceTree } from '../../simulate/source-tree.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { around, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBasics, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
 import { renderRouted } from '../routing/render-routed.ts'
 import { translateCluster } from '../translate-cluster.ts'
 
@@ -20,7 +20,7 @@ function serve(options, listeners, { parameters, more = [] } = {}) {
   const infrastructure = parameters && { parametersRef: { group: '', kind: 'ConfigMap', name: 'edge' } }
   const rules = [{ backendRefs: [{ name: 'tea', port: 80 }] }]
   const objects = [
-    ...around,
+    ...gatewayBasics,
     { ...edge, spec: { ...edge.spec, infrastructure } },
     configMap('shop/edge', parameters ?? {}),
     secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
@@ -116,7 +116,7 @@ it.each([
 
 it("passes a TLS listener's host through when the GatewayClass has trusted proxies", () => {
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'shop', name: 'class' }
-  const named = { ...around[0], spec: { ...around[0].spec, parametersRef } }
+  const named = { ...gatewayBasics[0], spec: { ...gatewayBasics[0].spec, parametersRef } }
   const passedWith = (data) =>
     serve(own, [https(), tls('db.test')], { more: [named, configMap('shop/class', data)] }).passed
   expect(passedWith({ 'trusted-proxies': '10.0.0.0/8' })).toEqual(['db.test'])

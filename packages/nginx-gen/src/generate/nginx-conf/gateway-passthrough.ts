@@ -14,7 +14,7 @@ import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
 import { gatewaySource, renderHopSource } from './real-ip.ts'
-import { renderNotedTarget } from './sessions.ts'
+import { renderRecordedTarget } from './sessions.ts'
 import { renderHeadlessPass, tableName } from './stream-script.ts'
 import { type PassTarget, renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
@@ -38,11 +38,15 @@ function idOf({ gateway, port }: GatewayPassthrough): string {
  * Renders the maps and servers of all passthrough ports, for the `stream` block. The result may contain duplicates. A
  * Gateway that shares the address of the Ingresses gets no first hop here, because it uses the one in passthrough.ts.
  *
- * @param isNoted - whether the njs script records the sessions that are passed through
+ * @param recordsSessions - whether the njs script records the sessions that are passed through
  */
-export function renderGatewayPassthrough(model: Model, paths: ConfigPaths, isNoted: boolean): readonly ConfigNode[] {
+export function renderGatewayPassthrough(
+  model: Model,
+  paths: ConfigPaths,
+  recordsSessions: boolean,
+): readonly ConfigNode[] {
   return (model.gateway?.passthrough ?? []).flatMap((one) => [
-    ...renderFirstHop(one, model, paths.streamDir, isNoted),
+    ...renderFirstHop(one, model, paths.streamDir, recordsSessions),
     ...renderSecondHop(one, model, paths),
   ])
 }
@@ -51,7 +55,7 @@ function renderFirstHop(
   one: GatewayPassthrough,
   model: Model,
   streamDir: string,
-  isNoted: boolean,
+  recordsSessions: boolean,
 ): readonly ConfigNode[] {
   const { own, hosts, parameters } = one
   if (own === undefined) return []
@@ -67,7 +71,7 @@ function renderFirstHop(
   const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
   const source = renderHopSource(clients, own.localPort, { variable, terminating: terminate.text })
-  const noted = renderNotedTarget(variable, terminate.text, isNoted)
+  const noted = renderRecordedTarget(variable, terminate.text, recordsSessions)
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, own.localPort), ...listen)),
     ...renderHeaderTimeout(isProxied, settings),

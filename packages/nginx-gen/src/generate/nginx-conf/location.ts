@@ -76,7 +76,7 @@ export function locationSettings(location: Location, server: Server, render: Ren
     known = new Map()
     render.rendered.set(location.features, known)
   }
-  const key = dependencies(location, server, render)
+  const key = settingsKeyOf(location, server, render)
   let found = known.get(key)
   if (found === undefined) {
     found = renderSettingsPart(location, server, render)
@@ -134,7 +134,7 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
  * its server, apart from their own values. The common case is a number of bit flags, which is cheaper than a string
  * when there are thousands of hosts with several locations each.
  */
-function dependencies({ route, features }: Location, server: Server, { model }: RenderModel): SettingsKey {
+function settingsKeyOf({ route, features }: Location, server: Server, { model }: RenderModel): SettingsKey {
   const { settings, options } = model
   const isNotSecured = startsWithOne(route.path, settings['no-tls-redirect-locations'])
   const isOpen = startsWithOne(route.path, settings['no-auth-locations'])

@@ -13,7 +13,7 @@ import { connectTimeout } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderHopSource, sharedSource } from './real-ip.ts'
-import { renderNotedTarget } from './sessions.ts'
+import { renderRecordedTarget } from './sessions.ts'
 import { renderHeadlessPass } from './stream-script.ts'
 import { renderChoice, renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
@@ -28,13 +28,13 @@ interface PassedHost {
 }
 
 /**
- * Renders the SNI map and both hops, for the `stream` block. If `isNoted` is set, the njs script records each session
+ * Renders the SNI map and both hops, for the `stream` block. If `recordsSessions` is set, the njs script records each session
  * that is passed through.
  */
 export function renderPassthrough(
   model: Model,
   { streamDir, streamScript }: ConfigPaths,
-  isNoted: boolean,
+  recordsSessions: boolean,
 ): readonly ConfigNode[] {
   const { options, settings, servers } = model
   const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
@@ -75,7 +75,7 @@ export function renderPassthrough(
     variable: '$passthrough_target',
     terminating: terminate.text,
   })
-  const noted = renderNotedTarget('$passthrough_target', terminate.text, isNoted)
+  const noted = renderRecordedTarget('$passthrough_target', terminate.text, recordsSessions)
   return [
     ...source.stream,
     ...noted.stream,

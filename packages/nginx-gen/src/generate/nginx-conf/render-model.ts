@@ -15,7 +15,7 @@ import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { type Inherited, inheritedFrom } from './inherit.ts'
 import type { ConfigPaths } from './paths.ts'
 import { commonRequestHeaders, type RequestHeader, renderHeaders } from './request-headers.ts'
-import type { Neighbour } from './route-directives.ts'
+import type { LastLocationCache } from './route-directives.ts'
 import { hasTenantDefaultContext } from './tls-context.ts'
 
 /** The model, with the derived values and caches that all servers and locations share. */
@@ -41,7 +41,7 @@ export interface RenderModel {
   /** Caches the settings part of locations, first by annotation values and then by the other inputs. */
   readonly rendered: WeakMap<FeatureValues, Map<SettingsKey, RenderedSettings>>
   readonly servers: WeakMap<Server, RenderedServer>
-  readonly neighbour: Neighbour
+  readonly neighbour: LastLocationCache
 }
 
 /** A cache key for the inputs of a location's settings, other than its annotation values. */
@@ -78,7 +78,7 @@ export function renderModelOf(
   hoists: boolean,
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
-  if (before?.hoists === hoists && isOnSameTerms(before, model, paths)) {
+  if (before?.hoists === hoists && hasSameGlobalInputs(before, model, paths)) {
     if (!hasLua(model.options))
       return {
         ...before,
@@ -155,8 +155,8 @@ function unchangedServers(
   return kept
 }
 
-function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
-  const terms = (one: Model, where: ConfigPaths): unknown => [
+function hasSameGlobalInputs(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
+  const globalInputs = (one: Model, where: ConfigPaths): unknown => [
     { ...where, sharedDicts: undefined },
     one.options,
     one.settings,
@@ -167,7 +167,7 @@ function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): b
   // Without Lua, servers are compared by value, which is unreliable if an extension has stored arbitrary values in
   // them.
   const isComparable = hasLua(model.options) || model.options.extraFamilies.length === 0
-  return isComparable && deepEqual(terms(before.model, before.paths), terms(model, paths))
+  return isComparable && deepEqual(globalInputs(before.model, before.paths), globalInputs(model, paths))
 }
 
 /**

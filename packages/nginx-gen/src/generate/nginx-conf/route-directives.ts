@@ -13,7 +13,7 @@ export interface RouteVariable {
 }
 
 /** A mutable cache of the most recently built location, whose nodes the next location can reuse. */
-export interface Neighbour {
+export interface LastLocationCache {
   last:
     | {
         readonly route: Route
@@ -29,7 +29,7 @@ export function withRoute(
   route: Route,
   settings: readonly ConfigNode[],
   variables: readonly RouteVariable[],
-  neighbour: Neighbour,
+  neighbour: LastLocationCache,
 ): readonly ConfigNode[] {
   const { last } = neighbour
   if (last !== undefined && last.settings === settings && isSameRoute(last.route, route)) return last.nodes

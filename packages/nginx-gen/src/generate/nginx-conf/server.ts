@@ -27,12 +27,12 @@ import { wildcardPattern } from './variables.ts'
 export function renderServer(server: Server, render: RenderModel): RenderedServer {
   const known = render.servers.get(server)
   if (known !== undefined) return known
-  const rendered = renderServerAnew(server, render)
+  const rendered = renderServerUncached(server, render)
   render.servers.set(server, rendered)
   return rendered
 }
 
-function renderServerAnew(server: Server, render: RenderModel): RenderedServer {
+function renderServerUncached(server: Server, render: RenderModel): RenderedServer {
   const { model } = render
   const isDenied = server.clientAuth?.kind === 'denied'
   const locations = isDenied ? [] : server.locations.map((location) => renderLocation(location, server, render))
@@ -40,7 +40,7 @@ function renderServerAnew(server: Server, render: RenderModel): RenderedServer {
     directive('server_name', ...serverNames(server)),
     ...renderListeners(model, server.host),
     ...renderCertificates(server, render),
-    ...renderBlocks(render),
+    ...renderBlockedClients(render),
     ...(isDenied ? [directive('return', 403)] : renderClientAuth(server.clientAuth, render)),
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
     ...(server.snippet === undefined ? [] : [snippetNode(server.snippet)]),
@@ -68,7 +68,7 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
       ...renderListeners(model, from),
       ...renderRedirectContext(from, render),
       ...withoutErrorPages(model.settings),
-      ...renderBlocks(render),
+      ...renderBlockedClients(render),
       directive('return', model.settings['http-redirect-code'], target),
     ],
   )
@@ -122,7 +122,7 @@ function renderClientAuth(auth: ClientAuth | undefined, { filePath, model }: Ren
 }
 
 /** Renders the 403 responses for `block-user-agents` and `block-referers`, which apply to every server. */
-function renderBlocks({ model }: RenderModel): ConfigNode[] {
+function renderBlockedClients({ model }: RenderModel): ConfigNode[] {
   const { settings } = model
   return [
     ...(settings['block-user-agents'].length > 0 ? [block('if', ['$block_ua'], [directive('return', 403)])] : []),

@@ -166,12 +166,12 @@ function passedNames({ servers, gateway, options }: Model): ReadonlyMap<number, 
 }
 
 /** Reports whether the HTTP nginx has SSL passthrough sessions that the njs script must record. */
-export function notesPassthrough(model: Model): boolean {
+export function recordsPassthrough(model: Model): boolean {
   return watchesSessions(model.options) && passedNames(model).size > 0
 }
 
 /** Renders the variables with which the njs script records SSL passthrough sessions, for the `stream` block. */
-export function renderPassthroughNotes(model: Model): readonly ConfigNode[] {
+export function renderPassthroughRecording(model: Model): readonly ConfigNode[] {
   const byPort = passedNames(model)
   const byName = [...byPort].map(([port, names]) => {
     const entries = [...names]
@@ -192,12 +192,12 @@ export function renderPassthroughNotes(model: Model): readonly ConfigNode[] {
  * connection when nginx evaluates `$stream_note`. The map omits that variable for connections that go to the HTTPS
  * server (`terminating`), so the script does not run for them.
  */
-export function renderNotedTarget(
+export function renderRecordedTarget(
   target: string,
   terminating: string,
-  isNoted: boolean,
+  recordsSessions: boolean,
 ): { readonly pass: ConfigNode; readonly stream: readonly ConfigNode[] } {
-  if (!isNoted) return { pass: directive('proxy_pass', target), stream: [] }
+  if (!recordsSessions) return { pass: directive('proxy_pass', target), stream: [] }
   const entries = [directive(terminating, target), directive('default', interpolated(`${target}$stream_note`))]
   return {
     pass: directive('proxy_pass', `${target}_noted`),

@@ -44,14 +44,14 @@ export const scriptName = (script: string): string => `${hashText(script)}.js`
  * The upper limit for `worker-processes: auto`. Each worker needs several MiB even when idle, and relaying bytes takes
  * little CPU.
  */
-const mostAutomaticWorkers = 4
+const maxAutomaticWorkers = 4
 
 /** Renders the complete nginx.conf of the TCP/UDP nginx. */
 export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamNginxOptions): ConfigTree {
   const { directory, script } = own
   const tables = `${directory}/tables`
   const hasNjs = script !== undefined
-  const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, mostAutomaticWorkers) }
+  const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, maxAutomaticWorkers) }
   const settings = { ...model.settings, 'max-worker-connections': streamConnectionsOf(model) }
   const isWatched = hasNjs && watchesSessions(options)
   const modules = ['ngx_stream_module']

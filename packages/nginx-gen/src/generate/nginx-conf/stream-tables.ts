@@ -39,7 +39,7 @@ const groupSize = 6
  * The maximum number of endpoints that each get their own DNS name. With more names, the queries caused by a burst of
  * connections could overflow a socket buffer.
  */
-const mostOwnNames = 64
+const maxOwnNames = 64
 
 /**
  * Renders the tables of all stream ports, and of the `headless` backends of SSL passthrough. `resolve` returns the
@@ -152,7 +152,7 @@ function withSpares(endpoints: readonly BackendEndpoint[]): readonly string[] {
       return group.map(([, { address }], at) => {
         // Each endpoint gets a name that starts with its own address. nginx rotates a cached answer, but all sessions
         // that were waiting for an answer get its first address.
-        const first = all.length <= mostOwnNames ? at : 0
+        const first = all.length <= maxOwnNames ? at : 0
         const name = [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
         return joinHostPort(all.length === 1 ? address : name, port)
       })

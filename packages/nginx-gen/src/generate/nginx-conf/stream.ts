@@ -16,7 +16,7 @@ import type { ConfigPaths } from './paths.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
 import { unique } from './server.ts'
-import { notesPassthrough, renderPassthroughNotes } from './sessions.ts'
+import { recordsPassthrough, renderPassthroughRecording } from './sessions.ts'
 import { renderScript, renderScriptedPass } from './stream-script.ts'
 import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
 
@@ -31,7 +31,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   const hasMaps = options.sslPassthrough || named.some(({ protocol }) => protocol === 'TLS')
   const hasPorts = model.stream.length + named.length > 0 || options.sslPassthrough
   if (!hasPorts && snippets.length === 0 && !hasLogToTest(model)) return []
-  const isNoted = paths.streamScript !== undefined && notesPassthrough(model)
+  const recordsSessions = paths.streamScript !== undefined && recordsPassthrough(model)
   return [
     block(
       'stream',
@@ -45,9 +45,9 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
           ...(paths.streamScript === undefined
             ? []
             : renderScript(paths.streamScript, options.defaultServerPort, options)),
-          ...(isNoted ? renderPassthroughNotes(model) : []),
-          ...renderGatewayPassthrough(model, paths, isNoted),
-          ...(options.sslPassthrough ? renderPassthrough(model, paths, isNoted) : []),
+          ...(recordsSessions ? renderPassthroughRecording(model) : []),
+          ...renderGatewayPassthrough(model, paths, recordsSessions),
+          ...(options.sslPassthrough ? renderPassthrough(model, paths, recordsSessions) : []),
         ]),
         ...snippets.map((text) => raw(text)),
       ],
@@ -76,7 +76,9 @@ export function renderMapSizes(names: number): readonly ConfigNode[] {
 export function renderStreamServers(model: Model, paths: ConfigPaths, mode: StreamMode): readonly ConfigNode[] {
   const streams = model.gateway?.streams ?? []
   if (model.stream.length + streams.length === 0) return []
-  const listed = mode.isScripted ? [] : model.stream.filter((service) => !isLookedUp(service, model, paths))
+  const listed = mode.isScripted
+    ? []
+    : model.stream.filter((service) => !isResolvedPerConnection(service, model, paths))
   return [
     ...renderSessionZones(),
     ...listed.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
@@ -105,7 +107,11 @@ function upstreamName({ protocol, port }: StreamService): string {
  * Reports whether nginx resolves the service's DNS name for each connection. In an `upstream` block, a name that does
  * not resolve would make every reload fail.
  */
-function isLookedUp({ endpoints }: StreamService, { options }: Model, { resolvers }: ConfigPaths): boolean {
+function isResolvedPerConnection(
+  { endpoints }: StreamService,
+  { options }: Model,
+  { resolvers }: ConfigPaths,
+): boolean {
   const canResolve = resolvers.length > 0 || options.host?.hasResolver === true
   return canResolve && endpoints.some(({ address }) => parseIp(address) === undefined)
 }
@@ -146,7 +152,7 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths,
 
 function renderTarget(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const [first] = service.endpoints
-  return first === undefined || !isLookedUp(service, model, paths)
+  return first === undefined || !isResolvedPerConnection(service, model, paths)
     ? [directive('proxy_pass', upstreamName(service))]
     : renderNamedTarget(first, service.service.namespace ?? 'default', model.options)
 }

@@ -121,7 +121,7 @@ function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
 }
 
 function renderLoggable({ settings }: Model): readonly ConfigNode[] {
-  const skipped = withoutTwins(settings['skip-access-log-urls']).map((url) => directive(mapKey(url), '0'))
+  const skipped = withoutDuplicateKeys(settings['skip-access-log-urls']).map((url) => directive(mapKey(url), '0'))
   return [block('map', ['$request_uri', '$loggable'], [directive('default', '1'), ...skipped])]
 }
 
@@ -131,13 +131,13 @@ function renderBlocked(source: string, name: string, patterns: readonly string[]
     block(
       'map',
       [source, name],
-      [directive('default', '0'), ...withoutTwins(patterns).map((key) => directive(mapKey(key), '1'))],
+      [directive('default', '0'), ...withoutDuplicateKeys(patterns).map((key) => directive(mapKey(key), '1'))],
     ),
   ]
 }
 
 /** Removes duplicate map keys, which nginx rejects. nginx compares keys other than regexes case-insensitively. */
-function withoutTwins(keys: readonly string[]): readonly string[] {
+function withoutDuplicateKeys(keys: readonly string[]): readonly string[] {
   return [...new Map(keys.map((key) => [key.startsWith('~') ? key : key.toLowerCase(), key] as const)).values()]
 }
 

@@ -5,13 +5,13 @@ import { wholeData } from '../../control/sync/pending.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, backend, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { backend, gateway, gatewayBasics, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
 import { matchGateway } from './gateway-match.ts'
 
 const host = 'pay.own.example'
 const pair = (key, tlsKey = pem.key) => secret(key, { 'tls.crt': pem.certificate, 'tls.key': tlsKey })
 const common = [
-  around[0],
+  gatewayBasics[0],
   ...backend('shop/tea', '10.20.3.4'),
   ...backend('blog/tea', '10.20.3.5'),
   pair('shop/good'),

@@ -23,7 +23,7 @@ import { sharedSource } from '../nginx-conf/real-ip.ts'
 import { renderTree } from '../nginx-conf/render.ts'
 import type { RenderedServer } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
-import { isGatewayClass } from './gateway-class.ts'
+import { isGatewaySettingsClass } from './gateway-class.ts'
 import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
 import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderSharedServers } from './gateway-servers.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
@@ -69,9 +69,9 @@ export function withClasses({ hash, treeWith, used }: BaseConfig, classes: reado
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
 }
 
-type Form = Pick<BaseConfig, 'treeWith' | 'table' | 'used'>
+type RenderedParts = Pick<BaseConfig, 'treeWith' | 'table' | 'used'>
 
-function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefined {
+function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { model } = render
   if (whyNoRouter(model) !== undefined) return undefined
@@ -98,7 +98,7 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefi
       ? serverOf(catchAllHost, [])
       : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
     const tree = renderTree(render, { ...last, listing: listing && { server: listing.server, names } }, rest)
-    const more = gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewayClass), render)
+    const more = gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render)
     return withRouterHttp(withSharedAddress(tree, model, classes), more)
   }
   const { table, used } = routesOf(routed, asRoutes, routing)
@@ -113,7 +113,7 @@ function withSharedAddress(tree: ConfigTree, model: Model, classes: readonly Set
   return withChallengeLocations(
     withDefaultsRestored(tree, model),
     challengesOf(model.gateway),
-    classes.filter(isGatewayClass),
+    classes.filter(isGatewaySettingsClass),
     model,
   )
 }
@@ -128,7 +128,7 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
  * Renders the frame in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
  * Ingresses on the hosts of their routes.
  */
-function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Form | undefined {
+function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { gateway, servers } = render.model
   if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
@@ -148,18 +148,18 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Form | 
     const router = { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http), listing }
     return withRouterHttp(withSharedAddress(renderTree(render, router, rest), render.model, all), [
       ...withSecondTry(renderSharedServers(gateway, all, render), sharedSource(render.model)),
-      ...renderGatewayHttp(gateway, all.filter(isGatewayClass), render),
+      ...renderGatewayHttp(gateway, all.filter(isGatewaySettingsClass), render),
     ])
   }
   return { ...routesOf([...unmatched, ...solvers], [], routing), treeWith }
 }
 
-function withoutRouter({ render }: Routing): Form {
+function withoutRouter({ render }: Routing): RenderedParts {
   const tree = renderTree(render)
   return { treeWith: () => tree, table: {}, used: new Map() }
 }
 
-function planModel({ render: { model }, lookAt }: Routing): readonly HostPlan[] {
+function planModel({ render: { model }, inspectServer: lookAt }: Routing): readonly HostPlan[] {
   const whole = whyNoRouter(model)
   const solvers = new Set(whole === undefined ? [] : solversBesideRoutes(model))
   return model.servers.map((server): HostPlan => {

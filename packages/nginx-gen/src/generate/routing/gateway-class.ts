@@ -94,7 +94,7 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
  * Reports whether a settings class belongs to Gateway API routes. Only those classes have an upstream whose name starts
  * with `gateway_`.
  */
-export function isGatewayClass({ http }: SettingsClass): boolean {
+export function isGatewaySettingsClass({ http }: SettingsClass): boolean {
   return http.some(
     (node) =>
       node.kind === 'block' &&

@@ -86,7 +86,7 @@ export function matchEntries(
   if (isClosed) return undefined
   const { uri } = request
   let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
-  const holds = ({ value, pattern }: ValueEntry, found: string | undefined): boolean => {
+  const isSatisfied = ({ value, pattern }: ValueEntry, found: string | undefined): boolean => {
     if (found === undefined) return false
     if (pattern === undefined) return found === value
     isUncertain ||= cannotEvaluate(pattern, found)
@@ -99,8 +99,8 @@ export function matchEntries(
       ({ suffix = '', method = request.method, headers = [], query = [] }) =>
         uri.endsWith(suffix) &&
         method === request.method &&
-        headers.every((one) => isUnknown(one.name) || holds(one, request.headers?.get(one.name))) &&
-        query.every((one) => holds(one, parameters.get(one.name) ?? undefined)),
+        headers.every((one) => isUnknown(one.name) || isSatisfied(one, request.headers?.get(one.name))) &&
+        query.every((one) => isSatisfied(one, parameters.get(one.name) ?? undefined)),
     )
   const [first] = matches
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname

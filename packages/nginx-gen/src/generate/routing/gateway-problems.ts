@@ -112,7 +112,7 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
     routing ??= routingOf(model, defaultConfigPaths, undefined)
     // A host with only ACME challenge paths is left to routes, unless it needs a server block, which takes all paths of
     // its host.
-    return routing.lookAt(server).reason !== undefined
+    return routing.inspectServer(server).reason !== undefined
   }
   const named = new Map<string, IngressHost>()
   for (const { host, aliases, locations } of servers.filter(keepsHost)) {
@@ -145,18 +145,18 @@ export function hasIngressHost(model: Model, host: string): boolean {
  * Adds a `HostnameConflict` condition to a route if an Ingress serves one of its hostnames on the same address.
  *
  * @param listeners - the route's listeners on the address shared with Ingresses
- * @param isCaught - whether an Ingress on the default server also takes the requests of routes without a hostname
+ * @param hasCatchAll - whether an Ingress on the default server also takes the requests of routes without a hostname
  */
 export function withShadowedHost(
   route: RestrictedRoute,
   listeners: readonly Pick<ResolvedListener, 'ref' | 'hostname'>[],
   hosts: IngressHosts,
-  isCaught = false,
+  hasCatchAll = false,
 ): ResolvedRoute {
   const notices = new Map<string, Condition>()
   for (const { ref, hostname } of listeners)
     for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
-      const owner = ownerOf(hosts, isCaught && host === anyHostname ? catchAllHost : host)
+      const owner = ownerOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
       if (owner === undefined || route.challenges?.some((one) => one.host === host)) continue
       const message = `${owner.ingress} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
       notices.set(printRef(ref), {
@@ -182,7 +182,7 @@ export function withShadowedHosts(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
   model: Model,
-  isCaught = false,
+  hasCatchAll = false,
 ): GatewayResolution {
   const passing = resolution.gateways
     .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
@@ -197,7 +197,7 @@ export function withShadowedHosts(
       route,
       byRoute.get(printRef(route.ref))?.map(({ listener }) => listener) ?? [],
       ingressHosts(model),
-      isCaught,
+      hasCatchAll,
     ),
   )
   return { ...resolution, routes }

@@ -20,7 +20,7 @@ const replacedHooks = /^(?:(?:header|body)_filter_by_lua\w*|include)$/
  * Matches the directives that would expose a Gateway on other addresses or names, or that are not allowed in a named
  * location.
  */
-const misplaced: { readonly [key in SnippetKey]?: RegExp } = {
+const unsupportedDirectives: { readonly [key in SnippetKey]?: RegExp } = {
   'server-snippet': /^(?:listen|server_name)$/,
   'location-snippet': /^(?:location|alias|\w+_pass)$/,
 }
@@ -41,7 +41,9 @@ function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] 
 export function whyNoGateways({ options, settings }: Model): string | undefined {
   if (!hasLua(options)) return 'routes need the Lua module, which --dynamic=false turns off'
   for (const key of snippetKeys) {
-    const name = inheritedNames(settings, key).find((one) => replacedHooks.test(one) || misplaced[key]?.test(one))
+    const name = inheritedNames(settings, key).find(
+      (one) => replacedHooks.test(one) || unsupportedDirectives[key]?.test(one),
+    )
     if (name !== undefined) return `the ${key} of the ConfigMap uses ${name}, which cannot be applied to routes`
   }
   return undefined

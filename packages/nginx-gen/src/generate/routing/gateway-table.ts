@@ -148,17 +148,17 @@ export interface EntrySource<R extends RouteMatches> {
   readonly part?: number
 }
 
-const mostRoutesInEntry = 128
+const maxRoutesInEntry = 128
 
 /**
- * Returns the entries for the routes of one listener and hostname. More than `mostRoutesInEntry` routes are split into
+ * Returns the entries for the routes of one listener and hostname. More than `maxRoutesInEntry` routes are split into
  * parts by path, so that a change rewrites only a few small entries.
  */
 export function splitEntry<R extends RouteMatches>(key: string, routes: readonly R[]): readonly EntrySource<R>[] {
   const used = new Set<string>()
   for (const route of routes) for (const { name } of route.classes) used.add(name)
   const classes = [...used].sort()
-  if (routes.length <= mostRoutesInEntry) return [{ key, routes, classes }]
+  if (routes.length <= maxRoutesInEntry) return [{ key, routes, classes }]
   const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
   for (const route of routes)
     for (const { part } of route.matches) if (parts[part]?.at(-1) !== route) parts[part]?.push(route)

@@ -59,8 +59,8 @@ export function withCallsFirst<T extends Contender & { readonly forCalls?: T | u
   if (sorted.every(({ forCalls }) => forCalls === undefined)) return sorted
   const byPath = httpMatchesByPath(sorted)
   const moved = groupBy(sorted, (one) => {
-    const rivals = one.forCalls === undefined ? [] : rivalsOf(one.match, byPath)
-    return rivals.every((rival) => yieldsTo(rival, one.route)) ? rivals[0] : undefined
+    const tiedMatches = one.forCalls === undefined ? [] : tiedHttpMatches(one.match, byPath)
+    return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, one.route)) ? tiedMatches[0] : undefined
   })
   return sorted.flatMap((one) => [...(moved.get(one) ?? []).flatMap(({ forCalls }) => forCalls ?? []), one])
 }
@@ -121,7 +121,9 @@ function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedL
     .flatMap((name) => {
       const byPath = httpMatchesByPath(listener.contenders(name))
       return rules.flatMap(({ index, matches }) => {
-        const winner = matches.flatMap((match) => rivalsOf(match, byPath)).find((rival) => !yieldsTo(rival, ref))
+        const winner = matches
+          .flatMap((match) => tiedHttpMatches(match, byPath))
+          .find((httpMatch) => !yieldsTo(httpMatch, ref))
         if (winner === undefined) return []
         const why = winner.route.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
         return {
@@ -135,8 +137,8 @@ function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedL
     })
 }
 
-function yieldsTo(rival: Contender, { namespace }: ObjectRef): boolean {
-  return rival.route.namespace === namespace && !rival.hasAccessRules
+function yieldsTo(httpMatch: Contender, { namespace }: ObjectRef): boolean {
+  return httpMatch.route.namespace === namespace && !httpMatch.hasAccessRules
 }
 
 function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
@@ -148,7 +150,10 @@ function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<
  * Returns the HTTPRoute matches that have the same precedence as `grpc` and that a gRPC call could satisfy. Of
  * identical matches only the first is returned, because the others get no requests.
  */
-function rivalsOf<T extends Contender>(grpc: ResolvedMatch, byPath: ReadonlyMap<string, readonly T[]>): readonly T[] {
+function tiedHttpMatches<T extends Contender>(
+  grpc: ResolvedMatch,
+  byPath: ReadonlyMap<string, readonly T[]>,
+): readonly T[] {
   const tied = (byPath.get(grpc.path) ?? []).filter(
     ({ match }) => compareMatches(match, grpc) === 0 && (match.method ?? 'POST') === 'POST' && !excludes(match, grpc),
   )

@@ -33,7 +33,7 @@ export function hostRoutes(
   const locations = server.locations.map((location, at) => {
     return splitLocation(location, settings[at] as RenderedSettings, server, render, splitOnce)
   })
-  const { routes, numbers } = withoutTwins(locations)
+  const { routes, numbers } = withoutDuplicateRoutes(locations)
   const paths = server.locations.map((location, at): IndexedPath => {
     const { match, path } = location.route
     const route = numbers[at] ?? 0
@@ -70,7 +70,7 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
  * Adds the paths that nginx answers itself, such as the health check, to an entry. They match as plain string prefixes,
  * with or without a trailing slash. A path that the entry already has as a prefix is skipped.
  */
-export function withOddPaths(
+export function withBuiltInPaths(
   entry: HostRoutes,
   odd: readonly { readonly path: string; readonly route: RouteEntry }[],
 ): HostRoutes {
@@ -95,7 +95,7 @@ function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects
 
 // Removes duplicate routes, and returns each location's index into the remaining ones. A Prefix rule produces two
 // locations whose routes are equal, except for the redirect that adds a missing slash.
-function withoutTwins(locations: readonly SplitLocation[]): {
+function withoutDuplicateRoutes(locations: readonly SplitLocation[]): {
   readonly routes: readonly RouteEntry[]
   readonly numbers: readonly number[]
 } {

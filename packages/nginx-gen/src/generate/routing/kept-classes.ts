@@ -11,7 +11,7 @@ import { renderVariables } from '../nginx-conf/variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The names of the settings classes in the running nginx. */
-export interface HeldClasses {
+export interface RunningClasses {
   readonly all: readonly string[]
   /** The classes that the running routes use. */
   readonly entered: readonly string[]
@@ -20,27 +20,27 @@ export interface HeldClasses {
 /** Remembers the classes in `used`, and returns the classes of the running nginx that should be kept in addition. */
 export type ClassKeeper = (
   used: ReadonlyMap<string, SettingsClass>,
-  held: HeldClasses,
+  running: RunningClasses,
   render: RenderModel,
 ) => readonly SettingsClass[]
 
 // The maximum number of unused classes to keep. Keeping one costs nginx a few kilobytes, whereas adding it again later
 // costs a reload.
-const mostUnused = 64
+const maxUnused = 64
 
 /** Creates a `ClassKeeper` with an empty cache. */
 export function createClassKeeper(): ClassKeeper {
   const known = new Map<string, { readonly one: SettingsClass; readonly maps: readonly ConfigNode[] }>()
-  return (used, held, { model, paths }) => {
+  return (used, running, { model, paths }) => {
     const maps = renderVariables(model)
-    const all = new Set(held.all)
+    const all = new Set(running.all)
     for (const one of used.values()) known.set(one.name, { one, maps })
     for (const name of known.keys()) if (!used.has(name) && !all.has(name)) known.delete(name)
 
     const defined = new Set(maps.map(variableOf))
-    const entered = new Set(held.entered)
-    let room = mostUnused
-    return held.all.flatMap((name) => {
+    const entered = new Set(running.entered)
+    let room = maxUnused
+    return running.all.flatMap((name) => {
       const old = known.get(name)
       if (old === undefined || used.has(name)) return []
       const text = JSON.stringify(old.one)

@@ -8,7 +8,7 @@ import { catchAllHost } from '../../read/model/server.ts'
 import { defaultServer, type RenderedServer, type RenderModel } from '../nginx-conf/render-model.ts'
 import { renderServer, unique } from '../nginx-conf/server.ts'
 import type { RouteEntry } from './route.ts'
-import { earlyAnswers, type SettingsClass } from './settings-class.ts'
+import { earlyResponses, type SettingsClass } from './settings-class.ts'
 
 /** The parts of a catch-all server that has no Ingress locations. */
 export interface RouterParts {
@@ -65,7 +65,7 @@ export function routerServer(
 function renderDeclarations(): ConfigNode {
   const names = [
     ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
-    ...['route_host', 'route_data', 'subdomain', earlyAnswers.slash, earlyAnswers.tooLarge],
+    ...['route_host', 'route_data', 'subdomain', earlyResponses.slash, earlyResponses.tooLarge],
   ]
   return block(
     'location',

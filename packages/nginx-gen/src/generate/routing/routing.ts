@@ -12,7 +12,7 @@ import type { ConfigPaths } from '../nginx-conf/paths.ts'
 import { type RenderedSettings, type RenderModel, renderModelOf } from '../nginx-conf/render-model.ts'
 import { createTargetSplitter, type SplitTarget } from './gateway-class.ts'
 import { renderGatewayTable } from './gateway-table.ts'
-import { hostRoutes, movedHost, withOddPaths } from './host-routes.ts'
+import { hostRoutes, movedHost, withBuiltInPaths } from './host-routes.ts'
 import { whyStatic } from './plan-hosts.ts'
 import { routerParts } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
@@ -27,7 +27,7 @@ export interface Routing {
   readonly splitOnce: SplitOnce
   readonly splitTarget: SplitTarget
   /** Returns the rendered settings of a server's locations and, if the server needs its own block, the reason. */
-  readonly lookAt: (server: Server) => {
+  readonly inspectServer: (server: Server) => {
     readonly settings: readonly RenderedSettings[]
     readonly reason: string | undefined
   }
@@ -40,19 +40,20 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
   const render = renderModelOf(model, paths, before?.render, false)
   const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
   const ofClasses = { ...render, rendered, form: chooseForm(model.options, 'data') }
-  const lookAt = oncePerObject((server: Server) => {
+  const inspectServer = oncePerObject((server: Server) => {
     const settings = server.locations.map((location) => locationSettings(location, server, ofClasses))
     return { settings, reason: whyStatic(server, model, settings) }
   })
   // `renderModelOf` keeps the same `servers` cache only if the options and settings are unchanged.
-  if (before !== undefined && render.servers === before.render.servers) return { ...before, render, ofClasses, lookAt }
+  if (before !== undefined && render.servers === before.render.servers)
+    return { ...before, render, ofClasses, inspectServer }
   const outer: readonly ConfigNode[] = [
     ...render.defaults,
     { kind: 'raw', text: model.settings['http-snippet'] },
     { kind: 'raw', text: model.settings['server-snippet'] },
   ]
   const splitOnce = createSplitter(outer)
-  return { render, ofClasses, splitOnce, splitTarget: createTargetSplitter(ofClasses, splitOnce), lookAt }
+  return { render, ofClasses, splitOnce, splitTarget: createTargetSplitter(ofClasses, splitOnce), inspectServer }
 }
 
 /**
@@ -62,19 +63,19 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
 export function routesOf(
   servers: readonly Server[],
   redirects: Model['wwwRedirects'],
-  { render, ofClasses, splitOnce, splitTarget, lookAt }: Routing,
+  { render, ofClasses, splitOnce, splitTarget, inspectServer }: Routing,
 ): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
   const { model } = render
   const used = new Map<string, SettingsClass>()
   const shared = new Map<string, string>()
   const entries = servers.map((server) => {
-    const { entry, classes, locations } = hostRoutes(server, lookAt(server).settings, ofClasses, splitOnce)
+    const { entry, classes, locations } = hostRoutes(server, inspectServer(server).settings, ofClasses, splitOnce)
     for (const { data } of locations) if (data !== undefined) shared.set(data.key, data.text)
     for (const one of classes) used.set(one.name, one)
     if (server.host !== catchAllHost) return { server, entry }
     const { own } = routerParts(render)
     for (const { settingsClass } of own) used.set(settingsClass.name, settingsClass)
-    return { server, entry: withOddPaths(entry, own) }
+    return { server, entry: withBuiltInPaths(entry, own) }
   })
   const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
   for (const one of gateways?.classes ?? []) used.set(one.name, one)

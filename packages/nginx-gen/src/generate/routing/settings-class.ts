@@ -48,7 +48,7 @@ export interface SplitSettings {
  * The variables by which the router tells a class to respond at once with a trailing-slash redirect or 413. In a server
  * block, nginx would send these responses while it selects the location.
  */
-export const earlyAnswers = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
+export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
 
 /**
  * Splits the settings part of a location into its class and the values that are stored with the route.
@@ -76,7 +76,7 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   )
   const http = [...declared, ...settings.http]
   const name = `@class-${hashText(JSON.stringify([body, server, http]))}`
-  const location = block('location', [name], [...renderEarlyAnswers(), ...body])
+  const location = block('location', [name], [...renderEarlyResponses(), ...body])
   const text = settings.data && JSON.stringify(settings.data)
   return {
     data: text === undefined ? undefined : { key: sharedKey(text), text },
@@ -85,10 +85,10 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   }
 }
 
-function renderEarlyAnswers(): readonly ConfigNode[] {
+function renderEarlyResponses(): readonly ConfigNode[] {
   return [
-    block('if', [`$${earlyAnswers.tooLarge}`], [directive('return', 413)]),
-    block('if', [`$${earlyAnswers.slash}`], [directive('return', 301, `$${earlyAnswers.slash}`)]),
+    block('if', [`$${earlyResponses.tooLarge}`], [directive('return', 413)]),
+    block('if', [`$${earlyResponses.slash}`], [directive('return', 301, `$${earlyResponses.slash}`)]),
   ]
 }
 

@@ -4,7 +4,7 @@ import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { around, httpRoute, settings, site } from '../../testing/sync-objects.ts'
+import { gatewayBasics, httpRoute, settings, site } from '../../testing/sync-objects.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
@@ -16,7 +16,7 @@ const modules = { modsecurity: { rules: '/rules.conf' } }
 
 /** Returns how the host is served, according to the simulator, the problems and nginx.conf. */
 function served(objects) {
-  const snapshot = snapshotOf([...around, ...objects])
+  const snapshot = snapshotOf([...gatewayBasics, ...objects])
   const { value: model, problems } = translateCluster(snapshot, { ...simulatedOptions, modules })
   const { tree, table } = renderRouted(model)
   const blocks = printConfig(tree).split(/^ *server \{$/m)

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { withFullTranslation } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, gateway, httpRoute, site } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBasics, httpRoute, site } from '../../testing/sync-objects.ts'
 
 const host = 'a.example.org'
 const token = '/.well-known/acme-challenge/a_B-9'
@@ -28,7 +28,9 @@ describe.each([
   ['a wildcard Ingress, under host ownership', site('team/a', {}, { host: '*.example.org' }), true],
 ])('an ACME solver route alongside %s', (_, ingress, hostOwnership) => {
   it('gets challenges only if it is in the namespace of the Ingress, or of the Gateway that the host is moving to', () => {
-    const cluster = new SimulatedCluster([...around, ingress, solver('third', 1), solver('shop')], { hostOwnership })
+    const cluster = new SimulatedCluster([...gatewayBasics, ingress, solver('third', 1), solver('shop')], {
+      hostOwnership,
+    })
     expect(answering(cluster)).toBeUndefined()
     expect(answering(cluster.put(moved))).toBe('shop')
     expect(answering(cluster.remove(moved).put(solver('team', 3)))).toBe('team')
@@ -44,7 +46,7 @@ describe.each([
 
 it('a route with both a challenge path and another path gets no challenges for the host of an Ingress', () => {
   expect(
-    answering(new SimulatedCluster([...around, site('a'), solver('shop', 2, [rule(token), rule('/b')])])),
+    answering(new SimulatedCluster([...gatewayBasics, site('a'), solver('shop', 2, [rule(token), rule('/b')])])),
   ).toBeUndefined()
 })
 
@@ -64,7 +66,7 @@ it('the pipeline agrees with a full translation while solvers, Ingresses and lis
   const change = fc.tuple(fc.constantFrom('put', 'put', 'remove'), fc.constantFrom(...objects))
   const answers = new Set()
   const property = fc.property(fc.array(change, { minLength: 12, maxLength: 12 }), (changes) => {
-    const cluster = new SimulatedCluster(around)
+    const cluster = new SimulatedCluster(gatewayBasics)
     for (const [verb, object] of changes) answers.add(answering(cluster[verb](object)))
   })
   fc.assert(property, { seed: Number(process.env.KUBEWIRE_SEED ?? 1), numRuns: process.env.KUBEWIRE_THOROUGH ? 10 : 1 })

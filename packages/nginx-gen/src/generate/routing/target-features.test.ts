@@ -101,8 +101,8 @@ describe.each([
 })
 
 it.each(['settings', 'policy'])('a deny list in the %s also denies an ACME challenge with 403', (place) => {
-  const world = { [place]: { 'denylist-source-range': '0.0.0.0/0' }, rule: { matches: [exact(token)] } }
-  expect(serve({ ...world, request: { path: token } }).answer).toBe(403)
+  const fixture = { [place]: { 'denylist-source-range': '0.0.0.0/0' }, rule: { matches: [exact(token)] } }
+  expect(serve({ ...fixture, request: { path: token } }).answer).toBe(403)
 })
 
 describe("a Gateway's parameters", () => {
@@ -216,8 +216,8 @@ describe("a Gateway's parameters", () => {
       'ExternalAuth with satisfy in a server-snippet',
       { settings: { 'server-snippet': 'satisfy any;' }, rule: { filters: [externalAuthFilter()] } },
     ],
-  ])('cause 500 and IncompatibleFilters for %s', (_, world) => {
-    expect(serve(world)).toMatchObject({ answer: 500, problems: expect.stringContaining('IncompatibleFilters') })
+  ])('cause 500 and IncompatibleFilters for %s', (_, fixture) => {
+    expect(serve(fixture)).toMatchObject({ answer: 500, problems: expect.stringContaining('IncompatibleFilters') })
   })
 
   it.each([
@@ -365,14 +365,14 @@ describe('backend HTTPS with proxy-ssl-verify: off', () => {
   })
 })
 
-const moves = { type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }
+const redirectFilter = { type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }
 
 it.each([
-  ["gets 403 outside the Gateway's allow list", office, [moves], '192.0.2.1', 403, false],
+  ["gets 403 outside the Gateway's allow list", office, [redirectFilter], '192.0.2.1', 403, false],
   [
     "is redirected without authentication inside the Gateway's allow list",
     { ...office, ...basic, ...sso },
-    [moves],
+    [redirectFilter],
     '10.0.0.1',
     302,
     false,
@@ -380,7 +380,7 @@ it.each([
   [
     'is authenticated first if an ExternalAuth filter precedes the redirect',
     undefined,
-    [externalAuthFilter(), moves],
+    [externalAuthFilter(), redirectFilter],
     '10.0.0.1',
     302,
     true,
@@ -388,7 +388,7 @@ it.each([
   [
     'is not authenticated if an ExternalAuth filter follows the redirect',
     undefined,
-    [moves, externalAuthFilter()],
+    [redirectFilter, externalAuthFilter()],
     '10.0.0.1',
     302,
     false,

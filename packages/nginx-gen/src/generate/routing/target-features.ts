@@ -155,10 +155,10 @@ function combinedRanges(gateway: FeatureValues, own: FeatureValues): SourceRange
   const allowed = combined('allowed', allowKeys, intersection)
   const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
   // An empty allow list would allow everyone, so an empty intersection must deny all addresses explicitly.
-  const admitsNobody = allowed.length === 0 && isGiven(gateway, ...allowKeys)
+  const deniesAll = allowed.length === 0 && isGiven(gateway, ...allowKeys)
   return {
     allowed,
-    denied: admitsNobody ? ['0.0.0.0/0', '::/0'] : denied,
+    denied: deniesAll ? ['0.0.0.0/0', '::/0'] : denied,
     satisfy: isGiven(gateway, ...accessKeys) ? outer.satisfy : inner.satisfy,
   }
 }
@@ -175,9 +175,9 @@ function intersection(a: readonly string[], b: readonly string[]): readonly stri
   // In this order, each CIDR comes after all those that contain it.
   const widest: (Cidr | undefined)[] = []
   return ordered.flatMap(({ cidr, side }) => {
-    const holds = (outer: Cidr | undefined): boolean => outer?.family === cidr.family && outer.last >= cidr.last
-    if (!holds(widest[side])) widest[side] = cidr
-    return holds(widest[1 - side]) ? cidr.text : []
+    const contains = (outer: Cidr | undefined): boolean => outer?.family === cidr.family && outer.last >= cidr.last
+    if (!contains(widest[side])) widest[side] = cidr
+    return contains(widest[1 - side]) ? cidr.text : []
   })
 }
 

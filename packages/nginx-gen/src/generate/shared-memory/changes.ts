@@ -43,7 +43,7 @@ export function classesIn(entry: string): readonly string[] {
   return [...entry.matchAll(/"class":"(@class-[0-9a-f]+)"/g)].map(([, name = '']) => name)
 }
 
-const mostReasons = 10
+const maxReasons = 10
 
 /**
  * A reason for a reload. The reload metric is labelled by `kind` only, so that the number of series does not grow with
@@ -86,8 +86,8 @@ export function reloadCauses(before: Model, after: Model): readonly ReloadCause[
     ...ifChanged(({ gateway }) => gateway?.passthrough ?? [], 'other', 'TLS routes on an HTTPS port'),
   ]
   if (causes.length === 0) return [cause('other', 'configuration changed')]
-  const more = causes.length - mostReasons
-  return more > 0 ? [...causes.slice(0, mostReasons), cause('other', `and ${more} more`)] : causes
+  const more = causes.length - maxReasons
+  return more > 0 ? [...causes.slice(0, maxReasons), cause('other', `and ${more} more`)] : causes
 }
 
 function gatewayPortsOf({ gateway }: Model): unknown {

@@ -33,9 +33,9 @@ export function grownDictionaries(
   const grown: Record<string, string> = {}
   for (const [kind, name] of Object.entries(dictionaryOf)) {
     const configured = bytesOf(sizes[name] ?? '0')
-    const least = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
+    const minimum = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
     const current = bytesOf(before[name] ?? '0')
-    const needed = 8 * least < current ? least : Math.max(least, current)
+    const needed = 8 * minimum < current ? minimum : Math.max(minimum, current)
     if (needed > configured) grown[name] = `${2 ** Math.max(0, Math.ceil(Math.log2(needed / 2 ** 20)))}m`
   }
   return grown

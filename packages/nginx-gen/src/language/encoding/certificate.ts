@@ -56,7 +56,7 @@ export function keyMatches(certificatePem: string, keyPem: string): boolean {
     const fields = childrenOf(readElements(key)[0])
     const algorithm = readOid(childrenOf(childrenOf(publicKeyInfo(tbsOf(certificatePem)))[0])[0])
     if (fields[1]?.tag === 0x30 && readOid(childrenOf(fields[1])[0]) !== algorithm) return false
-    return holdsPublicHalf(fields, publicBits)
+    return containsPublicKey(fields, publicBits)
   } catch {
     return false
   }
@@ -156,14 +156,14 @@ function alternativeNames(fields: readonly DerElement[]): Pick<CertificateFacts,
  * Reports whether a private key contains the given public key, or contains none to compare. `fields` are the top-level
  * fields of a PKCS#8, PKCS#1 (RSA) or SEC1 (EC) key.
  */
-function holdsPublicHalf(fields: readonly DerElement[], publicBits: Uint8Array): boolean {
+function containsPublicKey(fields: readonly DerElement[], publicBits: Uint8Array): boolean {
   const [version, second, third] = fields
   if (version === undefined || second === undefined) return false
   // PKCS#8: version, algorithm, OCTET STRING with the actual key.
   if (second.tag === 0x30 && third?.tag === 0x04) {
     const inner = third.content
     // For Ed25519 and similar keys, the actual key is an OCTET STRING without a public half.
-    return inner[0] === 0x30 ? holdsPublicHalf(childrenOf(readElements(inner)[0]), publicBits) : true
+    return inner[0] === 0x30 ? containsPublicKey(childrenOf(readElements(inner)[0]), publicBits) : true
   }
   if (second.tag === 0x02) {
     // PKCS#1: version, modulus; the public key is SEQUENCE { modulus, exponent }.

@@ -97,11 +97,11 @@ const rules = new Map<string, DirectiveRule>()
 function readRow(row: string): DirectiveRule {
   const [contexts = '', count = '', mark = ''] = row.split(' ')
   const isFlag = count === 'flag'
-  const [least = '1', most = least] = isFlag ? ['1'] : count.split('-')
+  const [minArgs = '1', maxArgs = minArgs] = isFlag ? ['1'] : count.split('-')
   return {
     places: contexts,
-    least: Number(least),
-    most: most === '' ? Number.MAX_SAFE_INTEGER : Number(most),
+    least: Number(minArgs),
+    most: maxArgs === '' ? Number.MAX_SAFE_INTEGER : Number(maxArgs),
     isBlock: mark === '{',
     isFlag,
   }

@@ -15,18 +15,18 @@ import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, i
  * @returns the tree, with an `NGX_CONFIG_SYNTAX` problem for each syntax error
  */
 export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems<ConfigTree> {
-  const reading: Reading = { text, fileName, problems: [], lines: lineStarts(text), at: 0, depth: 0 }
+  const state: ParserState = { text, fileName, problems: [], lines: lineStarts(text), at: 0, depth: 0 }
   const nodes: ConfigNode[] = []
   for (;;) {
-    const { children, isClosed } = parseChildren(reading)
-    if (reading.depth > maxDepth) return { value: [], problems: reading.problems }
+    const { children, isClosed } = parseChildren(state)
+    if (state.depth > maxDepth) return { value: [], problems: state.problems }
     for (const node of children) nodes.push(node)
-    if (!isClosed) return { value: nodes, problems: reading.problems }
-    report(reading, 'unexpected "}"', reading.at - 1)
+    if (!isClosed) return { value: nodes, problems: state.problems }
+    report(state, 'unexpected "}"', state.at - 1)
   }
 }
 
-interface Reading {
+interface ParserState {
   readonly text: string
   readonly fileName: string
   readonly problems: Problem[]
@@ -39,51 +39,51 @@ interface Reading {
 const maxDepth = 1250
 
 // Parses nodes up to and including the block's closing `}`, or up to the end of the text.
-function parseChildren(reading: Reading): { readonly children: ConfigNode[]; readonly isClosed: boolean } {
+function parseChildren(state: ParserState): { readonly children: ConfigNode[]; readonly isClosed: boolean } {
   const children: ConfigNode[] = []
   for (;;) {
-    const statement = lexStatement(reading.text, reading.at)
-    reading.at = statement.next
+    const statement = lexStatement(state.text, state.at)
+    state.at = statement.next
     if (statement.kind === 'end' || statement.kind === 'close')
       return { children, isClosed: statement.kind === 'close' }
-    if (statement.kind === 'error') report(reading, statement.words[0] ?? '', statement.start)
-    else children.push(parseStatement(reading, statement))
+    if (statement.kind === 'error') report(state, statement.words[0] ?? '', statement.start)
+    else children.push(parseStatement(state, statement))
   }
 }
 
-function parseStatement(reading: Reading, statement: ConfigStatement): ConfigNode {
-  const position = positionAt(reading, statement.start)
+function parseStatement(state: ParserState, statement: ConfigStatement): ConfigNode {
+  const position = positionAt(state, statement.start)
   const [name = '', ...words] = statement.words
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
   const args = words.map(interpolated)
   if (statement.kind === 'simple') return { kind: 'directive', name, args, position }
-  if (/^\w+_by_lua_block$/.test(name)) return parseLua(reading, name, position)
-  if (++reading.depth > maxDepth) {
-    report(reading, `blocks are nested more than ${maxDepth} levels deep`, statement.start, 'nothing is read')
-    reading.at = reading.text.length
+  if (/^\w+_by_lua_block$/.test(name)) return parseLua(state, name, position)
+  if (++state.depth > maxDepth) {
+    report(state, `blocks are nested more than ${maxDepth} levels deep`, statement.start, 'nothing is read')
+    state.at = state.text.length
   }
-  const { children, isClosed } = parseChildren(reading)
-  if (isClosed) reading.depth--
-  else if (reading.depth <= maxDepth) {
-    report(reading, `expected "}" that closes ${name}, found the end of the file`, statement.start)
+  const { children, isClosed } = parseChildren(state)
+  if (isClosed) state.depth--
+  else if (state.depth <= maxDepth) {
+    report(state, `expected "}" that closes ${name}, found the end of the file`, statement.start)
   }
-  return { kind: 'block', name, args: name === 'if' ? conditionOf(reading, statement) : args, children, position }
+  return { kind: 'block', name, args: name === 'if' ? conditionOf(state, statement) : args, children, position }
 }
 
-function parseLua(reading: Reading, name: string, position: ConfigPosition): ConfigNode {
-  const end = endOfLua(reading.text, reading.at)
-  if (end === -1) report(reading, `expected "}" that closes ${name}, found the end of the file`, reading.at)
-  const code = reading.text.slice(reading.at, end === -1 ? undefined : end)
-  reading.at = end === -1 ? reading.text.length : end + 1
+function parseLua(state: ParserState, name: string, position: ConfigPosition): ConfigNode {
+  const end = endOfLua(state.text, state.at)
+  if (end === -1) report(state, `expected "}" that closes ${name}, found the end of the file`, state.at)
+  const code = state.text.slice(state.at, end === -1 ? undefined : end)
+  state.at = end === -1 ? state.text.length : end + 1
   return { kind: 'lua', name, code: dedent(code), position }
 }
 
 // Strips the parentheses from an `if` condition. `if ($a = b)` is lexed as `($a`, `=` and `b)`. If the last token is
 // quoted, `)` is a separate token.
-function conditionOf(reading: Reading, statement: ConfigStatement): Argument[] {
+function conditionOf(state: ParserState, statement: ConfigStatement): Argument[] {
   const words = statement.words.slice(1)
   if (!words[0]?.startsWith('(') || !words.at(-1)?.endsWith(')')) {
-    report(reading, 'expected a condition in parentheses behind if', statement.start)
+    report(state, 'expected a condition in parentheses behind if', statement.start)
   }
   if (words[0] === '(') words.shift()
   else if (words[0]?.startsWith('(')) words[0] = words[0].slice(1)
@@ -102,15 +102,15 @@ function dedent(code: string): string {
   return lines.map((line) => line.slice(indent)).join('\n')
 }
 
-function report(reading: Reading, message: string, offset: number, fallback = 'the statement is skipped'): void {
-  reading.problems.push({
+function report(state: ParserState, message: string, offset: number, fallback = 'the statement is skipped'): void {
+  state.problems.push({
     code: 'NGX_CONFIG_SYNTAX' satisfies NginxProblemCode,
     severity: 'error',
-    object: { kind: 'File', name: reading.fileName },
+    object: { kind: 'File', name: state.fileName },
     path: '',
     message,
     fallback,
-    position: { file: reading.fileName, ...positionAt(reading, offset) },
+    position: { file: state.fileName, ...positionAt(state, offset) },
   })
 }
 
@@ -120,13 +120,13 @@ function lineStarts(text: string): number[] {
   return starts
 }
 
-function positionAt(reading: Reading, offset: number): ConfigPosition {
+function positionAt(state: ParserState, offset: number): ConfigPosition {
   let low = 0
-  let high = reading.lines.length - 1
+  let high = state.lines.length - 1
   while (low < high) {
     const middle = (low + high + 1) >> 1
-    if ((reading.lines[middle] as number) <= offset) low = middle
+    if ((state.lines[middle] as number) <= offset) low = middle
     else high = middle - 1
   }
-  return { line: low + 1, column: offset - (reading.lines[low] as number) + 1 }
+  return { line: low + 1, column: offset - (state.lines[low] as number) + 1 }
 }

@@ -20,7 +20,7 @@ export function printConfig(tree: ConfigTree): string {
  * A cache of the most recently printed location. Consecutive locations share most of their nodes, whose text can be
  * reused.
  */
-interface Neighbour {
+interface LastLocationCache {
   nodes: ConfigTree
   indent: string
   readonly texts: string[]
@@ -31,7 +31,7 @@ interface Neighbour {
 // Caches the text of each server block, because successive renderings share unchanged servers.
 const servers = new WeakMap<Block, { readonly parent: string; readonly indent: string; readonly text: string }>()
 
-function printNodes(nodes: ConfigTree, parent: string, indent: string, out: string[], last: Neighbour): void {
+function printNodes(nodes: ConfigTree, parent: string, indent: string, out: string[], last: LastLocationCache): void {
   for (const node of nodes) {
     if (node.kind !== 'block') out.push(printNode(node, parent, indent))
     else if (node.name !== 'server') printBlock(node, parent, indent, out, last)
@@ -42,7 +42,7 @@ function printNodes(nodes: ConfigTree, parent: string, indent: string, out: stri
   }
 }
 
-function printServer(node: Block, parent: string, indent: string, last: Neighbour): string {
+function printServer(node: Block, parent: string, indent: string, last: LastLocationCache): string {
   const known = servers.get(node)
   if (known !== undefined && known.parent === parent && known.indent === indent) return known.text
   const out: string[] = []
@@ -53,17 +53,18 @@ function printServer(node: Block, parent: string, indent: string, last: Neighbou
   return text
 }
 
-function printBlock(node: Block, parent: string, indent: string, out: string[], last: Neighbour): void {
+function printBlock(node: Block, parent: string, indent: string, out: string[], last: LastLocationCache): void {
   const { name, children } = node
   const inside = `${indent}  `
   out.push(`${indent}${printHead(node, parent)} {\n`)
-  if (name === 'location' && children.every(({ kind }) => kind !== 'block')) out.push(printLike(last, children, inside))
+  if (name === 'location' && children.every(({ kind }) => kind !== 'block'))
+    out.push(printLocationBody(last, children, inside))
   else printNodes(children, name, inside, out, last)
   out.push(`${indent}}\n`)
 }
 
 /** Prints the body of a location, reusing the text of the nodes that it shares with the previous location. */
-function printLike(last: Neighbour, nodes: ConfigTree, indent: string): string {
+function printLocationBody(last: LastLocationCache, nodes: ConfigTree, indent: string): string {
   const isAlike = last.indent === indent
   if (isAlike && last.nodes === nodes) return last.text
   let all = ''

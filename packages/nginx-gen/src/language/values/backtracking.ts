@@ -115,8 +115,8 @@ function choice(options: readonly Part[]): Part {
     ways: (follow) => {
       const all = options.map((option) => ({ start: startOf(option, follow), ways: option.ways(follow) }))
       // Only alternatives that can start with the same character are tried one after another.
-      const rivals = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
-      return (length) => Math.max(1, ...sums(rivals, all, length))
+      const overlapping = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
+      return (length) => Math.max(1, ...sums(overlapping, all, length))
     },
   }
 }

@@ -43,11 +43,11 @@ export function readAdmission(
   if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) logins.push('basic')
   if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined) logins.push('external')
   const { allowed, denied, satisfy } = featureOf(features, sourceRanges)
-  const inForce =
+  const effectiveSatisfy =
     satisfy ??
     satisfyIn([featureOf(features, snippets).location, settings['location-snippet']]) ??
     satisfyIn([serverSnippet, settings['server-snippet'], settings['http-snippet']])
-  return { allowed, denied, blocked: settings['block-cidrs'], logins, satisfiesAny: inForce === 'any' }
+  return { allowed, denied, blocked: settings['block-cidrs'], logins, satisfiesAny: effectiveSatisfy === 'any' }
 }
 
 function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {

@@ -8,7 +8,7 @@ import type { CookieAffinity } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 /** The affinity settings of one Ingress. read/translate/backends.ts merges those of Ingresses that share a backend. */
-export interface AffinityWish {
+export interface AffinitySettings {
   readonly isOn: boolean
   readonly mode: CookieAffinity['mode'] | undefined
   readonly canaryBehavior: 'sticky' | 'legacy'
@@ -167,7 +167,7 @@ const changeOnFailure = defineAnnotation({
 /**
  * The annotation family for cookie affinity. It renders no directives, because the Lua balancer applies the settings.
  */
-export const affinity: BuiltInFamily<AffinityWish> = {
+export const affinity: BuiltInFamily<AffinitySettings> = {
   name: 'affinity',
   annotations: [
     affinityType,

@@ -13,7 +13,7 @@ import { snippets } from './snippets.ts'
  * Reports whether Lua may apply a setting in place of its directives. That requires dynamic routing, and that no
  * snippet contains a directive matching `related`, because nginx would combine the two.
  */
-export function mayBeData(context: RenderContext, related: RegExp): boolean {
+export function canUseRouteData(context: RenderContext, related: RegExp): boolean {
   return context.hasRouteData === true && !isInSnippets(context, related)
 }
 
@@ -34,12 +34,12 @@ export function isInSnippets({ location, server, settings }: RenderContext, name
  * Returns an argument whose literal prefix is stored in the routing table. The rest, from the first `$` on, stays in
  * nginx.conf, so that nginx evaluates its variables at the usual time.
  */
-export function carriedStart(name: `route_${string}`, text: string): Argument {
+export function perRoutePrefix(name: `route_${string}`, text: string): Argument {
   const [start = ''] = text.split('$')
   return list('', perRoute(name, literal(start)), interpolated(text.slice(start.length)))
 }
 
-/** Hashes directives, ignoring the text that is stored in the routing table (see `carriedStart`). */
+/** Hashes directives, ignoring the text that is stored in the routing table (see `perRoutePrefix`). */
 export function hashOfClassPart(nodes: readonly ConfigNode[]): string {
   return hashText(
     JSON.stringify(nodes.map((node) => replaceTexts(node, (one) => (one.carrier ? { ...one, text: '' } : one)))),

@@ -105,11 +105,11 @@ export function readAuthKeepalive(
     context.warn(connections, obstacle ?? 'the URL names no host', 'each auth subrequest opens a new connection')
     return undefined
   }
-  const wish = [context.key, /^[^:]*/.exec(url)?.[0], endpoint, value]
+  const identity = [context.key, /^[^:]*/.exec(url)?.[0], endpoint, value]
   return {
     ...value,
     endpoint,
-    upstream: `auth_${hashText(JSON.stringify(wish))}`,
+    upstream: `auth_${hashText(JSON.stringify(identity))}`,
     backend: `external-auth:${endpoint.address}:${endpoint.port}`,
   }
 }
@@ -171,7 +171,7 @@ export function renderLuaAuthRequest(
 /**
  * Renders the connection directives of the internal auth location. The keepalive upstream replaces the host of `url`.
  */
-export function renderKeptTarget(value: AuthKeepalive, url: string): readonly ConfigNode[] {
+export function renderKeepaliveTarget(value: AuthKeepalive, url: string): readonly ConfigNode[] {
   const [, scheme = 'http', rest = ''] = /^(https?):\/\/[^/?]*(.*)$/i.exec(url) ?? []
   const path = rest === '' || rest.startsWith('?') ? `/${rest}` : rest
   return [

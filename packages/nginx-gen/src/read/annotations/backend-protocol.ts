@@ -17,7 +17,7 @@ import { unknownVariable, withKnownVariables } from './variables.ts'
 export type BackendProtocol = 'HTTP' | 'HTTPS' | 'AUTO_HTTP' | 'GRPC' | 'GRPCS' | 'FCGI'
 
 /** The parsed annotations. `host` and `connection` override the request headers of those names. */
-export interface Upstreaming {
+export interface UpstreamSettings {
   readonly protocol: BackendProtocol
   readonly host: string | undefined
   readonly connection: string | undefined
@@ -104,7 +104,7 @@ function isParameter(value: string): boolean {
  * The annotation family that renders `proxy_pass`, `grpc_pass` or `fastcgi_pass`, and the Host and Connection
  * overrides.
  */
-export const upstreaming: BuiltInFamily<Upstreaming> = {
+export const upstreaming: BuiltInFamily<UpstreamSettings> = {
   name: 'upstreaming',
   annotations: [backendProtocol, upstreamVhost, connectionProxyHeader, fastcgiIndex, fastcgiParamsConfigMap],
   gatewayApi: '',
@@ -152,11 +152,11 @@ export const upstreaming: BuiltInFamily<Upstreaming> = {
 }
 
 /** Reports whether the location uses gRPC to reach its backend. The default backend always gets plain HTTP. */
-export function speaksGrpc(value: Upstreaming, backend: string): boolean {
+export function speaksGrpc(value: UpstreamSettings, backend: string): boolean {
   return backend !== defaultBackendName && (value.protocol === 'GRPC' || value.protocol === 'GRPCS')
 }
 
-function renderPass(value: Upstreaming, backend: string, target: string): ConfigNode[] {
+function renderPass(value: UpstreamSettings, backend: string, target: string): ConfigNode[] {
   const protocol = backend === defaultBackendName ? 'HTTP' : value.protocol
   switch (protocol) {
     case 'HTTP':
@@ -174,7 +174,7 @@ function renderPass(value: Upstreaming, backend: string, target: string): Config
   }
 }
 
-function renderFastcgi(value: Upstreaming, target: string): ConfigNode[] {
+function renderFastcgi(value: UpstreamSettings, target: string): ConfigNode[] {
   return [
     ...fastcgiParams.map(([name, text]) => directive('fastcgi_param', name, interpolated(text))),
     directive('fastcgi_param', 'HTTPS', '$https', 'if_not_empty'),

@@ -10,7 +10,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
 /** The load balancing settings of one Ingress. If several Ingresses use a backend, the first one decides. */
-export interface BalancingWish {
+export interface BalancingSettings {
   readonly balancing: Balancing
   readonly usesClusterIp: boolean
 }
@@ -85,7 +85,7 @@ const serviceUpstream = defineAnnotation({
 })
 
 /** The annotation family for load balancing. `upstream-hash-by` takes precedence over `load-balance`. */
-export const balancing: BuiltInFamily<BalancingWish> = {
+export const balancing: BuiltInFamily<BalancingSettings> = {
   name: 'balancing',
   annotations: [loadBalance, upstreamHashBy, hashSubset, hashSubsetSize, serviceUpstream],
   gatewayApi: '',

@@ -111,8 +111,10 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
       if (!context.has(authSecret)) context.deny(authSecret, 'auth-type needs auth-secret')
       return undefined
     }
-    const content = passwords(name, layout, context)
-    return content === undefined ? undefined : { realm, file: context.addFile('passwd', affordable(content, context)) }
+    const content = readPasswordFile(name, layout, context)
+    return content === undefined
+      ? undefined
+      : { realm, file: context.addFile('passwd', withoutCostlyHashes(content, context)) }
   },
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
@@ -138,7 +140,7 @@ function withoutKeyword(realm: string): string {
 }
 
 /** Removes the htpasswd entries whose hash is more expensive than `--max-password-cost`, and warns about them. */
-function affordable(entries: string, context: ResolveContext): string {
+function withoutCostlyHashes(entries: string, context: ResolveContext): string {
   const { maxPasswordCost = budgets.passwordCost } = context.options
   const lines = entries.split('\n')
   const kept = lines.filter((line) => line.startsWith('#') || !isTooCostly(line.split(':')[1] ?? '', maxPasswordCost))
@@ -155,7 +157,7 @@ function affordable(entries: string, context: ResolveContext): string {
  * Returns the contents of the htpasswd file from a Secret. On any error, denies the Ingress's paths and returns
  * `undefined`.
  */
-function passwords(name: string, type: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
+function readPasswordFile(name: string, type: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
     context.deny(authSecret, foreignObject('Secret', name))

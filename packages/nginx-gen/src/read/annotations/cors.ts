@@ -240,7 +240,7 @@ function renderPreflight(condition: readonly (Argument | string)[], headers: rea
  * The variables for header values that differ between applications. With dynamic routing these values are stored in the
  * routing table, so changing them needs no reload.
  */
-const carriers: Readonly<Record<string, `route_${string}`>> = {
+const routeVariables: Readonly<Record<string, `route_${string}`>> = {
   'Access-Control-Allow-Methods': 'route_cors_methods',
   'Access-Control-Allow-Headers': 'route_cors_headers',
   'Access-Control-Expose-Headers': 'route_cors_expose',
@@ -257,7 +257,7 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
     if (value === '') return []
     if (typeof value !== 'string') return directive('more_set_headers', interpolated(`${name}: $http_${value.echoes}`))
     const fixed = unknownVariable(value) === undefined ? interpolated(value) : literal(value)
-    const carrier = hasRouteData && !value.includes('$') ? carriers[name] : undefined
+    const carrier = hasRouteData && !value.includes('$') ? routeVariables[name] : undefined
     return directive(
       'more_set_headers',
       list('', literal(`${name}: `), carrier ? perRoute(carrier, literal(value)) : fixed),

@@ -18,8 +18,13 @@ import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
 import { hasLua } from '../flags/form.ts'
 import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
-import { carriedStart, hashOfClassPart } from './as-data.ts'
-import { type AuthKeepalive, renderAuthUpstream, renderKeptTarget, renderLuaAuthRequest } from './auth-keepalive.ts'
+import { hashOfClassPart, perRoutePrefix } from './as-data.ts'
+import {
+  type AuthKeepalive,
+  renderAuthUpstream,
+  renderKeepaliveTarget,
+  renderLuaAuthRequest,
+} from './auth-keepalive.ts'
 import { cors, renderCors } from './cors.ts'
 import { errorHandling } from './default-backend.ts'
 import { globalErrorDirectives } from './error-pages.ts'
@@ -72,7 +77,7 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
  * Reports whether the auth URL is stored in the Lua routing table instead of nginx.conf. The stored part must contain
  * the whole host and port, which the destination policy has checked.
  */
-function isCarried(
+function isUrlInRouteData(
   { url, keepalive, snippet }: ExternalAuth,
   { hasRouteData = false, settings }: RenderContext,
 ): boolean {
@@ -82,7 +87,7 @@ function isCarried(
 
 /** Returns `text` as an argument. Its literal prefix goes into the routing table if the auth URL does. */
 function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
-  return isCarried(value, context) ? carriedStart(`route_auth_${name}`, text) : interpolated(text)
+  return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
 }
 
 function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
@@ -164,7 +169,7 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
     header('X-Original-Method', '$request_method'),
     directive('proxy_set_header', 'X-Sent-From', literal('nginx-ingress-controller')),
     header('X-Real-IP', '$remote_addr'),
-    header('X-Forwarded-For', usesChain(context) ? '$full_x_forwarded_for' : '$remote_addr'),
+    header('X-Forwarded-For', usesFullForwardedFor(context) ? '$full_x_forwarded_for' : '$remote_addr'),
     directive(
       'proxy_set_header',
       'X-Auth-Request-Redirect',
@@ -186,7 +191,7 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
     ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
     ...(value.keepalive === undefined
       ? [directive('set', '$auth_target', target)]
-      : renderKeptTarget(value.keepalive, value.url)),
+      : renderKeepaliveTarget(value.keepalive, value.url)),
   ]
 }
 
@@ -206,7 +211,7 @@ export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): 
 
 function renderCache(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
   if (value.cacheKey === undefined) return []
-  const carried = isCarried(value, context) ? hashText(value.url) : ''
+  const carried = isUrlInRouteData(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
     // `$uri` is the path of this location, which contains a hash of all other settings of the subrequest.
@@ -266,6 +271,6 @@ function withPath(url: string): string {
   return /^https?:\/\/[^/?]+$/i.test(url) && !/\$\{?\w*(?:uri|path)\b/.test(url) ? `${url}/` : url
 }
 
-function usesChain({ settings }: RenderContext): boolean {
+function usesFullForwardedFor({ settings }: RenderContext): boolean {
   return settings['use-forwarded-headers'] && settings['compute-full-forwarded-for']
 }

@@ -34,7 +34,7 @@ import { type ExternalAuth, renderExternalAuth } from './external-auth-render.ts
 import { hopsHeader } from './lua-directives.ts'
 import { foreignObject, missingObject } from './reference-faults.ts'
 import { snippetDifference } from './snippet-check.ts'
-import { allowed } from './snippets.ts'
+import { allowedSnippet } from './snippets.ts'
 import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
 
 const common = { group: 'access', scope: 'location' } as const
@@ -251,7 +251,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       cacheKey: read(authCacheKey),
       cacheDurations: read(authCacheDuration) ?? ['200 202 401 5m'],
       alwaysSetCookie: read(authAlwaysSetCookie) ?? false,
-      snippet: allowed(authSnippet, read(authSnippet), context),
+      snippet: allowedSnippet(authSnippet, read(authSnippet), context),
       keepalive: host === undefined ? undefined : readAuthKeepalive(read, target, context),
     }
   },

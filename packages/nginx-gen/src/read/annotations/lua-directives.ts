@@ -40,21 +40,21 @@ export function luaHttpDirectives(
   options: ControllerOptions = defaultControllerOptions,
 ): readonly ConfigNode[] {
   const sizes = { ...defaultSharedDicts, ...sharedDicts }
-  const ofMaster = ['require("resty.core")', 'kubewire = require("kubewire")', 'kubewire.init()']
-  const ofWorker = [`kubewire.init_worker(${Math.trunc(maxBatchSize)})`]
-  if (sendsLateGoaway(options)) ofMaster.push('require("kubewire.late_http2").leave_to_nginx()')
+  const masterCode = ['require("resty.core")', 'kubewire = require("kubewire")', 'kubewire.init()']
+  const workerCode = [`kubewire.init_worker(${Math.trunc(maxBatchSize)})`]
+  if (sendsLateGoaway(options)) masterCode.push('require("kubewire.late_http2").leave_to_nginx()')
   if (watchesSessions(options)) {
     // Enough for about 150,000 pairs of client and Ingress.
     sizes['connection_counts'] ??= '20m'
-    ofMaster.push(loadSessionWatch)
-    ofWorker.push('session_watch.start("")')
+    masterCode.push(loadSessionWatch)
+    workerCode.push('session_watch.start("")')
   }
   const dicts = Object.entries(sizes).sort(([a], [b]) => (a < b ? -1 : 1))
   return [
     ...luaPaths(luaDir),
     ...dicts.map(([name, size]) => directive('lua_shared_dict', name, size)),
-    lua('init_by_lua_block', [...ofMaster, 'collectgarbage()'].join('\n')),
-    lua('init_worker_by_lua_block', ofWorker.join('\n')),
+    lua('init_by_lua_block', [...masterCode, 'collectgarbage()'].join('\n')),
+    lua('init_worker_by_lua_block', workerCode.join('\n')),
   ]
 }
 

@@ -18,7 +18,7 @@ import { enforcesRules, quotedText } from '../../language/values/modsecurity-rul
 import { flag, snippet, variables } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
-import { whatIsNeeded } from '../flags/optional-modules.ts'
+import { missingModuleMessages } from '../flags/optional-modules.ts'
 import { at, defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
@@ -104,7 +104,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
       else context.warn(enableOwaspCoreRules, missingCoreRules, 'its rules are not applied')
     }
     if (files === undefined && !context.isBuiltIn) {
-      if (wouldBlock) context.deny(modsecuritySnippet, whatIsNeeded.modsecurity)
+      if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
     }
     if (given !== undefined && !settings['allow-snippet-annotations']) {

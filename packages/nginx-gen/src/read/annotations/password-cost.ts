@@ -5,9 +5,9 @@
 /** The highest bcrypt cost. As a limit, it allows every hash. */
 const unlimited = 31
 
-/** Reports whether verifying `hash` takes longer than bcrypt with the cost `most`. */
-export function isTooCostly(hash: string, most: number): boolean {
-  return most < unlimited && costOf(hash) > most
+/** Reports whether verifying `hash` takes longer than bcrypt with the cost `maxCost`. */
+export function isTooCostly(hash: string, maxCost: number): boolean {
+  return maxCost < unlimited && costOf(hash) > maxCost
 }
 
 /**

@@ -32,8 +32,8 @@ import {
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { RouteData } from '../model/route-data.ts'
-import { mayBeData } from './as-data.ts'
-import { type Upstreaming, upstreaming } from './backend-protocol.ts'
+import { canUseRouteData } from './as-data.ts'
+import { type UpstreamSettings, upstreaming } from './backend-protocol.ts'
 import { withKnownVariables } from './variables.ts'
 
 /**
@@ -249,13 +249,13 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
       redirectFrom: read(redirectFrom) ?? settings['proxy-redirect-from'],
       redirectTo: withKnownVariables(redirectTo, read(redirectTo), context) ?? settings['proxy-redirect-to'],
     }
-    refuseBuffers(value, context)
+    rejectInvalidBuffers(value, context)
     return value
   },
   routeData: timeoutsAsData,
   render: (given, context) => {
     const { setHeader, location, options, settings } = context
-    const value = timeoutsAsData(given, context) === undefined ? given : { ...given, ...usualTimeouts(settings) }
+    const value = timeoutsAsData(given, context) === undefined ? given : { ...given, ...defaultTimeouts(settings) }
     return [
       at('body', ...renderBody(value)),
       at('proxy', ...renderProxy(value), ...(setHeader === 'grpc_set_header' ? renderGrpcTimeouts(value) : [])),
@@ -265,7 +265,7 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
 }
 
 /** Returns the timeouts from the ConfigMap. */
-function usualTimeouts(
+function defaultTimeouts(
   settings: RenderContext['settings'],
 ): Pick<ProxyAnnotations, 'connectTimeout' | 'sendTimeout' | 'readTimeout'> {
   return {
@@ -282,17 +282,21 @@ function usualTimeouts(
  */
 function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
-  const isUsual = deepEqual(timeoutSeconds, Object.values(usualTimeouts(context.settings)))
-  if (isUsual || timeoutSeconds.includes(0) || featureOf(context.location.features, upstreaming).protocol === 'FCGI')
+  const isDefaultTimeout = deepEqual(timeoutSeconds, Object.values(defaultTimeouts(context.settings)))
+  if (
+    isDefaultTimeout ||
+    timeoutSeconds.includes(0) ||
+    featureOf(context.location.features, upstreaming).protocol === 'FCGI'
+  )
     return undefined
-  return mayBeData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
+  return canUseRouteData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
 }
 
 /**
  * Rejects an Ingress whose buffer sizes contradict each other. nginx would reject the whole configuration, which would
  * block every later reload (ngx_http_upstream.c, merge of buffers).
  */
-function refuseBuffers(value: ProxyAnnotations, context: ResolveContext): void {
+function rejectInvalidBuffers(value: ProxyAnnotations, context: ResolveContext): void {
   const own = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((one) => context.has(one))
   if (own === undefined) return
   const contradiction = contradictionOf(value)
@@ -368,7 +372,7 @@ function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
  */
 function renderRedirect(
   { redirectFrom: from, redirectTo: to }: ProxyAnnotations,
-  { protocol }: Upstreaming,
+  { protocol }: UpstreamSettings,
   isConstant: boolean,
 ): ConfigNode[] {
   // COMPAT: without `proxy-redirect-to`, ingress-nginx writes no directive, so nginx's default applies (nginx.tmpl,

@@ -144,11 +144,11 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
     const isCounted = countsConnections(context)
     const placed = isCounted ? renderCount(value, id, settings) : []
-    const ofNginx = { ...value, id, connections: isCounted ? 0 : value.connections }
-    const zones = renderZones(ofNginx, key, hasRouteData)
-    if (zones.length === 0) return [...placed, at('limits', ...renderLimits(ofNginx))]
+    const nginxLimits = { ...value, id, connections: isCounted ? 0 : value.connections }
+    const zones = renderZones(nginxLimits, key, hasRouteData)
+    if (zones.length === 0) return [...placed, at('limits', ...renderLimits(nginxLimits))]
     const owner = hasRouteData ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
-    return [...placed, at('limits', ...owner, ...renderLimits(ofNginx)), inHttp(...zones)]
+    return [...placed, at('limits', ...owner, ...renderLimits(nginxLimits)), inHttp(...zones)]
   },
 }
 
@@ -188,7 +188,7 @@ function renderUnlimited(id: string, ranges: readonly string[]): ConfigNode {
 }
 
 /** The largest value that `limit_conn` accepts. */
-const mostConnections = 65_535
+const maxConnections = 65_535
 
 function renderLimits(value: RateLimit): ConfigNode[] {
   // nginx rejects `burst=0`. Omitting the parameter has the same meaning: no request above the rate passes.
@@ -198,7 +198,7 @@ function renderLimits(value: RateLimit): ConfigNode[] {
   }
   const { id, connections, perSecond, perMinute, rate, rateAfter } = value
   return [
-    ...(connections > 0 ? [directive('limit_conn', `conn_${id}`, Math.min(connections, mostConnections))] : []),
+    ...(connections > 0 ? [directive('limit_conn', `conn_${id}`, Math.min(connections, maxConnections))] : []),
     ...(perSecond > 0 ? [directive('limit_req', `zone=rps_${id}`, ...burst(perSecond), 'nodelay')] : []),
     ...(perMinute > 0 ? [directive('limit_req', `zone=rpm_${id}`, ...burst(perMinute), 'nodelay')] : []),
     ...(rateAfter > 0 ? [directive('limit_rate_after', `${rateAfter}k`)] : []),

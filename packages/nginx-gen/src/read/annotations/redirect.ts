@@ -128,6 +128,6 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
   ],
 }
 
-function codeWithin(code: number | undefined, most: number, fallback: number): number {
-  return code !== undefined && code >= 300 && code <= most ? code : fallback
+function codeWithin(code: number | undefined, max: number, fallback: number): number {
+  return code !== undefined && code >= 300 && code <= max ? code : fallback
 }

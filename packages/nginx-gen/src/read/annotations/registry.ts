@@ -22,7 +22,7 @@ import { proxyTls } from './proxy-tls.ts'
 import { rateLimit } from './rate-limit.ts'
 import { redirect } from './redirect.ts'
 import { rewrite } from './rewrite.ts'
-import { http2Push, serverWishes } from './server.ts'
+import { http2Push, serverAnnotations } from './server.ts'
 import { snippets } from './snippets.ts'
 import { sourceRanges } from './source-ranges.ts'
 import { sslRedirect } from './ssl-redirect.ts'
@@ -34,7 +34,7 @@ export const builtInFamilies: readonly BuiltInFamily<unknown>[] = [
   canary,
   affinity,
   balancing,
-  serverWishes,
+  serverAnnotations,
   wwwRedirect,
   mirror,
   sslRedirect,

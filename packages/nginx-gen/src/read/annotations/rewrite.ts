@@ -132,9 +132,9 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     const target = interpolated(value.target)
     // An absolute URL turns the rewrite into a redirect. nginx detects that when it parses the file, so the URL cannot
     // come from the routing table.
-    const isAddress = /^(?:https?:\/\/|\$scheme)/.test(value.target)
-    const uri = isAddress ? target : perRoute('route_uri', target, pattern)
-    const matched = isAddress ? regex(pattern) : matchedPerRoute(regex(pattern))
+    const isAbsoluteUrl = /^(?:https?:\/\/|\$scheme)/.test(value.target)
+    const uri = isAbsoluteUrl ? target : perRoute('route_uri', target, pattern)
+    const matched = isAbsoluteUrl ? regex(pattern) : matchedPerRoute(regex(pattern))
     placed.push(at('rewrite', directive('rewrite', matched, uri, 'break')))
     if (value.forwardedPrefix !== undefined) {
       const prefix = interpolated(value.forwardedPrefix)

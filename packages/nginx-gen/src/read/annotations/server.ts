@@ -13,7 +13,7 @@ import { at, defineAnnotation, type ResolveContext } from '../model/annotation.t
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 /** The settings that one Ingress requests for its hosts. */
-export interface ServerWishes {
+export interface ServerAnnotations {
   readonly aliases: readonly string[]
   readonly ciphers: string | undefined
   readonly prefersServerCiphers: boolean | undefined
@@ -76,14 +76,14 @@ const sslPassthrough = defineAnnotation({
 })
 
 /** The annotation family for host-wide settings. It renders nothing in a location. */
-export const serverWishes: BuiltInFamily<ServerWishes> = {
+export const serverAnnotations: BuiltInFamily<ServerAnnotations> = {
   name: 'server',
   annotations: [serverAlias, sslCiphers, sslPreferServerCiphers, sslPassthrough],
   gatewayApi: '',
   changesBackends: () => false,
   protections: () => ({}),
   resolve: (read, context) => ({
-    aliases: affordableAliases(read(serverAlias) ?? [], context),
+    aliases: checkRegexAliases(read(serverAlias) ?? [], context),
     ciphers: read(sslCiphers),
     prefersServerCiphers: read(sslPreferServerCiphers),
     passthrough: read(sslPassthrough) ?? false,
@@ -94,7 +94,7 @@ export const serverWishes: BuiltInFamily<ServerWishes> = {
  * Rejects an Ingress that has too many regex aliases, or a slow one. nginx runs regex aliases for every host without an
  * exact server name, including those of other namespaces.
  */
-function affordableAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
+function checkRegexAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
   const regexes = aliases.filter((alias) => alias.startsWith('~'))
   if (regexes.length > budgets.regexAliases) {
     context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)

@@ -57,9 +57,9 @@ export const snippets: BuiltInFamily<Snippets> = {
   changesBackends: () => false,
   protections: () => ({}),
   resolve: (read, context) => ({
-    location: allowed(configurationSnippet, read(configurationSnippet), context),
-    server: allowed(serverSnippet, read(serverSnippet), context),
-    stream: allowed(streamSnippet, read(streamSnippet), context),
+    location: allowedSnippet(configurationSnippet, read(configurationSnippet), context),
+    server: allowedSnippet(serverSnippet, read(serverSnippet), context),
+    stream: allowedSnippet(streamSnippet, read(streamSnippet), context),
   }),
   render: ({ location }) => (location === undefined ? [] : [at('snippet', snippetNode(location))]),
 }
@@ -68,7 +68,7 @@ export const snippets: BuiltInFamily<Snippets> = {
  * Returns a snippet's text if it may be used. Otherwise returns `undefined`, after warning that snippets are disabled
  * or rejecting the Ingress for an unsafe snippet.
  */
-export function allowed(
+export function allowedSnippet(
   annotation: Parameters<ResolveContext['warn']>[0],
   text: string | undefined,
   context: ResolveContext,

@@ -8,7 +8,7 @@ import { cidrList, oneOf } from '../../language/values/values.ts'
 import { at, defineAnnotation, type Placed, type RenderContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { RouteData } from '../model/route-data.ts'
-import { mayBeData } from './as-data.ts'
+import { canUseRouteData } from './as-data.ts'
 
 /** The allowed and denied client ranges of a location. An empty list imposes no restriction. */
 export interface SourceRanges {
@@ -92,11 +92,11 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
     if (rangesAsData(value, context) !== undefined) return placed
     // A location with its own access rules inherits none from `http`, so `block-cidrs` is repeated. ingress-nginx omits
     // it here.
-    const barred = [...settings['block-cidrs'], ...value.denied]
+    const deniedRanges = [...settings['block-cidrs'], ...value.denied]
     placed.push(
       at(
         'access',
-        ...barred.map((range) => directive('deny', literal(range))),
+        ...deniedRanges.map((range) => directive('deny', literal(range))),
         ...value.allowed.map((range) => directive('allow', literal(range))),
         ...(value.allowed.length === 0 ? [] : [directive('deny', 'all')]),
       ),
@@ -115,7 +115,7 @@ function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: Rende
   const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
   if (allowed.length + denied.length === 0 || satisfy === 'any' || isAddressLate) return undefined
   // `block-cidrs` is not included: the location has no access rules of its own, so it inherits those of `http`.
-  return mayBeData(context, /^(?:allow|deny|satisfy)$|real_ip|input_headers|_by_lua/)
+  return canUseRouteData(context, /^(?:allow|deny|satisfy)$|real_ip|input_headers|_by_lua/)
     ? { ranges: { denied, allowed } }
     : undefined
 }

@@ -11,7 +11,7 @@ import { captureNames, captureVariable } from './captures.ts'
 import { traceVariables } from './tracing.ts'
 
 /** The variables that nginx, its modules or the generated configuration define. */
-const exact: ReadonlySet<string> = new Set([
+const builtInVariables: ReadonlySet<string> = new Set([
   ...['args', 'query_string', 'uri', 'document_uri', 'request_uri', 'request', 'request_method', 'request_id'],
   ...['request_length', 'request_time', 'host', 'hostname', 'http_host', 'scheme', 'https', 'is_args', 'server_name'],
   ...[
@@ -77,7 +77,7 @@ const exact: ReadonlySet<string> = new Set([
 
 // Variables whose suffix names a header, cookie or argument. The suffix may have either case, since nginx ignores case
 // here.
-const families =
+const prefixedVariables =
   /^(?:arg|http|cookie|upstream_http|upstream_trailer|upstream_cookie|sent_http|sent_trailer|proxy_protocol_tlv)_[A-Za-z0-9_]+$/
 
 /**
@@ -88,7 +88,7 @@ export function unknownVariable(text: string, isDefined: (name: string) => boole
   for (const [found, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
     const name = (braced ?? plain ?? '').toLowerCase()
     const isCapture = braced === undefined && /^[1-9]/.test(name)
-    if (!isCapture && !exact.has(name) && !families.test(name) && !isDefined(name)) return found
+    if (!isCapture && !builtInVariables.has(name) && !prefixedVariables.test(name) && !isDefined(name)) return found
   }
   return undefined
 }

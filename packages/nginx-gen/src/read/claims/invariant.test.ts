@@ -18,13 +18,21 @@ import { httpLevel, sourceTree } from '../../simulate/source-tree.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { around, backend, gateway, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  gateway,
+  gatewayBasics,
+  gatewayObject,
+  httpRoute,
+  settings,
+  site,
+} from '../../testing/sync-objects.ts'
 import { annotations } from '../annotations/registry.ts'
 
 const pair = { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate }
 const auth = { 'auth-url': 'http://auth.example.org/', 'auth-cache-key': '$cookie_session$http_x_token' }
 const victim = [
-  ...around,
+  ...gatewayBasics,
   secret('shop/pair', pair),
   ...backend('shop/sticky', '10.20.3.5'),
   site('tls', { 'from-to-www-redirect': 'true' }, { host: 'tea.example', tls: 'pair' }),

@@ -8,7 +8,7 @@ import { matchGateway } from '../../generate/routing/gateway-match.ts'
 import { configMap } from '../../testing/objects.ts'
 import { withFullTranslation } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { around, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBasics, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
 import { planOwnerRecord, recordedOwners } from './owner-record.ts'
 
 const at = (key, host, minute = 0, guests = '', path = `/${key}`) =>
@@ -34,7 +34,7 @@ const step = (cluster, one) => (one.gone ? cluster.remove(one.gone) : cluster.pu
 
 function after(history) {
   const hasGateways = history.some((one) => (one.gone ?? one).kind !== 'Ingress')
-  const cluster = new SimulatedCluster(hasGateways ? [...around, edge] : [], { hostOwnership: true })
+  const cluster = new SimulatedCluster(hasGateways ? [...gatewayBasics, edge] : [], { hostOwnership: true })
   for (const one of history) step(cluster, one).recordOwners()
   return cluster
 }

@@ -23,7 +23,7 @@ type RecordOptions = Pick<Partial<ControllerOptions>, 'configMap' | 'hostOwnersC
 const kinds = ['exact', 'one-label', 'subdomains', 'prefix', 'regex', 'unclaimed', 'listener'] as const
 
 /** The maximum size of the record, just under the 1 MiB limit of a ConfigMap. */
-const mostBytes = 1_000_000
+const maxBytes = 1_000_000
 
 /** Parses the record in the cluster, skipping malformed lines. Returns an empty list if there is no record. */
 export function recordedOwners(snapshot: ClusterSnapshot, options: RecordOptions): readonly RecordedOwner[] {
@@ -86,7 +86,7 @@ function printOwners(owners: readonly RecordedOwner[]): string {
     })
   for (const own of groupBy(lines, ({ namespace }) => namespace).values())
     for (const [at, line] of own.entries()) line.bytesOfNamespace = (own[at - 1]?.bytesOfNamespace ?? 0) + line.bytes
-  let room = mostBytes
+  let room = maxBytes
   for (const line of lines.toSorted((a, b) => a.bytesOfNamespace - b.bytesOfNamespace)) {
     room -= line.bytes
     if (room < 0) line.text = ''

@@ -4,7 +4,7 @@ import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
 import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { around, gateway, httpRoute, site } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBasics, httpRoute, site } from '../../testing/sync-objects.ts'
 import { decideOwnership, whyNotAdmitted } from './ownership.ts'
 
 const options = { ...simulatedOptions, hostOwnership: true }
@@ -16,7 +16,7 @@ const byAge = (objects) =>
     ...one,
     metadata: { ...one.metadata, creationTimestamp: `2026-01-01T00:0${minute}:00Z` },
   }))
-const snapshot = (objects) => snapshotOf([...around, ...byAge(objects)])
+const snapshot = (objects) => snapshotOf([...gatewayBasics, ...byAge(objects)])
 const translated = (objects, flags = options) => translateCluster(snapshot(objects), flags)
 const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
 const withDefault = (one, rules = one.spec.rules) => ({ ...one, spec: { rules, defaultBackend } })

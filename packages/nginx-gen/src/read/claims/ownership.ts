@@ -44,7 +44,7 @@ interface Entry {
  * The maximum number of shared names that stay recorded while no object uses them. They are kept so that a guest that
  * is reinstalled before the owner does not become the owner.
  */
-const mostUnusedNames = 1000
+const maxUnusedNames = 1000
 
 /** Decides all claims under `--host-ownership`. Recorded owners take precedence, then older objects. */
 export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
@@ -73,13 +73,13 @@ export function whyNotAdmitted(
 }
 
 /** Reports whether a claim takes part in `decideAliases`: an exact name of an alias or a route. */
-export function isAliasRival({ match, source }: NameClaim): boolean {
+export function competesWithAliases({ match, source }: NameClaim): boolean {
   return match === 'exact' && (source === 'alias' || source === 'route')
 }
 
 /** Decides the claims without `--host-ownership`: an alias loses to an older alias or route of another namespace. */
 export function decideAliases(claimants: readonly Claimant[]): Ownership {
-  const entries = entriesByAge(claimants).filter(({ claim }) => isAliasRival(claim))
+  const entries = entriesByAge(claimants).filter(({ claim }) => competesWithAliases(claim))
   return decide(entries, (owner, { source }) =>
     source === 'alias' ? `${owner.claim.name} belongs to the older ${printRef(owner.claimant.ref)}` : undefined,
   )
@@ -107,19 +107,23 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   for (const one of absent) index.add(one)
   const used = new Set(
     owning.flatMap(({ claim, namespace }) =>
-      index.overlapping(claim).filter(({ claimant }) => lists(claimant.sharesWith, namespace)),
+      index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
     ),
   )
   const ranks = new Map<string, number>()
   for (const [at, one] of [...recorded.entries()].reverse())
-    if (present.has(precedenceKey(one)) || used.has(one)) ranks.set(precedenceKey(one), at).set(slotOf(one), at + 0.5)
+    if (present.has(precedenceKey(one)) || used.has(one))
+      ranks.set(precedenceKey(one), at).set(ownedNameKey(one), at + 0.5)
   const ranked = [...owning, ...used]
-    .map((entry) => ({ entry, rank: ranks.get(precedenceKey(entry)) ?? ranks.get(slotOf(entry)) ?? record.length }))
+    .map((entry) => ({
+      entry,
+      rank: ranks.get(precedenceKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? record.length,
+    }))
     .sort((a, b) => a.rank - b.rank)
   return [
     ...ranked.map(({ entry }) => entry),
     ...entries.filter((one) => !mayOwn(one)),
-    ...absent.filter((one) => !used.has(one)).slice(0, mostUnusedNames),
+    ...absent.filter((one) => !used.has(one)).slice(0, maxUnusedNames),
   ]
 }
 
@@ -146,7 +150,7 @@ function kindOf({ source, match }: NameClaim): RecordedOwner['kind'] {
 }
 
 /** Returns the key of what is being owned: the kind of pattern and the name. Each such key has one owner. */
-function slotOf({ claim }: Entry): string {
+function ownedNameKey({ claim }: Entry): string {
   return `${kindOf(claim)}:${claim.name}`
 }
 
@@ -158,7 +162,7 @@ function precedenceKey({ key, claim }: Entry): string {
   return claim.source === 'listener' ? `${key} listener` : key
 }
 
-function lists(namespaces: readonly string[], namespace: string): boolean {
+function includesNamespace(namespaces: readonly string[], namespace: string): boolean {
   return namespaces.includes(namespace) || namespaces.includes('*')
 }
 
@@ -183,7 +187,7 @@ class Grants {
   }
 
   admits(owner: Entry, namespace: string): boolean {
-    return owner.namespace === namespace || lists(this.guestsOf(owner), namespace)
+    return owner.namespace === namespace || includesNamespace(this.guestsOf(owner), namespace)
   }
 
   /** Reports whether the entry's name has a route that is attached to a Gateway or ListenerSet in `namespace`. */
@@ -211,29 +215,34 @@ function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
 }
 
 /**
- * Assigns each name to the first of `entries` that may own it. A claim that an owner blocks is rejected if `whyNot`
+ * Assigns each name to the first of `entries` that may own it. A claim that an owner blocks is rejected if `rejectionMessage`
  * returns a message for it.
  */
-function decide(entries: readonly Entry[], whyNot: (owner: Entry, claim: NameClaim) => string | undefined): Ownership {
+function decide(
+  entries: readonly Entry[],
+  rejectionMessage: (owner: Entry, claim: NameClaim) => string | undefined,
+): Ownership {
   const grants = new Grants(entries)
   const index = new NameIndex<Entry>()
   const owners = new Map<string, Entry>()
   const rejected = new Map<string, RejectedClaim[]>()
   const routed: Entry[] = []
   for (const entry of entries) {
-    const rival = index.overlapping(entry.claim).find((owner) => excludes(owner, entry, grants))
-    const message = rival && whyNot(rival, entry.claim)
+    const blockingOwner = index.overlapping(entry.claim).find((owner) => excludes(owner, entry, grants))
+    const message = blockingOwner && rejectionMessage(blockingOwner, entry.claim)
     if (message !== undefined) {
       if (!entry.isAbsent) append(rejected, printRef(entry.claimant.ref), { ...entry.claim, message })
       continue
     }
     if (entry.claim.source === 'route') routed.push(entry)
-    if (!mayOwn(entry) || owners.has(slotOf(entry))) continue
-    owners.set(slotOf(entry), entry)
+    if (!mayOwn(entry) || owners.has(ownedNameKey(entry))) continue
+    owners.set(ownedNameKey(entry), entry)
     index.add(entry)
   }
   const isHostless = ({ claim }: Entry): boolean => claim.match === 'unclaimed'
-  const named = [...new Set(routed.filter((one) => !isHostless(one)).flatMap((one) => owners.get(slotOf(one)) ?? []))]
+  const named = [
+    ...new Set(routed.filter((one) => !isHostless(one)).flatMap((one) => owners.get(ownedNameKey(one)) ?? [])),
+  ]
   const foreignTo = (namespace: string): readonly string[] =>
     named
       .filter((one) => !grants.admits(one, namespace) && !grants.isAttachedTo(one, namespace))

@@ -4,7 +4,7 @@
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidr, flag, nginxTime } from '../../language/values/values.ts'
 import { harmless, notSimulated, type SettingTable } from './define.ts'
-import { allowList, flagAs, goodItems, headerName, plain, protective, reference } from './values.ts'
+import { allowList, flagAs, headerName, lenientList, plain, protective, reference } from './values.ts'
 
 export interface HeaderSettings {
   readonly 'add-headers': string
@@ -33,7 +33,7 @@ export const headerSettings: SettingTable<HeaderSettings> = {
   'proxy-set-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every backend')),
   'hide-headers': {
     access: 'not-simulated',
-    ...goodItems(headerName, [], 'headers of backends that clients do not see'),
+    ...lenientList(headerName, [], 'headers of backends that clients do not see'),
     place: 'http',
     render: (names) => names.map((name) => directive('proxy_hide_header', literal(name))),
   },

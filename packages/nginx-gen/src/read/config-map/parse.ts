@@ -25,9 +25,9 @@ import type { NginxProblemCode } from '../../problem-codes.ts'
 import {
   hasModule,
   type InstalledModules,
+  missingModuleMessages,
   noOptionalModules,
   type OptionalModule,
-  whatIsNeeded,
 } from '../flags/optional-modules.ts'
 import type { Setting } from './define.ts'
 import { type Settings, settings } from './registry.ts'
@@ -167,7 +167,7 @@ function unavailable(object: ObjectRef, key: string, module: OptionalModule): Pr
     severity: 'warning',
     object,
     path: `data["${key}"]`,
-    message: whatIsNeeded[module],
+    message: missingModuleMessages[module],
     fallback: 'the key has no effect',
   }
 }

@@ -16,7 +16,7 @@ import {
   type ValueParser,
 } from '../../language/values/values.ts'
 import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
-import { anyList, anyText, goodItems, numberAs, plain, redirectCode, statusCode, textAs } from './values.ts'
+import { anyList, anyText, lenientList, numberAs, plain, redirectCode, statusCode, textAs } from './values.ts'
 
 export interface ProxySettings {
   readonly 'http-redirect-code': number
@@ -100,7 +100,7 @@ export const proxySettings: SettingTable<ProxySettings> = {
   'no-auth-locations': simulated(
     plain(anyList, ['/.well-known/acme-challenge'], 'path prefixes without authentication'),
   ),
-  'custom-http-errors': notSimulated(goodItems(pageCode, [], 'status codes that the default backend answers')),
+  'custom-http-errors': notSimulated(lenientList(pageCode, [], 'status codes that the default backend answers')),
   'disable-proxy-intercept-errors': harmless(
     plain(flag, false, 'passes backend error responses through despite custom-http-errors'),
   ),

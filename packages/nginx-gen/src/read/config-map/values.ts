@@ -103,7 +103,7 @@ export const anyList: ValueParser<readonly string[]> = {
 }
 
 /** Defines a comma-separated list without duplicates. If some items are invalid, the valid ones still apply. */
-export function goodItems<T>(
+export function lenientList<T>(
   item: ValueParser<T>,
   fallback: readonly T[],
   summary: string,
@@ -190,16 +190,16 @@ export function protective<T>(setting: Setting<T>): Setting<T> {
 export function allowList(
   item: ValueParser<string>,
   fallback: readonly string[],
-  nobody: string,
+  noMatch: string,
   summary: string,
 ): Setting<readonly string[]> {
-  const list = goodItems(item, fallback, summary)
+  const list = lenientList(item, fallback, summary)
   const parse = (text: string): readonly string[] | undefined =>
     text !== '' && splitList(text).length === 0 ? undefined : list.value.parse(text)
   return protective({
     ...list,
     value: { ...list.value, parse },
-    invalid: (text) => (list.invalid(text).length > 0 ? list.invalid(text) : [nobody]),
+    invalid: (text) => (list.invalid(text).length > 0 ? list.invalid(text) : [noMatch]),
   })
 }
 
@@ -207,5 +207,5 @@ export function allowList(
  * Defines a list of blocked clients. Invalid items are dropped. If no item is left, the protected Ingresses return 503.
  */
 export function denyList(item: ValueParser<string>, summary: string): Setting<readonly string[]> {
-  return protective(goodItems(item, [], summary))
+  return protective(lenientList(item, [], summary))
 }

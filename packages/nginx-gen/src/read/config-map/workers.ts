@@ -12,7 +12,7 @@ import {
   type ValueParser,
 } from '../../language/values/values.ts'
 import { harmless, notSimulated, type SettingTable } from './define.ts'
-import { allowList, flagAs, goodItems, ipAddress, numberAs, optionalSize, plain, textAs } from './values.ts'
+import { allowList, flagAs, ipAddress, lenientList, numberAs, optionalSize, plain, textAs } from './values.ts'
 
 /** The default of `max-worker-connections`. */
 export const defaultConnections = 16384
@@ -191,6 +191,6 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     value: bucketSize,
   },
   'lua-shared-dicts': harmless(
-    goodItems(sharedDict, [], 'minimum sizes of the Lua shared dictionaries; they grow with their data'),
+    lenientList(sharedDict, [], 'minimum sizes of the Lua shared dictionaries; they grow with their data'),
   ),
 }

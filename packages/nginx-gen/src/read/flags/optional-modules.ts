@@ -35,7 +35,7 @@ export function hasModule(installed: InstalledModules, module: OptionalModule): 
 }
 
 /** The message to report when a module is missing. */
-export const whatIsNeeded: { readonly [M in OptionalModule]: string } = {
+export const missingModuleMessages: { readonly [M in OptionalModule]: string } = {
   brotli: 'the nginx module this needs is not available (libnginx-mod-http-brotli-filter)',
   modsecurity: 'the nginx module this needs is not available (libnginx-mod-http-modsecurity)',
   geoip2:

@@ -109,7 +109,7 @@ function newDraft(
   problems: Problem[],
 ): BackendDraft {
   const service = context.snapshot.services.get(backend.service?.name ?? '', one.namespace)
-  const wish = featureOf(one.features, balancing)
+  const balancingSettings = featureOf(one.features, balancing)
   if (service === undefined) {
     const missing = { kind: 'Service', namespace: one.namespace, name: backend.service?.name ?? '' }
     problems.push({
@@ -118,13 +118,14 @@ function newDraft(
     })
   }
   const port = portText(backend)
-  const clusterIp = service !== undefined && wish.usesClusterIp ? clusterEndpoint(service, port) : undefined
+  const clusterIp =
+    service !== undefined && balancingSettings.usesClusterIp ? clusterEndpoint(service, port) : undefined
   return {
     name,
     service: service === undefined ? undefined : refOfService(service),
     port,
     endpoints: clusterIp ?? (service === undefined ? [] : serviceEndpoints(service, port, slicesOf, context.options)),
-    balancing: wish.balancing,
+    balancing: balancingSettings.balancing,
     affinity: undefined,
     affinityMode: undefined,
     canary: undefined,

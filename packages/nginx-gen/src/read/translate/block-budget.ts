@@ -4,7 +4,7 @@
 
 import { captureNames } from '../annotations/captures.ts'
 import { clientCertificates } from '../annotations/client-certificates.ts'
-import { serverWishes } from '../annotations/server.ts'
+import { serverAnnotations } from '../annotations/server.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { budgets } from '../flags/budgets.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
@@ -16,8 +16,8 @@ import { compareIngresses } from './select.ts'
  * Reports whether an Ingress's hosts need server blocks (see generate/routing/plan-hosts.ts). Snippets are not counted,
  * because their authors are trusted like administrators.
  */
-export function wantsBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
-  const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverWishes)
+export function needsServerBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
+  const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverAnnotations)
   const isCostly = ([key, text]: readonly [string, string]): boolean => {
     const name = key.startsWith(`${prefix}/`) ? key.slice(prefix.length + 1) : '-snippet'
     if (/^enable-(?:modsecurity|owasp-core-rules)$/.test(name)) return true

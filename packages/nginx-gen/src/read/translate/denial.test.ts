@@ -7,10 +7,10 @@ import { simulateRequest } from '../../simulate/run.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { around, settings, site } from '../../testing/sync-objects.ts'
+import { gatewayBasics, settings, site } from '../../testing/sync-objects.ts'
 
 const translated = (objects, options = {}) =>
-  translateCluster(snapshotOf([...around, ...objects]), { ...simulatedOptions, ...options })
+  translateCluster(snapshotOf([...gatewayBasics, ...objects]), { ...simulatedOptions, ...options })
 
 function statusOf({ value }, path, host = 'a.example.org') {
   const { outcome } = simulateRequest(renderConfig(value), { host, path })

@@ -6,7 +6,7 @@ import { catchAllHost, type Server } from '../model/server.ts'
 import type { Certificate } from '../model/tls.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
 import { findServicePort } from './endpoints.ts'
-import { joinedWishes } from './host-wishes.ts'
+import { mergeHostSettings } from './host-wishes.ts'
 import { orderPaths } from './order-paths.ts'
 import { aliasesOf, wantedAliases } from './servers.ts'
 import { certificateOf, createCertificateStore } from './tls.ts'
@@ -26,9 +26,9 @@ export function finishServer(
   problems: Problem[],
 ): FinishedServer {
   const { host, ingresses } = draft
-  const wishes = joinedWishes(ingresses)
+  const hostSettings = mergeHostSettings(ingresses)
   const certificate = certificateOf(host, ingresses, createCertificateStore(context), problems)
-  const isPassthrough = context.options.sslPassthrough && wishes.wantsPassthrough
+  const isPassthrough = context.options.sslPassthrough && hostSettings.wantsPassthrough
   const { locations, usesRegex } = orderPaths(host, draft.locations, problems)
   problems.push(...lostAliases(draft, drafts, context))
   const server: Server = {
@@ -37,11 +37,11 @@ export function finishServer(
     locations,
     usesRegex,
     certificate: certificate === undefined || typeof certificate === 'string' ? certificate : certificate.id,
-    clientAuth: wishes.clientAuth,
-    ciphers: wishes.ciphers,
-    prefersServerCiphers: wishes.prefersServerCiphers,
-    proxyTls: context.settings['proxy-ssl-location-only'] ? undefined : wishes.proxyTls,
-    snippet: wishes.snippet,
+    clientAuth: hostSettings.clientAuth,
+    ciphers: hostSettings.ciphers,
+    prefersServerCiphers: hostSettings.prefersServerCiphers,
+    proxyTls: context.settings['proxy-ssl-location-only'] ? undefined : hostSettings.proxyTls,
+    snippet: hostSettings.snippet,
     passthrough: undefined,
     ...(isPassthrough && passthroughTarget(draft, backends, context)),
     redirectsFromWww: draft.redirectsFromWww,

@@ -13,9 +13,9 @@ import type { FeatureValues } from '../model/location.ts'
 
 /** Returns the backend name for a Service port. With affinity, a hash of the affinity settings is appended. */
 export function targetBackendName(backend: ServiceBackend, features: FeatureValues): string {
-  const wish = featureOf(features, affinity)
+  const affinitySettings = featureOf(features, affinity)
   const name = gatewayBackendName(backend)
-  return wish.isOn ? `${name}_${hashText(JSON.stringify(wish)).slice(0, 16)}` : name
+  return affinitySettings.isOn ? `${name}_${hashText(JSON.stringify(affinitySettings)).slice(0, 16)}` : name
 }
 
 /** Builds the backend for a Service port, without endpoints. */

@@ -136,7 +136,7 @@ export function readAnnotations(
       ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
       isMissing: problem.missing !== undefined,
     }
-  const lacking = lackingKey(values)
+  const lacking = missingAuthKey(values)
   if (lacking !== undefined) return invalid(`${label}: authentication needs the key ${lacking}`)
   return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
 }
@@ -156,7 +156,7 @@ export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: 
 }
 
 /** Returns a required key that is missing although other keys of basic or external authentication are set. */
-function lackingKey(values: ReadonlyMap<string, string>): string | undefined {
+function missingAuthKey(values: ReadonlyMap<string, string>): string | undefined {
   const uses = ({ annotations }: Family<unknown>): boolean =>
     annotations.some(({ names: [name] }) => name.startsWith('auth-') && values.has(name))
   return [...(uses(basicAuth) ? ['auth-type', 'auth-secret'] : []), ...(uses(externalAuth) ? ['auth-url'] : [])].find(

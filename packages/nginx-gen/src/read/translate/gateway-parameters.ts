@@ -67,19 +67,19 @@ export function readParameters(
   gatewayClass: GatewayClass | undefined,
   gateway?: Gateway,
 ): GatewayParameters | Fault {
-  const { values: ofClass, fault, isUsable } = classEntries(snapshot, options, gatewayClass)
+  const { values: classValues, fault, isUsable } = classEntries(snapshot, options, gatewayClass)
   if (fault !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return fault
   const path = 'spec.infrastructure.parametersRef'
   const reference = gateway?.spec?.infrastructure?.parametersRef
   const { values: own, fault: gatewayError } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
   if (gatewayError !== undefined) return gatewayError
-  const allowed = ofClass.get('gateway-keys') ?? openKeys.filter((key) => !ofClass.has(key))
+  const allowed = classValues.get('gateway-keys') ?? openKeys.filter((key) => !classValues.has(key))
   const isNarrower = (key: string): boolean => key === 'service-type' && own.get(key)?.[0] === 'ClusterIP'
   const forbidden = [...own.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
-  const get = (key: string): readonly string[] | undefined => own.get(key) ?? ofClass.get(key)
+  const get = (key: string): readonly string[] | undefined => own.get(key) ?? classValues.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  const untrusted = missingTrustedProxiesError(new Map([...ofClass, ...own]), path)
+  const untrusted = missingTrustedProxiesError(new Map([...classValues, ...own]), path)
   if (untrusted !== undefined) return untrusted
   const type = get('service-type')?.[0]
   if (type !== undefined && type !== 'LoadBalancer' && own.has('load-balancer-source-ranges'))
@@ -169,13 +169,13 @@ function readConfigMap(
     if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
     const items = itemsOf(String(text))
     const isList = key === 'gateway-keys' && path === 'spec.parametersRef'
-    const [expected, holds] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
-    if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : holds === undefined)
+    const [expected, isValid] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
+    if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : isValid === undefined)
       fault ??= invalid(
         path,
         `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}, and for a Gateway those of authentication, source ranges and compression`,
       )
-    else if (holds !== undefined && (items.length === 0 || items.length > 256 || !holds(items)))
+    else if (isValid !== undefined && (items.length === 0 || items.length > 256 || !isValid(items)))
       fault ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
     else values.set(key, items)
   }

@@ -80,7 +80,7 @@ function readCompression(
     if (value === undefined) return `${key}: expected ${parser.expected}, found ${quoteFound(text)}`
     if (key.endsWith('-types') && !mediaTypes.test(String(value)))
       return `${key}: expected up to 64 media types of at most 46 characters, found ${quoteFound(text)}`
-    if (typeof value === 'number' && value > mostBytes) return `${key}: expected at most ${mostBytes}, found ${value}`
+    if (typeof value === 'number' && value > maxBytes) return `${key}: expected at most ${maxBytes}, found ${value}`
   }
   return Object.fromEntries(values) as unknown as CompressionSettings
 }
@@ -91,4 +91,4 @@ function readCompression(
  */
 const mediaTypes = /^[\w.+/*-]{1,46}(?: +[\w.+/*-]{1,46}){0,63}$/
 
-const mostBytes = 2 ** 30
+const maxBytes = 2 ** 30

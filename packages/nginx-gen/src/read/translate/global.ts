@@ -49,12 +49,12 @@ function headerMap(
     )
     return []
   }
-  const more = (variable: string): boolean => isDefinedVariable(variable, { options, settings })
+  const isDefined = (variable: string): boolean => isDefinedVariable(variable, { options, settings })
   // Values are trimmed, because a YAML block scalar ends with a line break.
   return sortedEntries(configMap.data)
     .map(([header, value]) => [header, value.trim()] as const)
     .filter(([header, value]) => {
-      const isGood = isHeaderName(header) && isHeaderValue(value, more)
+      const isGood = isHeaderName(header) && isHeaderValue(value, isDefined)
       if (!isGood) {
         problems.push({
           code: 'NGX_SETTING_REFERENCE',
@@ -71,10 +71,10 @@ function headerMap(
 
 /**
  * Reports whether `value` is safe in a header: one line of limited length, whose variables are built in or accepted by
- * `more`.
+ * `isDefined`.
  */
-function isHeaderValue(value: string, more: (variable: string) => boolean): boolean {
-  return value.length <= 3000 && !controlCharacters.test(value) && unknownVariable(value, more) === undefined
+function isHeaderValue(value: string, isDefined: (variable: string) => boolean): boolean {
+  return value.length <= 3000 && !controlCharacters.test(value) && unknownVariable(value, isDefined) === undefined
 }
 
 function dhParamFile({ settings, snapshot, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {

@@ -3,7 +3,7 @@
 
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { proxyTls } from '../annotations/proxy-tls.ts'
-import { serverWishes } from '../annotations/server.ts'
+import { serverAnnotations } from '../annotations/server.ts'
 import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { FeatureValues } from '../model/location.ts'
@@ -12,7 +12,7 @@ import type { Server } from '../model/server.ts'
 import type { ReadIngress } from './drafts.ts'
 
 /** The settings that apply to a whole host. */
-export type HostWishes = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServerCiphers' | 'proxyTls' | 'snippet'> & {
+export type HostSettings = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServerCiphers' | 'proxyTls' | 'snippet'> & {
   readonly wantsPassthrough: boolean
 }
 
@@ -20,8 +20,8 @@ export type HostWishes = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServerC
  * Merges the settings of a host's Ingresses, given oldest first. If any has an unusable client CA Secret, the whole
  * host is denied.
  */
-export function joinedWishes(ingresses: readonly ReadIngress[]): HostWishes {
-  const all = ingresses.map(({ features }) => wishesOf(features))
+export function mergeHostSettings(ingresses: readonly ReadIngress[]): HostSettings {
+  const all = ingresses.map(({ features }) => hostSettingsOf(features))
   const [only] = all
   if (only !== undefined && all.length === 1) return only
   const auths = all.map(({ clientAuth }) => clientAuth).filter((auth) => auth !== undefined)
@@ -38,8 +38,8 @@ export function joinedWishes(ingresses: readonly ReadIngress[]): HostWishes {
 /**
  * Returns the host-wide settings of one Ingress. It is memoized, because thousands of Ingresses share the same values.
  */
-const wishesOf = oncePerObject((features: FeatureValues): HostWishes => {
-  const { ciphers, prefersServerCiphers, passthrough } = featureOf(features, serverWishes)
+const hostSettingsOf = oncePerObject((features: FeatureValues): HostSettings => {
+  const { ciphers, prefersServerCiphers, passthrough } = featureOf(features, serverAnnotations)
   const tls = featureOf(features, proxyTls)
   return {
     clientAuth: featureOf(features, clientCertificates),

@@ -28,7 +28,7 @@ export function orderPaths(
   const usesRegex = locations.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
   const usable = usesRegex ? locations.filter((split) => isUsable(split, host, problems)) : locations
   const finished = usable.map(({ draft, path, pathType }) => finish(draft, path, pathType, usesRegex))
-  return { locations: withoutTwins(finished), usesRegex }
+  return { locations: withoutDuplicates(finished), usesRegex }
 }
 
 /**
@@ -94,9 +94,11 @@ function finish(draft: LocationDraft, path: string, pathType: 'Exact' | 'Prefix'
 }
 
 /** Removes duplicate locations, which nginx would reject. The first in file order is kept. */
-function withoutTwins(locations: readonly Location[]): readonly Location[] {
+function withoutDuplicates(locations: readonly Location[]): readonly Location[] {
   if (locations.length <= fewLocations) {
-    return locations.some(hasTwinBefore) ? locations.filter((one, at, all) => !hasTwinBefore(one, at, all)) : locations
+    return locations.some(hasEarlierDuplicate)
+      ? locations.filter((one, at, all) => !hasEarlierDuplicate(one, at, all))
+      : locations
   }
   const seen = new Set<string>()
   return locations.filter(({ route }) => {
@@ -108,7 +110,7 @@ function withoutTwins(locations: readonly Location[]): readonly Location[] {
 /** Up to this many locations, comparing all pairs is cheaper than building a key for each. */
 const fewLocations = 8
 
-function hasTwinBefore({ route }: Location, at: number, all: readonly Location[]): boolean {
+function hasEarlierDuplicate({ route }: Location, at: number, all: readonly Location[]): boolean {
   for (let before = 0; before < at; before++) {
     const other = (all[before] as Location).route
     if (other.path === route.path && other.match === route.match) return true

@@ -27,7 +27,7 @@ export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean)
  * Changed Ingresses leave stale cache entries behind. A cache is cleared when it exceeds twice the number of Ingresses
  * plus this margin.
  */
-const spareFeatures = 100
+const cacheMargin = 100
 
 /**
  * Creates a reader. Families for which an Ingress has no annotation are resolved only once, and equal values share one
@@ -43,9 +43,9 @@ export function createIngressReader(context: ReadContext): IngressReader {
   const read = (ingress: Ingress, isLastGood: boolean): ReadIngress => {
     const annotations = textOf(ingress.metadata?.annotations, context.options.annotationsPrefix)
     const hasCaptures = captureNames(ingress, context.options.annotationsPrefix).size > 0
-    const alike = hasCaptures ? undefined : byText.get(annotations)
-    if (alike !== undefined && whyIngressTooLarge(ingress, byteLength(annotations)) === undefined)
-      return resultOf(ingress, alike, cleanReading)
+    const cached = hasCaptures ? undefined : byText.get(annotations)
+    if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotations)) === undefined)
+      return resultOf(ingress, cached, cleanReading)
     const reading = new AnnotationReading(ingress, context)
     if (!isLastGood) {
       reading.checkRisks()
@@ -59,7 +59,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
     const features =
       byValues.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
     for (const known of [byValues, byText])
-      if (known.size > 2 * context.snapshot.ingresses.size + spareFeatures) known.clear()
+      if (known.size > 2 * context.snapshot.ingresses.size + cacheMargin) known.clear()
     byValues.set(text, features)
     if (reading.isTextAlone() && !isLastGood && !hasCaptures) byText.set(annotations, features)
     return resultOf(ingress, features, reading)

@@ -11,7 +11,7 @@ import { catchAllHost } from '../model/server.ts'
 export const defaultBackendField = 'spec.defaultBackend'
 
 /** A reference from an Ingress to a backend. `path` is the field that contains it. */
-export interface Mention {
+export interface BackendReference {
   readonly backend: IngressBackend
   readonly path: string
   /** The backend's name in the model. `undefined` if the backend is not a Service. */
@@ -47,7 +47,7 @@ export interface RuleParts {
    * The backend references in order of appearance. Repeated Service ports are listed once; other backends are all
    * listed.
    */
-  readonly mentions: readonly Mention[]
+  readonly mentions: readonly BackendReference[]
   /** The paths in rule order. */
   readonly paths: readonly PlannedPath[]
 }
@@ -56,18 +56,19 @@ export interface RuleParts {
 export function ruleParts({ spec }: Ingress, reading: Reading): RuleParts {
   const { ref, denied, features } = reading
   const hosts: string[] = []
-  const mentions: Mention[] = []
+  const mentions: BackendReference[] = []
   const paths: PlannedPath[] = []
   const seen = new Set<string>()
   let last: NamedBackend | undefined
-  const mention = (backend: IngressBackend, name: string | undefined, path: string): void => {
+  const addReference = (backend: IngressBackend, name: string | undefined, path: string): void => {
     const identity = `${name} ${backend.service?.name}`
     if (name !== undefined && seen.has(identity)) return
     seen.add(identity)
     mentions.push({ backend, path, name })
   }
   const { defaultBackend, rules = [] } = spec ?? {}
-  if (defaultBackend !== undefined) mention(defaultBackend, backendName(reading, defaultBackend), defaultBackendField)
+  if (defaultBackend !== undefined)
+    addReference(defaultBackend, backendName(reading, defaultBackend), defaultBackendField)
   for (const [i, rule] of rules.entries()) {
     const host = hostOf(rule)
     if (hosts.at(-1) !== host) hosts.push(host)
@@ -77,7 +78,7 @@ export function ruleParts({ spec }: Ingress, reading: Reading): RuleParts {
       if (last === undefined || !isSameBackend(last.backend, backend)) last = namedBackend(reading, backend)
       const { name, port } = last
       const { path, pathType } = normalPath(rulePath)
-      if (backend !== undefined) mention(backend, name, `${field}.backend`)
+      if (backend !== undefined) addReference(backend, name, `${field}.backend`)
       const location: LocationDraft = {
         path,
         pathType,

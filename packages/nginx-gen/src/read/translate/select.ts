@@ -43,10 +43,10 @@ export function createSelector(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
 ): (ingress: Ingress, problems: Problem[]) => boolean {
-  const isOurs = ownClass(snapshot, options)
+  const hasOwnClass = ownClass(snapshot, options)
   const isWatched = watchedNamespace(snapshot, options)
   return (ingress, problems) => {
-    if (!isOurs(ingress) || !isWatched(ingress.metadata?.namespace ?? 'default')) return false
+    if (!hasOwnClass(ingress) || !isWatched(ingress.metadata?.namespace ?? 'default')) return false
     const finding =
       options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
         ? { path: 'spec.defaultBackend', message: 'catch-all Ingresses are disabled by --disable-catch-all' }
@@ -117,7 +117,7 @@ export function compareAges(one: IngressAge, other: IngressAge): number {
 
 // The patterns of ingress-nginx's deep inspection: text that suggests configuration injection or access to sensitive
 // files.
-const hostile: readonly RegExp[] = [
+const maliciousPatterns: readonly RegExp[] = [
   /alias.*;/s,
   /root.*;/s,
   /\/etc\/(?:passwd|shadow|group|nginx|ingress-controller)/,
@@ -143,7 +143,7 @@ export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deep
     const message = (what: string): string => `expected a plain host, path or name, got ${quoteFound(text)}: ${what}`
     if (text.length > 1024) return { path, message: message('longer than 1024 characters') }
     if (controlCharacter.test(text)) return { path, message: message('holds a control character') }
-    if (options.deepInspect && hostile.some((pattern) => pattern.test(text))) {
+    if (options.deepInspect && maliciousPatterns.some((pattern) => pattern.test(text))) {
       return { path, message: message('looks like configuration or names a protected file') }
     }
     if (kind === 'host' && !/^(?:\*\.)?[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/.test(text)) {

@@ -4,7 +4,7 @@
 
 import type { Problem } from '@kubewire/kube-model'
 import { affinity } from '../annotations/affinity.ts'
-import { serverWishes } from '../annotations/server.ts'
+import { serverAnnotations } from '../annotations/server.ts'
 import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
@@ -121,7 +121,7 @@ export function wantedAliases(server: ServerDraft): {
   readonly names: readonly string[]
 } {
   const written = (one: ReadIngress | undefined): readonly string[] =>
-    one ? featureOf(one.features, serverWishes).aliases : []
+    one ? featureOf(one.features, serverAnnotations).aliases : []
   const by = server.ingresses.find((one) => written(one).length > 0)
   const names = written(by)
     .flatMap(aliasPatterns)
@@ -136,7 +136,7 @@ function addRules(
   problems: Problem[],
 ): void {
   const redirectsFromWww = featureOf(one.features, wwwRedirect)
-  const wish = featureOf(one.features, affinity)
+  const affinitySettings = featureOf(one.features, affinity)
   const namesOf = oncePerObject((server: ServerDraft) => [server.host, ...aliasesOf(server, servers)])
   for (const { host, location } of one.paths) {
     const server = servers.get(host) as ServerDraft
@@ -147,8 +147,8 @@ function addRules(
       continue
     }
     if (addPath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
-    backend.affinityMode ??= wish.mode
-    if (wish.isOn) gatherAffinity(wish, backend, location.path, namesOf(server))
+    backend.affinityMode ??= affinitySettings.mode
+    if (affinitySettings.isOn) gatherAffinity(affinitySettings, backend, location.path, namesOf(server))
   }
 }
 
@@ -196,7 +196,7 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
 }
 
 function gatherAffinity(
-  wish: ReturnType<typeof affinity.resolve>,
+  affinitySettings: ReturnType<typeof affinity.resolve>,
   backend: BackendDraft,
   path: string,
   hosts: readonly string[],
@@ -207,5 +207,5 @@ function gatherAffinity(
     else locations[host] = [path]
   }
   // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers).
-  backend.affinity = { ...wish.cookie, mode: 'balanced', locations }
+  backend.affinity = { ...affinitySettings.cookie, mode: 'balanced', locations }
 }
