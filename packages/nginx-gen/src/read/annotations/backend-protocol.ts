@@ -10,7 +10,7 @@ import { at, defineAnnotation, type Placed, perRoute, referenceOf, requestHeader
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { entriesWithCaptures } from './captures.ts'
-import { foreignObject, missingObject } from './reference-faults.ts'
+import { foreignObject, missingObject } from './reference-errors.ts'
 import { unknownVariable, withKnownVariables } from './variables.ts'
 
 /** The protocol between nginx and the backend. `AUTO_HTTP` uses the scheme of the client's request. */

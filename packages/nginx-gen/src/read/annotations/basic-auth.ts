@@ -19,7 +19,7 @@ import {
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isTooCostly } from './password-cost.ts'
-import { foreignObject, missingObject } from './reference-faults.ts'
+import { foreignObject, missingObject } from './reference-errors.ts'
 
 /** The basic authentication of a location. */
 export interface BasicAuth {

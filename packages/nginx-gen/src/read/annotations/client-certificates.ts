@@ -17,7 +17,7 @@ import {
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ClientAuth } from '../model/server.ts'
-import { foreignObject, missingObject } from './reference-faults.ts'
+import { foreignObject, missingObject } from './reference-errors.ts'
 import { withKnownVariables } from './variables.ts'
 
 const authTlsSecret = defineAnnotation({

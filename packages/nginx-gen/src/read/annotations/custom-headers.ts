@@ -6,7 +6,7 @@ import { directive, list, literal } from '../../language/syntax/node.ts'
 import { basic, isHeaderName, isQualifiedName } from '../../language/values/values.ts'
 import { at, defineAnnotation, referenceOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { missingObject } from './reference-faults.ts'
+import { missingObject } from './reference-errors.ts'
 
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],

@@ -32,7 +32,7 @@ import { authKeepaliveAnnotations, readAuthKeepalive } from './auth-keepalive.ts
 import { entriesWithCaptures } from './captures.ts'
 import { type ExternalAuth, renderExternalAuth } from './external-auth-render.ts'
 import { hopsHeader } from './lua-directives.ts'
-import { foreignObject, missingObject } from './reference-faults.ts'
+import { foreignObject, missingObject } from './reference-errors.ts'
 import { snippetDifference } from './snippet-check.ts'
 import { allowedSnippet } from './snippets.ts'
 import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'

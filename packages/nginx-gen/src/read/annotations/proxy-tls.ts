@@ -10,7 +10,7 @@ import { basic, hostWithVariables, integer, isQualifiedName, onOff, textOf } fro
 import { type AnnotationFault, at, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ProxyTls } from '../model/server.ts'
-import { foreignObject, missingObject } from './reference-faults.ts'
+import { foreignObject, missingObject } from './reference-errors.ts'
 import { withKnownVariables } from './variables.ts'
 
 const common = { group: 'proxy', scope: 'ingress', invalid: 'ignore' } as const
