@@ -24,8 +24,8 @@ import {
   type ReadObjects,
   readObjects,
 } from '@kubewire/kube-model/internal/input'
+import { unaddressedServices } from './build-ruleset-once.ts'
 import { isNftRuleset } from './nftables/parse-ruleset.ts'
-import { unaddressedServices } from './one-ruleset.ts'
 import type { BuiltRuleset } from './proxy/build-ruleset.ts'
 import type { LocalDetector } from './proxy/local-traffic.ts'
 import { sliceServiceKey } from './proxy/merge-slices.ts'

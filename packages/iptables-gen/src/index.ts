@@ -8,7 +8,7 @@ export { type GeneratedRules, type GenerateRulesOptions, generateRules } from '.
 
 // The individual steps: building a ruleset from Services and EndpointSlices
 
-export { buildRuleset } from './one-ruleset.ts'
+export { buildRuleset } from './build-ruleset-once.ts'
 export { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 export {
   type BuiltRuleset,

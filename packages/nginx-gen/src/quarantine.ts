@@ -8,7 +8,7 @@ export {
   type SettingTexts,
   withoutLeftOut,
   withoutSettings,
-} from './control/quarantine/left-out-settings.ts'
+} from './control/quarantine/rejected-settings.ts'
 export { isSameIngress } from './control/quarantine/same-ingress.ts'
 export { findGuilty, type Guilt, type Guilty } from './control/quarantine/search.ts'
 export type { NamedExtension, PatternCompiler, StateRendererOptions } from './control/quarantine/state-options.ts'

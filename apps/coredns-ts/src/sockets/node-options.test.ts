@@ -11,7 +11,7 @@ import { checkAddresses } from '../server/open-listeners.ts'
 import { boundsOf, listenBounded } from '../streams/listen-bounded.ts'
 import { dgramBackend } from '../udp/dgram-backend.ts'
 import { dialStream } from '../upstream/dial-stream.ts'
-import { UpstreamTlsCache } from '../upstream/upstream-tls.ts'
+import { UpstreamTlsCache } from '../upstream/upstream-tls-cache.ts'
 import { hasReusePort } from './reuse-port.ts'
 
 afterEach(() => {

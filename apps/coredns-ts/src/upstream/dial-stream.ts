@@ -2,7 +2,7 @@
 
 import { connect as connectTcp } from 'node:net'
 import type { ExchangeOptions, Upstream, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
-import type { UpstreamTlsCache } from './upstream-tls.ts'
+import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /**
  * Connects to an upstream, and adds and removes the two-byte length prefix of DNS messages. A closed connection is

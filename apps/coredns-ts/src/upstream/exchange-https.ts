@@ -13,7 +13,7 @@ import {
   readResponse,
   type Upstream,
 } from '@kubewire/dns-core'
-import type { UpstreamTlsCache } from './upstream-tls.ts'
+import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /** Sends queries to HTTPS upstreams. `close` closes the HTTP/2 connections. */
 export interface HttpsExchange {

@@ -12,7 +12,7 @@ import { checkName } from '@kubewire/informer/internal'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
 import { createUpstreamClient } from './upstream.ts'
-import { UpstreamTlsCache } from './upstream-tls.ts'
+import { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 

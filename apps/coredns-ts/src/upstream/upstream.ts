@@ -17,7 +17,7 @@ import { monotonicMs } from '../process/clock.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
 import { dialStream } from './dial-stream.ts'
 import { createHttpsExchange } from './exchange-https.ts'
-import { UpstreamTlsCache } from './upstream-tls.ts'
+import { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /** Sends queries to upstreams. After `close`, queries in flight finish and no connection is kept. */
 export interface UpstreamClient extends Required<Pick<Ports, 'exchange' | 'abandonExchange'>> {

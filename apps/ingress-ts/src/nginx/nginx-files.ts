@@ -28,7 +28,7 @@ import { join, resolve } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import type { NamedFile } from '@kubewire/nginx-gen/quarantine'
 import { StartError } from '../startup/start-checks.ts'
-import { inaccessibleDirectory } from './closed-folder.ts'
+import { inaccessibleDirectory } from './inaccessible-directory.ts'
 import { userIds } from './user-ids.ts'
 
 /** The paths in the run directory, and the operations on its files. */

@@ -10,7 +10,7 @@ import { cleanUpTable, failedRemoval, type Leftover, type OnListed } from './cle
 import { createIptables, type Iptables, type IptablesVariant } from './iptables.ts'
 import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
-import { throwIfInconclusive } from './unanswered.ts'
+import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
 /** Removes the proxy's jumps and chains from the tables of one IP family and iptables variant (legacy or nft). */
 export async function cleanUpIptables(

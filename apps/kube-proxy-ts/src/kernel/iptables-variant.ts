@@ -5,7 +5,7 @@
 import type { IpFamily } from '@kubewire/kube-model'
 import { createIptables, type IptablesVariant } from './iptables.ts'
 import { isMissingLegacyTable, readTable } from './read-table.ts'
-import { throwIfInconclusive } from './unanswered.ts'
+import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
 const hintChains = ['KUBE-IPTABLES-HINT', 'KUBE-KUBELET-CANARY']
 

@@ -4,7 +4,7 @@
 import { runCommand } from '@kubewire/daemon-kit'
 import { chainNames, invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
 import type { Iptables } from './iptables.ts'
-import { throwIfInconclusive } from './unanswered.ts'
+import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
 /** Access to the kernel's nfacct counters. */
 export interface Nfacct {

@@ -5,7 +5,7 @@ import { CommandError, type CommandOptions, type CommandResult, type Log, runCom
 import { nftTableName } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import { fitsSession, startNftSession } from './nft-session.ts'
-import { throwIfInconclusive } from './unanswered.ts'
+import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
 /** Thrown when an nft command fails or cannot be started. */
 class NftError extends Error {

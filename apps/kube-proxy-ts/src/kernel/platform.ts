@@ -13,7 +13,7 @@ import { hintedVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
 import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
 import { readSysctl, writeSysctl } from './sysctls.ts'
-import { throwIfInconclusive } from './unanswered.ts'
+import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
 /** An IP family for which rules can be installed, with the program wrapper to use and its capabilities. */
 export type UsableFamily =

@@ -13,10 +13,10 @@ import { userOf } from '../users.ts'
 import type { ApiResponse } from '../verbs/answer.ts'
 import { handleRequest, statusResponse, unauthorized } from './handle-request.ts'
 import { verbOf } from './handle-resource.ts'
+import { type RenderedResponse, type ResponseRenderOptions, renderResponse, wantsPretty } from './render-response.ts'
 import { faultyQuery, faultyResponse } from './request-faults.ts'
 import type { IncludeObject } from './table.ts'
 import { startWatchStream } from './watch-stream.ts'
-import { type RenderedResponse, type ResponseRenderOptions, renderResponse, wantsPretty } from './write-answer.ts'
 
 /** Options of `serveRequest`. */
 export interface ServeRequestOptions {

@@ -5,8 +5,8 @@ import { type ClusterSnapshot, deepEqual } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
 import type { ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { unselectedProblems } from './left-out.ts'
 import { type Translation, type Translator, translateCluster } from './translate-cluster.ts'
+import { unselectedProblems } from './unselected-problems.ts'
 
 /**
  * Translates Ingresses into the model that `renderConfig` takes. The snapshot must also contain their IngressClass,

@@ -12,7 +12,7 @@ import {
   minimalIngress,
   withoutLeftOut,
   withoutSettings,
-} from '../control/quarantine/left-out-settings.ts'
+} from '../control/quarantine/rejected-settings.ts'
 import { findGuilty } from '../control/quarantine/search.ts'
 import type { IngressFate, StateRenderer, WantedState } from './render-state.ts'
 

@@ -13,7 +13,7 @@ import {
   type Problem,
 } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
-import { mainConfigMap, type SettingTexts, withLastGoodSettings } from '../control/quarantine/left-out-settings.ts'
+import { mainConfigMap, type SettingTexts, withLastGoodSettings } from '../control/quarantine/rejected-settings.ts'
 import {
   defaultCertificateFile,
   type NamedExtension,

@@ -13,7 +13,7 @@ import {
 } from '@kubewire/kube-model'
 import { assumeClasses } from '@kubewire/kube-model/infer'
 import { indexObjects, type ReadObjects, withDefaultClass } from '@kubewire/kube-model/internal/input'
-import { unselectedProblems } from '../generate/left-out.ts'
+import { unselectedProblems } from '../generate/unselected-problems.ts'
 import { parseSettings } from '../read/config-map/parse.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'

@@ -6,7 +6,7 @@
 import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Unread } from '@kubewire/kube-model/internal/input'
-import { unselectedProblems } from '../generate/left-out.ts'
+import { unselectedProblems } from '../generate/unselected-problems.ts'
 import { denialOf, effectOfDenial, strictDenialOf } from '../read/translate/denial.ts'
 import type { ReadContext } from '../read/translate/drafts.ts'
 import { ownClass, selectIngresses } from '../read/translate/select.ts'

@@ -30,7 +30,7 @@ import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/e
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { inspect, ownClass, selectIngresses, watchedNamespace } from '../../read/translate/select.ts'
-import { regexWarnings } from './expression-warnings.ts'
+import { regexWarnings } from './regex-warnings.ts'
 
 /** The admission webhook's decision on one object. */
 export interface Admission {

@@ -7,7 +7,7 @@ import { restrictsAccess } from '../../read/config-map/security.ts'
 import type { ReadContext, ReadIngress } from '../../read/translate/drafts.ts'
 import type { Graph } from '../graph/graph.ts'
 import { inputName } from '../graph/inputs.ts'
-import type { SettingTexts } from './left-out-settings.ts'
+import type { SettingTexts } from './rejected-settings.ts'
 import { isSameIngress } from './same-ingress.ts'
 import type { NamedExtension } from './state-options.ts'
 

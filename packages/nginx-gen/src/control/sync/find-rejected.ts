@@ -8,6 +8,7 @@
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { isNamed, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
+import { type ConfigCheck, confirmSuspects } from '../quarantine/proof.ts'
 import {
   isExpendableSetting,
   isVitalSetting,
@@ -15,8 +16,7 @@ import {
   mainConfigMap,
   minimalIngress,
   type SettingTexts,
-} from '../quarantine/left-out-settings.ts'
-import { type ConfigCheck, confirmSuspects } from '../quarantine/proof.ts'
+} from '../quarantine/rejected-settings.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
 import { type RetestableEntry, retestOf, retestOfIngress } from './retries.ts'

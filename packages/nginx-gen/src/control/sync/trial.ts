@@ -5,7 +5,7 @@ import { type ConfigMap, type Ingress, keyOf, type ObjectCollection, objectKey }
 import { Pipeline } from '../pipeline/pipeline.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { frozenSnapshot } from '../quarantine/frozen-snapshot.ts'
-import type { SettingTexts } from '../quarantine/left-out-settings.ts'
+import type { SettingTexts } from '../quarantine/rejected-settings.ts'
 import type { CandidateConfig } from './sync-port.ts'
 
 /** The subset of the cluster to render. */

@@ -1,4 +1,4 @@
-// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-class.ts. The filter's Service and path
+// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-settings-class.ts. The filter's Service and path
 // are not in nginx.conf: lua/kubewire/gateway_auth.lua reads them from the routing table.
 
 import { hashText } from '../../language/encoding/hash.ts'

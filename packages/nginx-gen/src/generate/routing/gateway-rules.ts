@@ -16,7 +16,6 @@ import { targetBackendName } from '../../read/translate/gateway-backends.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { identityHeaders } from './client-identity.ts'
 import { actionOf, unlessEmpty } from './gateway-action.ts'
-import { commonTransports, mirrorSlots, type SplitTarget, type TargetTransport } from './gateway-class.ts'
 import {
   type ActionEntry,
   foreignKey,
@@ -28,6 +27,7 @@ import {
   type ValueEntry,
 } from './gateway-entry.ts'
 import { printReserved } from './gateway-headers.ts'
+import { commonTransports, mirrorSlots, type SplitTarget, type TargetTransport } from './gateway-settings-class.ts'
 import { snippetExcludesAuth } from './gateway-snippets.ts'
 import { type Contender, grpcContentType, hasAccessRules } from './grpc-ties.ts'
 import { isUsualAuthHeader } from './header-variables.ts'

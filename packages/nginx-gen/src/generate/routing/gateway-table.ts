@@ -16,7 +16,6 @@ import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
-import type { SplitTarget } from './gateway-class.ts'
 import {
   challengeSocket,
   closedKey,
@@ -27,6 +26,7 @@ import {
   rulesKey,
 } from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
+import type { SplitTarget } from './gateway-settings-class.ts'
 import { withCallsFirst } from './grpc-ties.ts'
 import type { SettingsClass } from './settings-class.ts'
 

@@ -4,7 +4,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../../control/quarantine/left-out-settings.ts'
+import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../../control/quarantine/rejected-settings.ts'
 import { parseValue } from '../../language/values/values.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'

@@ -1,6 +1,6 @@
 import { type KubeObject, objectKey, snapshotOf } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
-import { mainConfigMap, withoutSettings } from './left-out-settings.ts'
+import { mainConfigMap, withoutSettings } from './rejected-settings.ts'
 
 const reference = objectKey('edge', 'settings')
 const settings = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type DirectoryMode, inaccessibleDirectory } from './closed-folder.ts'
+import { type DirectoryMode, inaccessibleDirectory } from './inaccessible-directory.ts'
 
 const root = { uid: 0, gid: 0 }
 const folders: { readonly [path: string]: DirectoryMode } = {
