@@ -17,8 +17,8 @@ import { unselectedProblems } from '../generate/unselected-problems.ts'
 import { parseSettings } from '../read/config-map/parse.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
+import { denyingReplacements } from './denying-replacements.ts'
 import { mainConfigMap } from './main-config-map.ts'
-import { denyingReplacements } from './stand-ins.ts'
 
 /** The snapshot and options to translate, and the problems found while preparing them. */
 export interface StockInput {

@@ -1,4 +1,4 @@
-// Recovers the annotations, hosts and paths of a malformed Ingress, as far as possible. stand-ins.ts uses them to deny
+// Recovers the annotations, hosts and paths of a malformed Ingress, as far as possible. denying-replacements.ts uses them to deny
 // the requests that the Ingress was meant to protect.
 
 import type { Ingress, IngressPath, KubeObject } from '@kubewire/kube-model'
