@@ -1,5 +1,5 @@
 // Copies a snapshot so that it stops changing. The daemon's snapshot is a live view of its informers, but the search
-// for objects that nginx rejects (../sync/trial.ts) must see the same cluster across many runs of `nginx -t`.
+// for objects that nginx rejects (../sync/subset-renderer.ts) must see the same cluster across many runs of `nginx -t`.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 import { collectionOf } from './collection-of.ts'

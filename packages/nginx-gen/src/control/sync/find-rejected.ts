@@ -20,8 +20,8 @@ import {
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
 import { type RetestableEntry, retestOf, retestOfIngress } from './retries.ts'
+import { type ClusterSubset, SubsetRenderer } from './subset-renderer.ts'
 import type { ConfigTest } from './sync-port.ts'
-import { type ClusterSubset, SubsetRenderer } from './trial.ts'
 
 /** The configuration that nginx is serving. */
 export interface ServedConfig {

@@ -8,8 +8,8 @@ import { withVariablesOf } from '../quarantine/isolate.ts'
 import type { ConfigCheck } from '../quarantine/proof.ts'
 import type { Quarantine, Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
+import { SubsetRenderer } from './subset-renderer.ts'
 import type { CandidateConfig, ConfigTest } from './sync-port.ts'
-import { SubsetRenderer } from './trial.ts'
 
 /** A quarantine entry, with the test that releases it once it passes. */
 export type RetestableEntry = Quarantined & { readonly retest: ConfigCheck }

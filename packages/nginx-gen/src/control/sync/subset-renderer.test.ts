@@ -3,7 +3,7 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { httpRoute, settings, site, tlsPolicy, withBasics } from '../../testing/sync-objects.ts'
-import { SubsetRenderer } from './trial.ts'
+import { SubsetRenderer } from './subset-renderer.ts'
 
 const block = (name, options = {}) => site(name, { 'ssl-ciphers': 'HIGH' }, options)
 const hostsOf = ({ text }) => text.match(/(?<=server_name )\w+(?=\.example\.org)/g) ?? []
