@@ -1,4 +1,4 @@
-// Defines how the flat nftables layout picks a random endpoint without a rule for each Service. Used by flat-frame.ts
+// Defines how the flat nftables layout picks a random endpoint without a rule for each Service. Used by flat-static-chains.ts
 // and flat-layout.ts.
 //
 // The N endpoints of a destination occupy slots 0 to N-1 of a shared map. A "ladder" is a sequence of rules, each of

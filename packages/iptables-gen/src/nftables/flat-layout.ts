@@ -1,5 +1,5 @@
 // The flat nftables layout (`--nftables-layout flat`), used by build-table.ts. A Service port consists only of elements
-// in shared sets and maps, so the cost of a change does not depend on the cluster's size. flat-frame.ts has the static
+// in shared sets and maps, so the cost of a change does not depend on the cluster's size. flat-static-chains.ts has the static
 // chains, and flat-ladder.ts explains how an endpoint is picked.
 //
 // Ports with session affinity keep kube-proxy's per-port chains, because deleting an endpoint's affinity set there
@@ -7,6 +7,8 @@
 
 import type { EndpointFacts } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
+import { sizeBits, sizeClassOf } from './flat-ladder.ts'
+import { inSlotOrder } from './flat-slots.ts'
 import {
   type Addressing,
   endpointMap,
@@ -17,9 +19,7 @@ import {
   sizeSet,
   sourceRangeSet,
   traitSet,
-} from './flat-frame.ts'
-import { sizeBits, sizeClassOf } from './flat-ladder.ts'
-import { inSlotOrder } from './flat-slots.ts'
+} from './flat-static-chains.ts'
 import { elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
 import type { ContainerEntry, ElementGroup, TableLayout } from './layout.ts'
 import { listDisjointPrefixes } from './list-ranges.ts'

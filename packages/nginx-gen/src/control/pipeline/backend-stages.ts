@@ -1,5 +1,5 @@
 // The pipeline stages that give each backend its endpoints, so that an EndpointSlice change recomputes only that backend.
-// frame-stages.ts adds them. ../graph/graph.ts explains stages, cells and tables.
+// base-config-stages.ts adds them. ../graph/graph.ts explains stages, cells and tables.
 
 import { deepEqual, type Problem } from '@kubewire/kube-model'
 import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'

@@ -37,7 +37,7 @@ import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quaranti
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
 import type { SessionRules } from '../sessions/session-rules.ts'
-import { addBaseConfigStages, type BaseConfigStages, type WantedBaseConfig } from './frame-stages.ts'
+import { addBaseConfigStages, type BaseConfigStages, type WantedBaseConfig } from './base-config-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
 import { Outputs } from './outputs.ts'

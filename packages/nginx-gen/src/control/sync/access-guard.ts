@@ -5,7 +5,7 @@
 import { printRef } from '@kubewire/kube-model'
 import { hasLua } from '../../read/flags/form.ts'
 import { deniedPathsKey } from '../access/denied-paths.ts'
-import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
+import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { findPendingAccess } from './pending-access.ts'
 import type { SyncPort } from './sync-port.ts'

@@ -6,7 +6,7 @@ import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../.
 import { backendLabel } from '../../read/model/backend.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
 import type { PipelineTable } from '../graph/graph.ts'
-import type { WantedBaseConfig } from '../pipeline/frame-stages.ts'
+import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Outputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
