@@ -12,7 +12,7 @@ export { graceMs } from './control/sessions/grace.ts'
 export { describeCause, type Refusal, refusalCauses } from './control/sessions/refusal.ts'
 export type { SessionRules } from './control/sessions/session-rules.ts'
 export { type AnsweredQuery, WorkerAnswers, type WorkerInstructions } from './control/sessions/worker-answers.ts'
-export { decodeWorkerQuery, type WorkerQuery } from './control/sessions/worker-question.ts'
+export { decodeWorkerQuery, type WorkerQuery } from './control/sessions/worker-query.ts'
 export { isLastReplica, replicaSelector } from './control/status/replicas.ts'
 export { type HandoverStep, handoverSteps } from './control/sync/handover-steps.ts'
 export {

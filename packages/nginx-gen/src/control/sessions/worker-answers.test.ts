@@ -4,7 +4,7 @@ import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import { backend, gatewayBasics, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
 import { WorkerAnswers } from './worker-answers.ts'
-import { decodeWorkerQuery } from './worker-question.ts'
+import { decodeWorkerQuery } from './worker-query.ts'
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const others = { 'allowlist-source-range': '10.0.0.0/8' }

@@ -11,7 +11,7 @@ import { reauthorizeSession } from './judge-session.ts'
 import { describeRefusal, type Refusal } from './refusal.ts'
 import { RuleReads } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
-import type { SubmittedSession, WorkerQuery } from './worker-question.ts'
+import type { SubmittedSession, WorkerQuery } from './worker-query.ts'
 
 /** The controller's instructions to a worker, apart from the decisions on its sessions. */
 export interface WorkerInstructions {

@@ -93,7 +93,7 @@ function _M:doubted()
   return keys_of(self.in_doubt)
 end
 
--- Builds the query for these sessions, in the format of control/sessions/worker-question.ts. Call `take` afterwards.
+-- Builds the query for these sessions, in the format of control/sessions/worker-query.ts. Call `take` afterwards.
 function _M:question(asked)
   local described, left = {}, keys_of(self.left)
   for i, session in ipairs(asked) do
