@@ -3,7 +3,7 @@
 // Source: the command arrays of nginx 1.22.1 and of Debian 12's modules lua 0.10.23, headers-more 0.34, stream, brotli,
 // modsecurity.
 
-import type { ArgumentPosition } from './argument-place.ts'
+import type { ArgumentPosition } from './argument-position.ts'
 import { rareDirectives } from './rare-directives.ts'
 
 /**

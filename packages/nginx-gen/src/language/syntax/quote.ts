@@ -2,7 +2,7 @@
 // is the only file that escapes nginx syntax, which ensures that user input cannot break out of its argument.
 // Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token (quotes, `\`, `{`, `;`, `#`).
 
-import type { ArgumentPosition } from './argument-place.ts'
+import type { ArgumentPosition } from './argument-position.ts'
 import { expandsVariables } from './directives.ts'
 import { type Argument, type Block, block, directive, type TextArgument, word } from './node.ts'
 
