@@ -17,7 +17,6 @@ import { rcode } from '../../message/record-types.ts'
 import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { pathAtRoot } from '../shared/zone-arguments.ts'
-import { overallMs } from './ask-upstreams.ts'
 import {
   configureForward,
   type ForwardConfig,
@@ -27,6 +26,7 @@ import {
   upstreamAt,
   upstreamHost,
 } from './forward-config.ts'
+import { overallMs } from './query-upstreams.ts'
 import { SharedExchanges } from './shared-exchanges.ts'
 import { createUpstreamHealth } from './upstream-health.ts'
 

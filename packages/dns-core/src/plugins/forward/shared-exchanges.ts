@@ -4,7 +4,7 @@
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
-import { type Attempt, noRoom, queryUpstreams, type UpstreamGroup } from './ask-upstreams.ts'
+import { type Attempt, noRoom, queryUpstreams, type UpstreamGroup } from './query-upstreams.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
 /**
