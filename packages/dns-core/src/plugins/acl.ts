@@ -15,7 +15,7 @@ import { drop, next, type Outcome, replied } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import { emptyReply, extendedError } from '../message/reply.ts'
-import { parseTypeMnemonic } from './shared/known-words.ts'
+import { parseTypeMnemonic } from './shared/mnemonics.ts'
 import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 type Action = 'allow' | 'block' | 'filter' | 'drop'

@@ -7,7 +7,7 @@ import { parseZones } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
-import { parseRcodeMnemonic } from '../shared/known-words.ts'
+import { parseRcodeMnemonic } from '../shared/mnemonics.ts'
 import { durationArgument, integerArgument, parseIntegerOrError, pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** How the next upstream is chosen. */

@@ -4,7 +4,7 @@ import type { ConfigureInput } from '../../chain/plugin.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { compileGoRegexp, fillGroups, type GoRegexp } from '../../go/regexp/go-regexp.ts'
 import { foldName, type Name } from '../../message/name.ts'
-import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/known-words.ts'
+import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/mnemonics.ts'
 import { ednsRule, isLabel } from './rewrite-edns.ts'
 import type { ReplyRule, RewriteRule } from './rewrite-rules.ts'
 

@@ -19,7 +19,7 @@ import { type DnsRecord, targetOf } from '../../message/record.ts'
 import { className, rcode, rrClass, rrType, typeName } from '../../message/record-types.ts'
 import { emptyReply, extendedError, type Reply } from '../../message/reply.ts'
 import { parseRecord } from '../../zone/parse-record.ts'
-import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/known-words.ts'
+import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/mnemonics.ts'
 import { fallsThrough, fallthroughZones, parseIntegerOrError, zonesOrBlock } from '../shared/zone-arguments.ts'
 import { conditionsOf, type TemplateConditions, variablesOf } from './template-expressions.ts'
 

@@ -1,7 +1,7 @@
 // Tests names that only CoreDNS's tables contain, and similar strings that must be rejected.
 
 import { expect, it } from 'vitest'
-import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from './known-words.ts'
+import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from './mnemonics.ts'
 
 it.each([
   [parseTypeMnemonic, 'AAAA', 28],
