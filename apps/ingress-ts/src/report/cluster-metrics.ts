@@ -6,7 +6,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { orphansOf, servedCertificates, servedSeries } from './model-facts.ts'
+import { orphansOf, servedCertificates, servedSeries } from './model-metrics.ts'
 import { isRejectedSetting } from './problem-reporter.ts'
 
 export interface ClusterMetrics {

@@ -13,7 +13,7 @@ import type { RequestMetrics } from '../metrics/request-metrics.ts'
 import { createClusterMetrics } from './cluster-metrics.ts'
 import { eventObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
-import { certificateDetails, servedCertificates } from './model-facts.ts'
+import { certificateDetails, servedCertificates } from './model-metrics.ts'
 import { createProblemReporter } from './problem-reporter.ts'
 import { deniedPaths } from './rejections.ts'
 
