@@ -116,11 +116,9 @@ it('creates no metric series for an unknown host or method', async () => {
 
 it('uses njs for streams only if it is installed and the workers can enter the run directory', () => {
   const runDir = runDirectory()
-  const hasScript = (closedFolder) =>
-    streamNginxOptions(
-      { flags: { 'nginx-modules-directory': runDir } },
-      { runDir, inaccessibleDirectory: closedFolder },
-    ).script !== undefined
+  const hasScript = (inaccessibleDirectory) =>
+    streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, inaccessibleDirectory }).script !==
+    undefined
   expect(hasScript()).toBe(false)
   writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
   expect([hasScript(), hasScript('/root')]).toEqual([true, false])

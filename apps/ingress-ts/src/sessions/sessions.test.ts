@@ -26,7 +26,7 @@ async function start(rules) {
   const parts = {
     rules,
     ordersFor: (pid) => ({ stop: pid === 7, endsShared: false }),
-    report: { noteQuestion: vi.fn(), noteAnswer: vi.fn(), forget: vi.fn() },
+    report: { noteRequest: vi.fn(), noteResponse: vi.fn(), forget: vi.fn() },
     log: { error: vi.fn() },
   }
   const server = await serveSessions(path, parts)
@@ -43,7 +43,7 @@ it('denies a session whose port is no longer served, and reports it as stuck', a
   const { ask, report } = await start(() => empty)
   const reason = 'client 192.0.2.1 to port 9000: the ConfigMap no longer serves it'
   const answer = JSON.parse(await ask({ pid: 7, sessions: [session], stuck: [session] }))
-  expect([answer.refusals, answer.stop, report.noteAnswer.mock.calls[0][0].stuck]).toEqual([[reason], true, [reason]])
+  expect([answer.refusals, answer.stop, report.noteResponse.mock.calls[0][0].stuck]).toEqual([[reason], true, [reason]])
 })
 
 it('sends an empty response before the first sync', async () => {

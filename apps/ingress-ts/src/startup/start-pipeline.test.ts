@@ -12,7 +12,7 @@ it.each([
   ['warns about an untested nginx version', { nginxVersion: '9.0.0' }, { warns: true }],
   [
     'disables session checks if the workers cannot enter the run directory',
-    { closedFolder: '/closed' },
+    { inaccessibleDirectory: '/closed' },
     { hasSessions: false },
   ],
   ['disables host ownership with --watch-namespace', { argv: ['--watch-namespace=shop'] }, { hasOwners: false }],
@@ -21,11 +21,11 @@ it.each([
     { argv: ['--enable-topology-aware-routing'] },
     { readsPod: true },
   ],
-])('startPipeline %s', async (_, { argv = [], nginxVersion = '1.26.3', closedFolder }, expected) => {
+])('startPipeline %s', async (_, { argv = [], nginxVersion = '1.26.3', inaccessibleDirectory }, expected) => {
   const runDir = mkdtempSync(join(tmpdir(), 'kwtest-'))
   onTestFinished(() => rmSync(runDir, { recursive: true }))
   const { values: flags } = parseFlags(ingressFlags, [`--run-directory=${runDir}`, ...argv], { dialect: 'pflag' })
-  const files = { ...(await createNginxFiles(runDir, userInfo().username)), closedFolder }
+  const files = { ...(await createNginxFiles(runDir, userInfo().username)), inaccessibleDirectory }
   const [log, cluster] = [{ info() {}, warn: vi.fn() }, { request: vi.fn(async () => ({})) }]
   const base = { flags, log, cluster, pod: { namespace: 'edge', name: 'edge-0' }, metrics: createMetrics() }
   const { options } = (await startPipeline(base, { state: {} }, { files, nginxVersion })).options

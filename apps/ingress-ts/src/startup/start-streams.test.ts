@@ -71,12 +71,12 @@ it.each([
   [true, '/closed', false],
 ])(
   'with njs installed=%s and inaccessible directory %s, uses the script: %s',
-  (isInstalled, closedFolder, expected) => {
+  (isInstalled, inaccessibleDirectory, expected) => {
     const runDir = createDirectory()
     if (isInstalled) writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
     const { script } = streamNginxOptions(
       { flags: { 'nginx-modules-directory': runDir } },
-      { runDir, inaccessibleDirectory: closedFolder },
+      { runDir, inaccessibleDirectory: inaccessibleDirectory },
     )
     expect(script !== undefined).toBe(expected)
   },

@@ -57,7 +57,7 @@ export function listenersByParent(
         hostname,
         supportedKinds,
         validatesClients: frontendValidation(gateway.object, object) !== undefined,
-        rivals: [] as ShadowingListener[],
+        shadowedBy: [] as ShadowingListener[],
       }
       const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
       return { rank, listener, parent, createdMs, isWaiting: gateway.waitingListeners?.includes(listener) === true }
@@ -72,7 +72,7 @@ export function listenersByParent(
       const broader = byName.get(`${listener.heldSocket} ${name}`)
       const { id, gateway, hostname } = parent
       if (broader !== undefined && broader.parent.gateway.namespace !== gateway.namespace)
-        broader.parent.rivals.push({ id, gateway, hostname, createdMs, isNewer: rank > broader.rank })
+        broader.parent.shadowedBy.push({ id, gateway, hostname, createdMs, isNewer: rank > broader.rank })
     }
   const byOwner = groupBy(
     entries.filter(({ isWaiting }) => !isWaiting).map(({ parent }) => parent),

@@ -28,7 +28,7 @@ const hashes = new WeakMap<ServerState, { readonly revision: number; readonly by
 function hashOfGroup(state: ServerState, group: string, version: string): string {
   const { revision } = state.kinds
   const known = hashes.get(state)
-  const cache = known?.revision === revision ? known : { revision, byPlace: new Map<string, string>() }
+  const cache = known?.revision === revision ? known : { revision, byGroupVersion: new Map<string, string>() }
   hashes.set(state, cache)
   const groupVersion = `${group}/${version}`
   const hash =

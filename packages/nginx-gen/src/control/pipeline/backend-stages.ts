@@ -57,7 +57,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
  */
 function wins({ origin: one }: BackendDefinition, { origin: other }: BackendDefinition): boolean {
   if (one === undefined || other === undefined) return false
-  if (one.isClaim !== other.isClaim) return one.isClaim
+  if (one.isFromDefaultBackend !== other.isFromDefaultBackend) return one.isFromDefaultBackend
   const isOlder = compareAges(one, other) < 0
-  return one.isClaim ? !isOlder : isOlder
+  return one.isFromDefaultBackend ? !isOlder : isOlder
 }

@@ -181,7 +181,10 @@ function translateGroup(
   for (const one of ingresses) outputs.putDiagnostics(diagnosePorts(one, base.context))
   outputs.putResources(model)
   for (const [name, draft] of backends) {
-    const origin = draft.origin && { isClaim: draft.origin.isFromDefaultBackend, ...ageOf(draft.origin.ingress) }
+    const origin = draft.origin && {
+      isFromDefaultBackend: draft.origin.isFromDefaultBackend,
+      ...ageOf(draft.origin.ingress),
+    }
     if (name !== defaultBackendName) outputs.claims.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
   }
   for (const server of model.servers) outputs.servers.put(server.host.toLowerCase(), server)

@@ -32,7 +32,7 @@ export interface BackendDefinition {
    * The Ingress that sets the backend's load balancing, and whether it does so as `spec.defaultBackend`. Its age is
    * precomputed, because thousands of definitions may be compared.
    */
-  readonly origin?: (IngressAge & { readonly isClaim: boolean }) | undefined
+  readonly origin?: (IngressAge & { readonly isFromDefaultBackend: boolean }) | undefined
   /** Whether `backend` already has its endpoints. If not, the `backends` stage looks them up. */
   readonly hasEndpoints: boolean
 }
