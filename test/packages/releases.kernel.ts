@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { isSession, runSession } from '../../tools/docs/run-session.ts'
 import { correctedResults } from './corrected-results.ts'
@@ -37,6 +37,15 @@ function inputsIn(directory) {
   return names.sort().map((name) => readFileSync(join(directory, name), 'utf8'))
 }
 
+/** A test with its snapshots, and the files of each directory that it reads. */
+function testWithInputs(path) {
+  const code = readFileSync(path, 'utf8')
+  const snapshots = join(dirname(path), '__snapshots__', `${basename(path)}.snap`)
+  const relativePaths = /new URL\('([^']+)', import\.meta\.url\)|import\.meta\.dirname, '([^']+)'/g
+  const inputs = [...code.matchAll(relativePaths)].map(([, url, name]) => inputsIn(join(dirname(path), url ?? name)))
+  return [code, existsSync(snapshots) && readFileSync(snapshots, 'utf8'), inputs]
+}
+
 /** The layout of a trace may change. */
 const unindented = (text) => text.replace(/^ +/gm, '').trimEnd()
 
@@ -63,7 +72,7 @@ describe.skipIf(reason !== undefined).each(releases())('release %s', (release) =
     }
     const config = { extends: './tsconfig.base.json', compilerOptions, files: files.programs.map(({ path }) => path) }
     writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config))
-    compiled = run(join(root, 'node_modules/.bin/tsc'), ['-p', '.', '--pretty', 'false'], directory)
+    compiled = run(join(root, 'node_modules/.bin/tsc'), ['-p', '.', '--pretty', 'false', '--singleThreaded'], directory)
   })
 
   it('has programs that compile and print what they printed', () => {
@@ -101,9 +110,11 @@ describe.skipIf(reason !== undefined).each(releases())('release %s', (release) =
 
   it('has tests of the matchers that pass, with their snapshots', () => {
     expect(files.tests.length).toBeGreaterThan(3)
+    const tests = files.tests.filter((name) => isNew(testWithInputs(join(directory, name))))
+    if (tests.length === 0) return
     const options = ['--update=none', '--maxWorkers=1', '--testTimeout=120000', '--no-color']
-    const { status, text } = run(join(project, 'node_modules/.bin/vitest'), ['run', ...options], directory)
+    const { status, text } = run(join(project, 'node_modules/.bin/vitest'), ['run', ...options, ...tests], directory)
     expect(status, text).toBe(0)
-    expect(text).toContain(`Test Files  ${files.tests.length} passed`)
+    expect(text).toContain(`Test Files  ${tests.length} passed`)
   }, 600_000)
 })
