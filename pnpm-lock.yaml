@@ -40,8 +40,8 @@ catalogs:
       specifier: 20.19.43
       version: 20.19.43
     '@types/ws':
-      specifier: 8.18.1
-      version: 8.18.1
+      specifier: 8.5.4
+      version: 8.5.4
     '@valibot/to-json-schema':
       specifier: 1.8.1
       version: 1.8.1
@@ -585,6 +585,9 @@ importers:
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
+      buffer:
+        specifier: 'catalog:'
+        version: 6.0.3
       dns-packet:
         specifier: 'catalog:'
         version: 5.6.1
@@ -612,7 +615,7 @@ importers:
         version: link:../kube-model
       '@types/ws':
         specifier: 'catalog:'
-        version: 8.18.1
+        version: 8.5.4
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
@@ -1935,8 +1938,8 @@ packages:
   '@types/unist@3.0.3':
     resolution: {integrity: sha512-ko/gIFJRv177XgZsZcBwnqJN5x/Gien8qNOn0D5bQU/zAzVf9Zt3BlcUiLqhV9y4ARk0GbT3tnUiPNgnTXzc/Q==}
 
-  '@types/ws@8.18.1':
-    resolution: {integrity: sha512-ThVF6DCVhA8kUGy+aazFQ4kXQ7E1Ty7A3ypFOe0IcJV8O/M511G99AW24irKrW56Wt44yG9+ij8FaqoBGkuBXg==}
+  '@types/ws@8.5.4':
+    resolution: {integrity: sha512-zdQDHKUgcX/zBc4GrwsE/7dVdAD8JR4EuiAXiiUhhfyIJXXb2+PrGshFyeXWQPMmmZ2XxgaqclgpIC7eTXc1mg==}
 
   '@typescript/typescript-aix-ppc64@7.0.2':
     resolution: {integrity: sha512-MTKKkWB7p/0E9xi1d1tHtZ5PiLkGEMIq88pK2CubZjOsLtYTLqhgIgi6zepFa+9GHZ6h05NMCkQxGKiPXMxXtQ==}
@@ -3968,7 +3971,7 @@ snapshots:
 
   '@types/unist@3.0.3': {}
 
-  '@types/ws@8.18.1':
+  '@types/ws@8.5.4':
     dependencies:
       '@types/node': 20.19.43
 

@@ -40,7 +40,8 @@ catalog:
   "@valibot/to-json-schema": 1.8.1
   "@dagrejs/dagre": 3.1.5
   js-yaml: 4.3.2
-  "@types/ws": 8.18.1
+  # TypeScript 5 loads it in every project that installs the informer. Later versions do not compile with @types/node 14.
+  "@types/ws": 8.5.4
   "@types/js-yaml": 4.0.9
   yaml: 2.9.1
   prom-client: 15.1.3

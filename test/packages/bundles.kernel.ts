@@ -19,11 +19,11 @@ const kubeconfig = JSON.stringify({
   users: [{ name: 'a', user: { token: 'a' } }],
 })
 
-/** `sizeKb` is that of the minified bundle in 0.2.0. */
+/** `sizeKb` is that of the minified bundle in 0.2.0; for iptables-gen, with the validation of Services added. */
 const programs = [
   {
     library: 'iptables-gen',
-    sizeKb: 203,
+    sizeKb: 230,
     prints: 'iptables-restore',
     contents: `import { generateRules } from '@kubewire/iptables-gen'
       console.log(generateRules(${web}).command[0])`,

@@ -1,83 +1,270 @@
-// The packed packages in the hands of somebody else: installed from tarballs into a folder of their own, used from an ES
-// module, from CommonJS and from TypeScript under both kinds of module resolution; and the command line, installed by npm.
-// Skips itself with the reason when the registry of the third-party dependencies does not answer.
+// The packed packages in other people's projects: one of `npm init -y`, and those of the templates of cdk8s, Pulumi and Vite
+// with their settings unchanged; and the executables, installed by npm.
 
+import { spawn } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, describe, expect, it } from 'vitest'
-import { installTarballs, run as runIn, tarballs } from './install-tarballs.ts'
+import { createMiniApiServer } from '@kubewire/mini-apiserver'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { startBrowser, whyNoBrowser } from '../ui/browser.ts'
+import { dependenciesOn, mustInstall, npmLayout, run, tarballs, writeFiles } from './install-tarballs.ts'
+import { readmeExample, readmeOutput } from './readme-example.ts'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const root = dirname(dirname(here))
 const dir = mkdtempSync(join(tmpdir(), 'kwtest-consumer-'))
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
-const run = (program: string, args: readonly string[], cwd = dir) => runIn(program, args, cwd)
-
+const timeout = 600_000
 const files = tarballs()
-cpSync(join(here, 'consumer'), dir, { recursive: true })
-const isLibrary = (name: string) => name.startsWith('@') && !name.endsWith('-ts')
-const unreachable = installTarballs(dir, isLibrary, { typescript: '5', jest: '30' })
-if (unreachable !== undefined)
-  console.log(`consumer: skipped, the registry does not answer:\n${unreachable.slice(-500)}`)
+const generators = ['dns-core', 'iptables-gen', 'nginx-gen']
+const documented = [...generators, 'informer', 'testing']
+const libraries = Object.keys(files).filter((name) => name.startsWith('@') && !name.endsWith('-ts'))
+const firstExamples = Object.fromEntries(documented.map((name) => [`${name}.ts`, readmeExample(name)]))
+const quiet = { status: 0, text: '' }
 
-describe.skipIf(unreachable !== undefined)('the installed packages', () => {
-  it('run in an ES module', () => {
-    expect(run(process.execPath, ['esm.mjs'])).toMatchObject({
-      status: 0,
-      text: expect.stringMatching(/^NOERROR true true$/m),
-    })
-  })
+/** A directory with the manifests that the examples of the READMEs read. */
+function project(name) {
+  const cwd = join(dir, name)
+  cpSync(join(root, 'examples/ci/manifests'), join(cwd, 'k8s'), { recursive: true })
+  return {
+    cwd,
+    node: (...args) => run(process.execPath, args, cwd),
+    bin: (program, ...args) => run(join(cwd, 'node_modules/.bin', program), args, cwd),
+    readJson: (file) => JSON.parse(readFileSync(join(cwd, file), 'utf8')),
+  }
+}
 
-  it('run in CommonJS, by require of ES modules', () => {
-    expect(run(process.execPath, ['common.cjs'])).toMatchObject({
-      status: 0,
-      text: expect.stringMatching(/^true true$/m),
-    })
-  })
+/** Unpacks a template from the published package of its tool. */
+function unpackTemplate(cwd, spec, path) {
+  const packed = run('npm', ['pack', '--silent', '--prefer-offline', spec], cwd)
+  expect(packed).toMatchObject({ status: 0 })
+  const strip = `--strip-components=${path.split('/').length + 1}`
+  expect(run('tar', ['-xzf', packed.text.trim(), strip, `package/${path}`], cwd)).toEqual(quiet)
+}
 
-  it('test rules under node:test and jest, without vitest', () => {
-    cpSync(join(root, 'examples/ci/manifests'), join(dir, 'manifests'), { recursive: true })
-    expect(run(process.execPath, ['--test', '--test-reporter=tap', 'node-rules.mjs']).text).toMatch(
-      /# pass 2\n# fail 0/,
+/** A module that imports every entry of these libraries, except those that match. */
+function importsOf({ readJson }, names, except) {
+  return names
+    .flatMap((name) =>
+      Object.keys(readJson(`node_modules/${name}/package.json`).exports).map((path) => name + path.slice(1)),
     )
-    const jest = run(join(dir, 'node_modules/.bin/jest'), ['--testMatch', '**/jest-rules.cjs', '--no-colors'])
-    expect(jest.text).toMatch(/Tests: +1 passed, 1 total/)
+    .filter((entry) => !/vitest$|\.json$/.test(entry) && !except?.test(entry))
+    .map((entry, at) => `export * as m${at} from '${entry}'\n`)
+    .join('')
+}
+
+/** Runs the compiled first example of each README, and compares what it prints. */
+async function expectExamplesToRun({ cwd, node }, directory) {
+  for (const name of [...generators, 'testing'])
+    expect(node('--no-warnings', `${directory}/${name}.js`)).toEqual({ status: 0, text: readmeOutput(name) })
+  const server = await createMiniApiServer({ isPlainHttp: true })
+  onTestFinished(() => server.close())
+  const spec = { clusterIP: '10.96.0.20', ports: [{ port: 80 }] }
+  server.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'api', namespace: 'shop' }, spec })
+  const kubeconfig = {
+    'current-context': 'a',
+    contexts: [{ name: 'a', context: { cluster: 'a' } }],
+    clusters: [{ name: 'a', cluster: { server: server.url } }],
+  }
+  writeFiles(cwd, { kubeconfig })
+  const env = { KUBECONFIG: join(cwd, 'kubeconfig') }
+  const watcher = spawn(process.execPath, [`${directory}/informer.js`], { cwd, env })
+  onTestFinished(() => void watcher.kill())
+  let printed = ''
+  for (const stream of [watcher.stdout, watcher.stderr]) stream.on('data', (chunk) => (printed += chunk))
+  await vi.waitFor(() => expect(printed).toContain('10.96.0.20'), { timeout: 60_000 })
+}
+
+describe('a project of npm init -y, with pnpm, jest 30 and TypeScript 5.4', { timeout }, () => {
+  const own = project('npm-init')
+  const { cwd, node, bin, readJson } = own
+  beforeAll(() => {
+    expect(run('npm', ['init', '-y'], cwd)).toMatchObject({ status: 0 })
+    const tools = { typescript: '5.4', jest: '30', '@jest/globals': '30', '@types/node': '20' }
+    const dependencies = { ...dependenciesOn(...libraries), ...tools }
+    writeFiles(cwd, { 'package.json': { ...readJson('package.json'), dependencies } })
+    cpSync(join(here, 'consumer'), cwd, { recursive: true })
+    cpSync(join(cwd, 'k8s'), join(cwd, 'manifests'), { recursive: true })
+    mustInstall(cwd)
+  }, timeout)
+
+  it('runs the libraries in an ES module', () => {
+    expect(node('esm.mjs')).toMatchObject({ status: 0, text: expect.stringMatching(/^NOERROR true true$/m) })
   })
 
-  it.each([
-    ['node16', { module: 'node16', moduleResolution: 'node16' }],
-    ['bundler', { module: 'esnext', moduleResolution: 'bundler' }],
-  ])('type-check with TypeScript 5 under moduleResolution %s, declarations included', (name, resolution) => {
-    const compilerOptions = {
-      ...resolution,
-      target: 'es2023',
-      lib: ['es2023'],
-      strict: true,
-      noEmit: true,
-      skipLibCheck: false,
-      types: ['node'],
-      typeRoots: [join(root, 'node_modules/@types')],
+  it('runs them in CommonJS, where import gives the same copy', () => {
+    expect(node('common.cjs')).toMatchObject({ status: 0, text: expect.stringMatching(/^true true\none copy$/m) })
+  })
+
+  it('tests rules under node:test and jest, without vitest', () => {
+    expect(node('--test', '--test-reporter=tap', 'node-rules.mjs').text).toMatch(/# pass 2\n# fail 0/)
+    expect(bin('jest', '--testMatch', '**/jest-rules.cjs', '--no-colors').text).toMatch(/Tests: +3 passed, 3 total/)
+  })
+
+  it('type-checks every entry under node16 and bundler, and runs the first examples', async () => {
+    const strict = { target: 'es2022', lib: ['es2023'], strict: true, skipLibCheck: false, types: ['node'] }
+    writeFiles(cwd, {
+      ...firstExamples,
+      'all.mts': importsOf(own, libraries),
+      // client-node itself is an ES module.
+      'all.cts': importsOf(own, libraries, /typed$/),
+      // Only plain `strict` allows this, so it cannot be a file of this repository.
+      'unset.ts': `import { generateNginx } from '@kubewire/nginx-gen'
+        generateNginx([], { ingressClass: process.env.CLASS })`,
+      'globals.ts': `import { expect } from '@jest/globals'
+        import { loadCluster } from '@kubewire/testing'
+        expect(loadCluster('k8s/')).not.toServe('https://shop.example.org/', '404')`,
+      'node16.json': {
+        compilerOptions: { ...strict, module: 'node16', outDir: 'out' },
+        files: ['use.ts', 'all.mts', 'all.cts', 'unset.ts', ...Object.keys(firstExamples)],
+      },
+      // The declaration files are those of all.mts above, and jest's own need a newer library.
+      'bundler.json': {
+        compilerOptions: { ...strict, module: 'esnext', moduleResolution: 'bundler', noEmit: true, skipLibCheck: true },
+        files: ['use.ts', 'all.mts', 'unset.ts', 'globals.ts'],
+      },
+    })
+    expect(bin('tsc', '-p', 'node16.json')).toEqual(quiet)
+    expect(bin('tsc', '-p', 'bundler.json')).toEqual(quiet)
+    await expectExamplesToRun(own, 'out')
+  })
+})
+
+describe('a project of cdk8s init typescript-app', { timeout }, () => {
+  const own = project('cdk8s')
+  const { cwd, bin, readJson } = own
+  beforeAll(() => {
+    unpackTemplate(cwd, 'cdk8s-cli@2.207.60', 'templates/typescript-app')
+    const manifest = readJson('package.json')
+    // The template leaves these versions to the command, which the test does not need.
+    const { 'cdk8s-cli': _, ...devDependencies } = manifest.devDependencies
+    const dependencies = {
+      cdk8s: '2.70.106',
+      'cdk8s-plus-33': '2.5.57',
+      constructs: '10',
+      ...dependenciesOn(...libraries),
     }
-    const entries = Object.keys(files)
-      .filter(isLibrary)
-      .flatMap((one) => {
-        const { exports } = JSON.parse(readFileSync(join(dir, 'node_modules', one, 'package.json'), 'utf8'))
-        return Object.keys(exports).map((subpath) => one + subpath.slice(1))
-      })
-      .filter((entry) => !/vitest$|\.json$/.test(entry))
-    writeFileSync(join(dir, 'all.ts'), entries.map((entry, at) => `export * as m${at} from '${entry}'\n`).join(''))
-    // Only plain `strict` allows this, so it cannot be a file of this repository.
-    const unset =
-      "import { generateNginx } from '@kubewire/nginx-gen'\ngenerateNginx([], { ingressClass: process.env.CLASS })"
-    writeFileSync(join(dir, 'unset.ts'), unset)
-    writeFileSync(
-      join(dir, `tsconfig.${name}.json`),
-      JSON.stringify({ compilerOptions, files: ['use.ts', 'all.ts', 'unset.ts'] }),
+    writeFiles(cwd, { 'package.json': { ...manifest, name: 'app', dependencies, devDependencies } })
+    mustInstall(cwd, npmLayout)
+    writeFiles(cwd, {
+      ...firstExamples,
+      'all.ts': importsOf(
+        own,
+        [...documented, 'kube-model'].map((name) => `@kubewire/${name}`),
+        /typed$|internal/,
+      ),
+      'rules.test.ts': readmeExample('testing', 'cdk8s'),
+      // Before the matchers had types, a project had to declare them itself.
+      'own-types.ts': `export {}
+        declare global { namespace jest { interface Matchers<R> { toReach(from: string, to: string): Promise<R> } } }`,
+    })
+  }, timeout)
+
+  it('compiles every entry under node10, and runs the first examples', async () => {
+    expect(bin('tsc', '--build')).toEqual(quiet)
+    await expectExamplesToRun(own, '.')
+  })
+
+  it('passes the rule test of the README under ts-jest', () => {
+    expect(bin('jest', 'rules.test.ts', '--no-colors').text).toMatch(/^PASS[\s\S]*Tests: +1 passed, 1 total/)
+  })
+})
+
+describe('a project of pulumi new kubernetes-typescript', { timeout }, () => {
+  const own = project('pulumi')
+  const { cwd, bin } = own
+  // The template is not published to npm. These are its settings that affect the result, as of August 2026.
+  const compilerOptions = {
+    strict: true,
+    outDir: 'bin',
+    target: 'es2020',
+    module: 'nodenext',
+    moduleResolution: 'nodenext',
+  }
+  const devDependencies = { '@types/node': '^18', typescript: '^5.0.0', tsx: '4' }
+  // Later versions of @pulumi/pulumi need Node 22.
+  const pulumi = { '@pulumi/pulumi': '3.248.0', '@pulumi/kubernetes': '4.34.2' }
+  beforeAll(() => {
+    writeFiles(cwd, {
+      ...firstExamples,
+      'package.json': { dependencies: { ...pulumi, ...dependenciesOn(...documented) }, devDependencies },
+      'tsconfig.json': { compilerOptions, files: ['index.ts', 'rules.test.ts', ...Object.keys(firstExamples)] },
+      'rules.test.ts': readmeExample('testing', 'Pulumi'),
+      'index.ts': `import { Deployment } from '@pulumi/kubernetes/apps/v1'
+        import { Secret, Service } from '@pulumi/kubernetes/core/v1'
+        const labels = { app: 'nginx' }
+        const template = { metadata: { labels }, spec: { containers: [{ name: 'nginx', image: 'nginx' }] } }
+        const pods = new Deployment('nginx', { spec: { selector: { matchLabels: labels }, template } })
+        new Secret('password', { stringData: { password: 'a' } })
+        const service = new Service('nginx', { spec: { selector: pods.spec.template.metadata.labels, ports: [{ port: 80 }] } })
+        export const address = service.status.apply(({ loadBalancer }) => loadBalancer.ingress[0].ip)`,
+    })
+    mustInstall(cwd, npmLayout)
+  }, timeout)
+
+  it('compiles and runs the first examples', async () => {
+    expect(bin('tsc')).toEqual(quiet)
+    await expectExamplesToRun(own, 'bin')
+  })
+
+  it('passes the rule test of the README', () => {
+    expect(bin('tsx', '--test', '--test-reporter=tap', 'rules.test.ts').text).toMatch(/# pass 1\n# fail 0/)
+  })
+})
+
+describe.skipIf(whyNoBrowser !== undefined)('a project of create-vite, with only the generators', { timeout }, () => {
+  const { cwd, node, bin, readJson } = project('vite')
+  let browser: Awaited<ReturnType<typeof startBrowser>>
+  beforeAll(async () => {
+    unpackTemplate(cwd, 'create-vite@9.4.1', 'template-vanilla-ts')
+    const dependencies = { ...dependenciesOn(...generators), webpack: '5' }
+    // The examples are also valid JavaScript, which is all that webpack reads by default.
+    for (const name of generators)
+      writeFiles(cwd, { [`src/${name}.ts`]: readmeExample(name), [`plain/${name}.js`]: readmeExample(name) })
+    writeFiles(cwd, {
+      'package.json': { ...readJson('package.json'), dependencies },
+      'src/main.ts': generators.map((name) => `import './${name}.ts'\n`).join(''),
+      'plain/index.js': generators.map((name) => `import './${name}.js'\n`).join(''),
+    })
+    mustInstall(cwd)
+    browser = await startBrowser()
+  }, timeout)
+  afterAll(() => browser?.close())
+
+  async function expectPageToPrint(directory) {
+    const page = await browser.newPage()
+    const lines: string[] = []
+    page.on('console', (message) => lines.push(message.text()))
+    page.on('pageerror', (error) => lines.push(error.message))
+    await page.route('**', (route) =>
+      route.fulfill({ path: join(cwd, directory, new URL(route.request().url()).pathname) }),
     )
-    expect(run(join(dir, 'node_modules/.bin/tsc'), ['-p', `tsconfig.${name}.json`])).toEqual({ status: 0, text: '' })
+    await page.goto('http://page.invalid/index.html')
+    await expect.poll(() => lines.join('\n'), { timeout: 60_000 }).toContain('NOERROR 10.96.4.4')
+    expect(lines.join('\n')).toMatch(/--to-destination 10\.244\.0\.7:8080[\s\S]*nginx\.conf/)
+  }
+
+  it('runs the first examples in Chromium, built by Vite', async () => {
+    expect(bin('tsc')).toEqual(quiet)
+    expect(bin('vite', 'build')).toMatchObject({ status: 0, text: expect.not.stringContaining('externalized') })
+    await expectPageToPrint('dist')
+  })
+
+  it('runs them in Chromium, built by webpack 5', async () => {
+    // Minifying would take most of the time, and does not affect how modules are resolved.
+    const options = {
+      entry: './plain/index.js',
+      output: { path: join(cwd, 'webpack') },
+      optimization: { minimize: false },
+    }
+    const script = `require('webpack')(${JSON.stringify(options)}, (error, stats) =>
+      process.stdout.write(String(error ?? stats.toString('errors-only'))))`
+    expect(node('--input-type=commonjs', '-e', script)).toEqual(quiet)
+    writeFiles(cwd, { 'webpack/index.html': '<meta charset="utf-8"><script src="main.js"></script>' })
+    await expectPageToPrint('webpack')
   })
 })
 

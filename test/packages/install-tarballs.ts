@@ -1,8 +1,9 @@
 // Installs today's tarballs into a project outside the checkout.
 
 import { spawnSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { neededPackages } from '../../tools/release/needed-packages.mjs'
 import { pnpmCommand } from '../../tools/release/pack-packages.mjs'
 import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 
@@ -32,23 +33,52 @@ export function tarballs(): Readonly<Record<string, string>> {
   )
 }
 
-/** Installs; what npm's registry had to say when it cannot. */
+/** `file:` dependencies on the tarballs of these packages, and of those that they need. */
+export function dependenciesOn(...names: readonly string[]): Readonly<Record<string, string>> {
+  const needed = neededPackages(names).map((directory) => basename(directory))
+  const wanted = Object.entries(tarballs()).filter(([name]) => needed.includes(basename(name)))
+  return Object.fromEntries(wanted.map(([name, path]) => [name, `file:${path}`]))
+}
+
+/** Writes files, and objects as JSON. */
+export function writeFiles(dir: string, files: Readonly<Record<string, string | object>>): void {
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, name)), { recursive: true })
+    writeFileSync(join(dir, name), typeof content === 'string' ? content : JSON.stringify(content))
+  }
+}
+
+/** The flag that gives pnpm the flat node_modules of npm, in which TypeScript finds the `@types` of every dependency. */
+export const npmLayout = '--config.node-linker=hoisted'
+
+/** Installs with pnpm, which links files from its store and so takes a fraction of npm's time. */
+function install(dir: string, ...flags: readonly string[]): Ran {
+  const { program, args } = pnpmCommand([
+    'install',
+    '--prefer-offline',
+    '--ignore-scripts',
+    '--no-frozen-lockfile',
+    ...flags,
+  ])
+  return run(program, args, dir)
+}
+
+/** @throws Error with the output of pnpm when it fails */
+export function mustInstall(dir: string, ...flags: readonly string[]): void {
+  const { status, text } = install(dir, ...flags)
+  if (status !== 0) throw new Error(text)
+}
+
+/** Installs; returns the package manager's output when the registry does not answer. */
 export function installTarballs(
   dir: string,
   isWanted: (name: string) => boolean,
   others: Readonly<Record<string, string>>,
 ): string | undefined {
-  const wanted = Object.entries(tarballs()).filter(([name]) => isWanted(name))
-  const own = Object.fromEntries(wanted.map(([name, path]) => [name, `file:${path}`]))
-  const manifest = {
-    name: 'consumer',
-    private: true,
-    type: 'module',
-    dependencies: { ...own, ...others },
-  }
-  writeFileSync(join(dir, 'package.json'), JSON.stringify(manifest))
-  const { program, args } = pnpmCommand(['install', '--prefer-offline', '--ignore-scripts', '--ignore-workspace'])
-  const { status, text } = run(program, args, dir)
+  const own = Object.entries(dependenciesOn()).filter(([name]) => isWanted(name))
+  const dependencies = { ...Object.fromEntries(own), ...others }
+  writeFiles(dir, { 'package.json': { name: 'consumer', private: true, type: 'module', dependencies } })
+  const { status, text } = install(dir, '--ignore-workspace')
   if (status === 0) return undefined
   if (/ENOTFOUND|ECONNREFUSED|ETIMEDOUT|ERR_PNPM_(?:META_)?FETCH_FAIL|EAI_AGAIN|ERR_SOCKET/.test(text)) return text
   throw new Error(text)

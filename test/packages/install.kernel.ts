@@ -1,7 +1,7 @@
 // The two documented ways to install outside the checkout. The git route installs the last commit.
 
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -9,9 +9,12 @@ import { fileURLToPath } from 'node:url'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 import { mustRun } from '../harness/process.ts'
+import { dependenciesOn, mustInstall, writeFiles } from './install-tarballs.ts'
+import { readmeExample } from './readme-example.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '')
 const timeoutMs = 900_000
+const yarnCache = join(root, 'node_modules/.cache/yarn')
 let dir = ''
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'kwtest-install-'))
@@ -41,10 +44,11 @@ it('npm installs the command line and the daemons from git', { timeout: timeoutM
 })
 
 const usersTest = `
-import { lint } from '@kubewire/analysis'
+import { InputError, lint } from '@kubewire/analysis'
 import { dnsOf } from '@kubewire/dns-core/testing'
 import { parseConfig } from '@kubewire/nginx-gen'
 import { describeRequests, ingressOf } from '@kubewire/nginx-gen/testing'
+import { loadCluster } from '@kubewire/testing'
 import { expect, it } from 'vitest'
 import '@kubewire/dns-core/testing/vitest'
 import '@kubewire/iptables-gen/testing/vitest'
@@ -62,6 +66,7 @@ it('infers what the objects lack', async () => {
   expect(ingressOf(objects)).toServe('http://example.org/', 'backend default/tea')
   expect(lint(objects).findings).toEqual([])
 })
+it('shares one copy of each library', () => expect(() => loadCluster('absent/')).toThrow(InputError))
 const { value } = parseConfig('http { server { listen 80; return 418; } }', 'nginx.conf')
 describeRequests('a table', value, [['example.org/', '418', 'finds vitest']])
 `
@@ -70,13 +75,16 @@ describe('the packed libraries', () => {
   let packed = ''
   beforeAll(() => {
     packed = dirname(sharedTarballs()[0])
+    // Yarn 1 would take an earlier run's tarball of the same name from its cache.
+    const cached = join(yarnCache, 'v6')
+    for (const name of existsSync(cached) ? readdirSync(cached) : [])
+      if (name === '.tmp' || name.includes('kubewire')) rmSync(join(cached, name), { recursive: true })
   }, timeoutMs)
 
   it.each([
     ['npm', ['npm', '--prefer-offline', '--no-audit', '--no-fund']],
-    ['pnpm', ['npx', '--yes', 'pnpm@10.34.8']],
-    // Yarn 1 would take an earlier run's tarball of the same name from its cache.
-    ['yarn', ['npx', '--yes', 'yarn@1.22.22', '--cache-folder', '../yarn-cache']],
+    ['pnpm', ['npx', '--yes', '--prefer-offline', 'pnpm@10.34.8', '--prefer-offline']],
+    ['yarn', ['npx', '--yes', '--prefer-offline', 'yarn@1.22.22', '--prefer-offline', '--cache-folder', yarnCache]],
   ])('install with %s, which asks no registry for them', { timeout: timeoutMs }, async (name, manager) => {
     const asked = []
     const registry = createServer((request, response) => {
@@ -100,14 +108,31 @@ describe('the packed libraries', () => {
     expect(await run(cwd, 'node_modules/.bin/kubewire', 'dns', 'render', '-f', 'manifests')).toContain('api.shop.svc')
   })
 
-  it.each([3, 4, 5])('work beside vitest %i', { timeout: timeoutMs }, async (major) => {
-    const cwd = await project(
-      `vitest-${major}`,
-      `vitest@${major}`,
-      'vite@7',
-      ...readdirSync(packed).map((name) => join(packed, name)),
-    )
-    writeFileSync(join(cwd, 'own.test.js'), usersTest)
-    expect(await run(cwd, 'node_modules/.bin/vitest', 'run', '--no-color')).toMatch(/Tests +2 passed/)
+  // One workspace, so that the three projects share the download and resolution of everything else.
+  it('work with vitest 3, 4 and 5, whose types need no jest', { timeout: timeoutMs }, async () => {
+    const majors = ['3', '4', '5']
+    const compilerOptions = { strict: true, noEmit: true, module: 'nodenext', target: 'es2023', types: ['node'] }
+    writeFiles(dir, { 'package.json': {}, 'pnpm-workspace.yaml': 'packages: [vitest-*]' })
+    for (const vitest of majors)
+      writeFiles(join(dir, `vitest-${vitest}`), {
+        'package.json': {
+          type: 'module',
+          dependencies: { ...dependenciesOn('testing'), vitest, vite: '7', '@types/node': '22' },
+        },
+        'tsconfig.json': { compilerOptions, files: ['rules.test.ts'] },
+        'own.test.js': usersTest,
+        'rules.test.ts': readmeExample('testing', 'Test runners'),
+      })
+    // vitest 5 asks for Node 22, and `pnpm run` passes this repository's engineStrict on. By default that is a warning.
+    mustInstall(dir, '--strict-peer-dependencies', '--config.engine-strict=false')
+    for (const major of majors) {
+      const cwd = join(dir, `vitest-${major}`)
+      cpSync(join(root, 'examples/ci/manifests'), join(cwd, 'k8s'), { recursive: true })
+      expect(await run(cwd, 'node_modules/.bin/vitest', 'run', '--no-color', '--no-isolate', '--maxWorkers=1')).toMatch(
+        /Tests +4 passed/,
+      )
+      // The declarations of vitest 3 conflict with those of its own @types/chai.
+      await run(cwd, join(root, 'node_modules/.bin/tsc'), '--skipLibCheck', String(major === '3'))
+    }
   })
 })

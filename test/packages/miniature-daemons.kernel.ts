@@ -2,27 +2,22 @@
 // traffic while an endpoint changes, and while protected objects break. KUBEWIRE_FUZZ_SECONDS lengthens the latter.
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { neededPackages } from '../../tools/release/needed-packages.mjs'
-import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 import { startDaemon } from '../harness/daemon.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { dependenciesOn, mustInstall, npmLayout, writeFiles } from './install-tarballs.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'kwtest-miniature-'))
 chmodSync(scratch, 0o755)
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))
-const tarballs = sharedTarballs()
 
-function install(libraries, ...others) {
+function project(libraries, others = {}) {
   const cwd = mkdtempSync(join(scratch, 'project-'))
-  writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
-  const own = neededPackages(libraries).map((path) =>
-    tarballs.find((one) => one.includes(`kubewire-${basename(path)}-`)),
-  )
-  execFileSync('npm', ['add', '--prefer-offline', '--no-audit', '--ignore-scripts', ...own, ...others], { cwd })
+  writeFiles(cwd, { 'package.json': { type: 'module', dependencies: { ...dependenciesOn(...libraries), ...others } } })
+  mustInstall(cwd, npmLayout)
   return cwd
 }
 
@@ -31,7 +26,7 @@ it.each([
   ['iptables-gen', 'generateRules'],
   ['nginx-gen', 'generateNginx'],
 ])('%s installs and runs without the other libraries and client-node', (library, call) => {
-  const cwd = install([library])
+  const cwd = project([library])
   expect(readdirSync(join(cwd, 'node_modules/@kubewire'))).toEqual([library, 'kube-model'].sort())
   expect(existsSync(join(cwd, 'node_modules/@kubernetes'))).toBe(false)
   const script = `import('@kubewire/${library}').then((all) => console.log(all.${call}([]).problems))`
@@ -43,11 +38,16 @@ describe.skipIf(whyNoNetns() !== undefined)('the miniature daemons', () => {
   let netns: Netns
 
   beforeAll(async () => {
-    cwd = install(['informer', 'dns-core', 'iptables-gen', 'nginx-gen'], 'typescript@5', '@types/node@20', 'rxjs@7')
+    cwd = project(['informer', 'dns-core', 'iptables-gen', 'nginx-gen'], {
+      typescript: '5',
+      '@types/node': '20',
+      rxjs: '7',
+    })
     const sources = ['dns.ts', 'proxy.ts', 'ingress.ts']
     for (const name of sources)
       cpSync(join(import.meta.dirname, '../../examples/miniature-daemons', name), join(cwd, name))
-    const flags = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', 'node']
+    // consumer.kernel.ts checks the declaration files.
+    const flags = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', 'node', '--skipLibCheck']
     expect(spawnSync('node_modules/.bin/tsc', [...flags, ...sources], { cwd, encoding: 'utf8' })).toMatchObject({
       stdout: '',
       status: 0,

@@ -66,8 +66,9 @@ function deadLinks(directory) {
 /** The modules that no entry imports, such as fixtures of tests, and those that are imported but not there. */
 function unreachedFiles(directory) {
   const { exports, bin = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
-  const moduleOf = (file) => /^(?:\.\/)?(?:src|dist)\/(.*?)(?:\.d)?\.[jt]s(?:\.map)?$/.exec(file)?.[1]
-  const entries = [...Object.values(exports).map((entry) => entry.default ?? entry), ...Object.values(bin)]
+  const moduleOf = (file) => /^(?:\.\/)?(?:src|dist)\/(?!joined\/|cjs\/)(.*?)(?:\.d)?\.[jt]s(?:\.map)?$/.exec(file)?.[1]
+  const modulesOnly = Object.values(exports).map((entry) => (entry.default?.module ?? entry.module) || entry)
+  const entries = [...modulesOnly, ...Object.values(bin)]
   const reached = new Set(entries.flatMap((file) => moduleOf(file) ?? []))
   const missing = []
   for (const name of reached) {
@@ -102,11 +103,11 @@ async function lintTarball(path) {
   )
 }
 
-/** The packages are ES modules, so resolution as in Node 10 or from CommonJS does not count. */
+/** Every resolution counts, except that the entries for vitest cannot be required, like vitest itself. */
 async function resolveEntries(path) {
   const result = await checkPackage(createPackageFromTarballData(new Uint8Array(readFileSync(path))))
   if (!result.types) return [`${basename(path)}: no type declarations`]
   return result.problems
-    .filter(({ resolutionKind }) => resolutionKind !== 'node10' && resolutionKind !== 'node16-cjs')
+    .filter(({ kind, entrypoint }) => !(kind === 'CJSResolvesToESM' && entrypoint.endsWith('/vitest')))
     .map((problem) => `${basename(path)}: ${JSON.stringify(problem)}`)
 }

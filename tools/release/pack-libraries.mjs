@@ -19,7 +19,7 @@ execFileSync(install.program, install.args, options)
 execFileSync('node_modules/.bin/tsc', ['-b', ...directories], options)
 // `packPackages` empties its directory, and the user's may hold other files.
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-pack-'))
-packPackages(scratch, { filters: directories.map((path) => `./${path}`) })
+await packPackages(scratch, { filters: directories.map((path) => `./${path}`) })
 cpSync(scratch, target, { recursive: true })
 rmSync(scratch, { recursive: true })
 console.log(

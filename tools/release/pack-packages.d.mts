@@ -4,7 +4,7 @@
 export declare function packPackages(
   outDir: string,
   which?: { readonly filters?: readonly string[] },
-): readonly string[]
+): Promise<readonly string[]>
 
 /** The pnpm that runs this process, else one that npx brings. */
 export declare function pnpmCommand(words: readonly string[]): {

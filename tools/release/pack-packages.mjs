@@ -1,7 +1,7 @@
 // Packs what is published, as it would be published. Needs the builds of `pnpm build`.
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { pnpm, root } from '../setup/set-up.mjs'
 
@@ -10,9 +10,9 @@ import { pnpm, root } from '../setup/set-up.mjs'
  *
  * @param {string} outDir - emptied first
  * @param {{ filters?: readonly string[] }} [which] - fewer packages
- * @returns {readonly string[]} paths of the tarballs
+ * @returns {Promise<readonly string[]>} paths of the tarballs
  */
-export function packPackages(outDir, { filters = ['./packages/*', './apps/*'] } = {}) {
+export async function packPackages(outDir, { filters = ['./packages/*', './apps/*'] } = {}) {
   rmSync(outDir, { recursive: true, force: true })
   mkdirSync(outDir, { recursive: true })
   const filtered = filters.flatMap((filter) => ['--filter', filter])
@@ -24,19 +24,26 @@ export function packPackages(outDir, { filters = ['./packages/*', './apps/*'] } 
     .filter((name) => name.endsWith('.tgz'))
     .sort()
     .map((name) => join(outDir, name))
-  for (const path of tarballs) makeSelfContained(path, join(outDir, 'unpacked'))
+  for (const path of tarballs) await makeSelfContained(path, join(outDir, 'unpacked'))
   return tarballs
 }
 
-function makeSelfContained(tarball, scratch) {
-  const files = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' })
+async function makeSelfContained(tarball, scratch) {
   mkdirSync(scratch)
   execFileSync('tar', ['-xzf', tarball, '-C', scratch])
-  const [manifestFile, readmeFile] = ['package.json', 'README.md'].map((name) => join(scratch, 'package', name))
-  const manifest = JSON.parse(readFileSync(manifestFile, 'utf8'))
+  const unpacked = join(scratch, 'package')
+  const [manifestFile, readmeFile] = ['package.json', 'README.md'].map((name) => join(unpacked, name))
+  const packed = JSON.parse(readFileSync(manifestFile, 'utf8'))
+  const library = join(root, 'packages', posix.basename(packed.name))
+  // It needs esbuild, which a fresh clone does not have when this file is loaded.
+  const { addLibraryFormats } = await import('./library-formats.mjs')
+  const manifest = existsSync(library) ? await addLibraryFormats(library, unpacked, packed) : packed
+  const files = readdirSync(scratch, { recursive: true, encoding: 'utf8' })
+    .filter((file) => statSync(join(scratch, file)).isFile())
+    .sort()
   writeFileSync(manifestFile, `${JSON.stringify(unlinkedFromRegistry(manifest), undefined, 2)}\n`)
-  writeFileSync(readmeFile, withoutOuterLinks(readFileSync(readmeFile, 'utf8'), manifest.name, files.split('\n')))
-  execFileSync('tar', ['-czf', tarball, '-C', scratch, '-T', '-'], { input: files })
+  writeFileSync(readmeFile, withoutOuterLinks(readFileSync(readmeFile, 'utf8'), manifest.name, files))
+  execFileSync('tar', ['-czf', tarball, '-C', scratch, '-T', '-'], { input: files.join('\n') })
   rmSync(scratch, { recursive: true })
 }
 

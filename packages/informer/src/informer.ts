@@ -173,3 +173,8 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   }
   return informer
 }
+
+declare global {
+  // Projects with an older `lib` and @types/node lack this name. Elsewhere it merges with the real declaration.
+  interface AsyncDisposable {}
+}

@@ -15,3 +15,8 @@ const snapshot = snapshotOf([service('shop/tea', { clusterIP: '10.96.4.4' })])
 const { ruleset } = buildRuleset(snapshot, proxyOptions({ family: 4, nodeName: 'node-1' }))
 const { value: model } = translateIngresses(snapshot)
 console.log(Object.keys(ruleset.tables).length > 0, model.servers.length > 0)
+
+const names = ['dns-core', 'iptables-gen', 'nginx-gen', 'informer', 'testing'].map((name) => `@kubewire/${name}`)
+const isOneCopy = async (name) =>
+  Object.entries(await import(name)).every(([key, value]) => require(name)[key] === value)
+Promise.all(names.map(isOneCopy)).then((results) => console.log(results.every(Boolean) ? 'one copy' : results))

@@ -86,7 +86,7 @@ const maxDepth = 64
 
 /**
  * Starts the plugins of the plans from `serverPlans`. Use `plainPorts` to serve manifests offline, and call `close`
- * when done.
+ * when done. Most programs need `createResolver`, which takes objects and a Corefile directly.
  */
 export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): DnsServer {
   const blocks = startBlocks(plans, ports)

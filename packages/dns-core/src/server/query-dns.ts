@@ -46,7 +46,7 @@ const optionNames = ['name', 'type', 'corefile', 'manifests', 'client', 'files',
 
 /**
  * Answers one query as the cluster's DNS server would. Nothing is sent to a network, so a name that the Corefile forwards
- * gets SERVFAIL.
+ * gets SERVFAIL. To answer more than one query, use `createResolver`.
  *
  * @throws Error when the Corefile, the manifests or the query are invalid, or when a plugin throws
  * @example

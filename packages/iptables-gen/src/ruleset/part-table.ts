@@ -186,19 +186,20 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     return this.#opened().has(name)
   }
 
-  entries(): MapIterator<[string, Chain]> {
+  // `MapIterator` would need TypeScript 5.6.
+  entries(): ReturnType<ReadonlyMap<string, Chain>['entries']> {
     return this.#opened().entries()
   }
 
-  keys(): MapIterator<string> {
+  keys(): ReturnType<ReadonlyMap<string, Chain>['keys']> {
     return this.#opened().keys()
   }
 
-  values(): MapIterator<Chain> {
+  values(): ReturnType<ReadonlyMap<string, Chain>['values']> {
     return this.#opened().values()
   }
 
-  [Symbol.iterator](): MapIterator<[string, Chain]> {
+  [Symbol.iterator](): ReturnType<ReadonlyMap<string, Chain>['entries']> {
     return this.entries()
   }
 

@@ -30,6 +30,7 @@ export interface PacketSetup {
    * Pods then throws, even under `.not`.
    */
   readonly isComplete?: boolean
+  /** kube-proxy's settings. They override those that are derived from the objects. */
   readonly options?: Partial<ProxyOptions>
 }
 

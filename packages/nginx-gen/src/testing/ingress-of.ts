@@ -16,6 +16,7 @@ import { readRequest } from './read-request.ts'
 
 /** A simulated ingress controller. It answers requests as a real one with the same objects would, without a network. */
 export interface IngressUnderTest {
+  /** The servers and backends that the objects translate to, for `renderConfig`. */
   readonly model: Model
   /** The problems in the objects, and notes about what was inferred. */
   readonly problems?: readonly Problem[]

@@ -3,7 +3,7 @@
 
 import { WatchError } from '../../api/watch-error.ts'
 import type { Credentials, Login } from '../http/login.ts'
-import type { TlsMaterial } from '../transport/trust.ts'
+import type { TlsMaterial } from '../transport/tls-material.ts'
 import { execCredentials } from './exec-credentials.ts'
 import { serverUrl } from './kubeconfig.ts'
 import type { ExecPlugin } from './kubeconfig-schema.ts'

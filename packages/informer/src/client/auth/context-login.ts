@@ -3,7 +3,7 @@
 
 import { resolve } from 'node:path'
 import type { Credentials, Login } from '../http/login.ts'
-import type { TlsMaterial } from '../transport/trust.ts'
+import type { TlsMaterial } from '../transport/tls-material.ts'
 import { execCredentials } from './exec-credentials.ts'
 import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
 import type { UserEntry } from './kubeconfig-schema.ts'

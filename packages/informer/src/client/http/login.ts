@@ -3,7 +3,7 @@
 
 import type { Agent as HttpAgent } from 'node:http'
 import type { Agent as HttpsAgent } from 'node:https'
-import type { TlsMaterial } from '../transport/trust.ts'
+import type { TlsMaterial } from '../transport/tls-material.ts'
 
 /** The headers and TLS options that authenticate one request. */
 export interface Credentials {

@@ -11,7 +11,8 @@ import { type Connection, connectionError, errorCode } from './connection.ts'
 import { http1Connection } from './http1.ts'
 import { http2Connection } from './http2.ts'
 import type { Environment } from './proxy-of.ts'
-import { anyUsageTrust, proxyTrust, serverTrust, type TlsMaterial } from './trust.ts'
+import type { TlsMaterial } from './tls-material.ts'
+import { anyUsageTrust, proxyTrust, serverTrust } from './trust.ts'
 import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
 
 /**

@@ -6,7 +6,7 @@ import type { WireRequest, WireResponse } from './connection.ts'
 import { createDial } from './dial.ts'
 import { ConnectionPool } from './pool.ts'
 import { type Environment, parseProxyUrl, proxyOf } from './proxy-of.ts'
-import type { TlsMaterial } from './trust.ts'
+import type { TlsMaterial } from './tls-material.ts'
 
 /** The proxy settings of a transport. */
 export interface TransportOptions {

@@ -6,15 +6,7 @@ import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
 import { certificatesIn, checkName, systemAuthorities } from './go-trust.ts'
 import type { Environment } from './proxy-of.ts'
-
-/** TLS options of a connection, as `node:tls` names them. */
-export interface TlsMaterial {
-  readonly ca?: string | Buffer
-  readonly cert?: string | Buffer
-  readonly key?: string | Buffer
-  readonly servername?: string
-  readonly rejectUnauthorized?: boolean
-}
+import type { TlsMaterial } from './tls-material.ts'
 
 /**
  * Returns the TLS options for the API server. Only the cluster's CA is trusted, or the system's CAs if the cluster has

@@ -38,7 +38,10 @@ export interface Renderer {
   render(model: Model, paths?: Partial<ConfigPaths>): ConfigTree
 }
 
-/** Creates a renderer with a cache. A server that is the same object as in the previous model is not rendered again. */
+/**
+ * Creates a renderer with a cache. A server that is the same object as in the previous model is not rendered again.
+ * Most programs need `generateNginx`, whose option `previous` uses such a cache.
+ */
 export function createRenderer(): Renderer {
   let before: RenderModel | undefined
   return {

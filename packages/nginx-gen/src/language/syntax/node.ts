@@ -31,6 +31,7 @@ export interface ConfigPosition {
  */
 export type Argument = TextArgument | ListArgument
 
+/** An argument of one part. `word`, `literal`, `interpolated` and `regex` create it, and its kind decides the escaping. */
 export interface TextArgument {
   readonly kind: 'word' | 'literal' | 'interpolated' | 'regex'
   readonly text: string
@@ -54,6 +55,7 @@ export type Carrier =
     }
   | { readonly kind: 'matched' }
 
+/** An argument of several parts that are joined by a separator. `list` creates it. */
 export interface ListArgument {
   readonly kind: 'list'
   readonly separator: string
@@ -105,6 +107,7 @@ export interface LuaBlock {
   readonly position?: ConfigPosition
 }
 
+/** One element of a configuration tree. Its `kind` tells which. */
 export type ConfigNode = Directive | Block | Comment | Raw | LuaBlock
 
 /** The nodes of a whole file, or the contents of a block. */
