@@ -32,8 +32,8 @@ export interface ReachMatchers {
 }
 
 declare module 'vitest' {
-  // biome-ignore lint/suspicious/noExplicitAny: the declaration that this one is merged with
-  interface Matchers<T = any> extends ReachMatchers {}
+  // The type parameters are omitted, because they differ between versions of vitest.
+  interface Matchers extends ReachMatchers {}
 }
 
 expect.extend({ toReach, toIsolate, toRequireLogin })

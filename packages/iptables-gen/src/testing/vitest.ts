@@ -20,8 +20,8 @@ export interface PacketMatchers {
 }
 
 declare module 'vitest' {
-  // biome-ignore lint/suspicious/noExplicitAny: the declaration that this one is merged with
-  interface Matchers<T = any> extends PacketMatchers {}
+  // The type parameters are omitted, because they differ between versions of vitest.
+  interface Matchers extends PacketMatchers {}
 }
 
 expect.extend(packetMatchers)

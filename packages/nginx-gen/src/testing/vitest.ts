@@ -21,8 +21,8 @@ export interface RequestMatchers {
 }
 
 declare module 'vitest' {
-  // biome-ignore lint/suspicious/noExplicitAny: the declaration that this one is merged with
-  interface Matchers<T = any> extends RequestMatchers {}
+  // The type parameters are omitted, because they differ between versions of vitest.
+  interface Matchers extends RequestMatchers {}
 }
 
 expect.extend(requestMatchers)
