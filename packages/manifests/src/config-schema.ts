@@ -73,7 +73,10 @@ export const configSchema = mapping(
   },
   {
     exclude: sequenceOf(v.string()),
-    diff: mapping({}, { failOn: sequenceOf(v.picklist(diffSections)), harmlessValues: sequenceOf(v.string()) }),
+    diff: mapping(
+      {},
+      { failOn: sequenceOf(v.picklist(diffSections)), harmlessValues: sequenceOf(v.string()), accepted: path },
+    ),
     lint: mapping(
       {},
       {

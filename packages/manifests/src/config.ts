@@ -91,6 +91,7 @@ export function declaredPaths({ sources, config }: Environment): readonly string
 
 function namedPaths({
   environments,
+  diff,
   lint,
 }: Settings): readonly { readonly path: Misfit['path']; readonly text: string }[] {
   return [
@@ -102,6 +103,7 @@ function namedPaths({
         })),
       ),
     ),
+    ...(diff?.accepted === undefined ? [] : [{ path: ['diff', 'accepted'], text: diff.accepted }]),
     ...(lint?.baseline === undefined ? [] : [{ path: ['lint', 'baseline'], text: lint.baseline }]),
   ]
 }

@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { overrideFiles } from './argo-overrides.ts'
 import { absentDependencies } from './chart-dependencies.ts'
 import { type Config, declaredPaths, type Environment } from './config.ts'
 import { stringsOf } from './fields.ts'
@@ -42,7 +43,7 @@ export function indexFiles(config: Config): FileIndex {
       if (paths.has(path) || !existsSync(path)) return
       paths.add(path)
       const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
-      for (const one of isKustomization ? kustomizer.pathsOf(path) : []) add(one)
+      for (const one of isKustomization ? [...kustomizer.pathsOf(path), ...overrideFiles(path)] : []) add(one)
       if (isKustomization && !isChart(path) && !hasPlugins(kustomizer.at(path))) return
       for (const file of below(path)) {
         files.add(file)

@@ -1,6 +1,7 @@
 // Flux Kustomizations and HelmReleases.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
+import { meaningOf } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, textOf } from './fields.ts'
 import { escapedValue, isRoot, type Lookup, type Owner, type Release } from './release.ts'
 
@@ -167,3 +168,17 @@ function expanded(value: string | undefined, operation: string): string | undefi
   if (from === undefined) return undefined
   return isGlobal ? value.replaceAll(from, to) : value.replace(from, to)
 }
+
+/** The names of the variables that remain in the networking objects of a rendered text. */
+export function unresolvedVariables(text: string): readonly string[] {
+  // Snippets use the same syntax for nginx's own variables.
+  const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
+  return (text.includes('${') ? text.split(/^---/m) : [])
+    .filter((document) => document.includes('${') && networkingKind.test(document))
+    .flatMap((document) => [
+      ...JSON.stringify(meaningOf(document), withoutSnippets).matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g),
+    ])
+    .map(([, name = '']) => name)
+}
+
+const networkingKind = /^ {0,2}"?kind"?: *["']?(?:Service|Ingress|Gateway|\w+Route|NetworkPolicy)\b/m

@@ -9,6 +9,7 @@ import ignore from 'ignore'
 import { type Config, configName, type Environment, pathOfSource } from './config.ts'
 import type { Source } from './config-schema.ts'
 import { type ReadHooks, walk } from './find-files.ts'
+import { unresolvedVariables } from './flux.ts'
 import { kustomizationFile } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { readFound } from './load-files.ts'
@@ -106,6 +107,7 @@ export function loadEnvironment(
     return {
       ...input,
       readPaths: rendered.readPaths.filter((path) => !others.has(path)).map((path) => relative(root, path)),
+      unresolvedVariables: [...new Set(rendered.files.flatMap(({ text }) => unresolvedVariables(text)))].sort(),
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
     }

@@ -1,19 +1,20 @@
 // For `kubewire init`: the environments that a repository seems to have. A person reads the result, so it may guess.
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
+import { isRejection } from '@kubewire/analysis/internal'
 import { compareText, groupBy } from '@kubewire/kube-model'
 import { type Config, type Environment, pathOfSource } from './config.ts'
 import type { Settings, Source } from './config-schema.ts'
 import { indexFiles } from './environment-files.ts'
 import { otherValuesFiles, walk } from './find-files.ts'
 import { isInside, readKustomization, repositoryRoot } from './kustomizations.ts'
-import { loadEnvironment } from './load-environment.ts'
+import { checkedWhole, loadEnvironment } from './load-environment.ts'
 import { isChart, readFileText } from './read-file.ts'
 import { mentionsRelease, releasesIn } from './releases.ts'
 import { sourcePath } from './start-release.ts'
 import { fitOf, valueKeysOf } from './values-files.ts'
 
-/** One for each Flux cluster, overlay, directory of manifests, and chart with one of its values files. */
+/** One for each Flux cluster, overlay, directory of manifests, and chart with its defaults or one of its values files. */
 export function proposeEnvironments(
   directory: string,
   render: (environment: Environment) => Input = loadEnvironment,
@@ -96,9 +97,13 @@ export function proposeEnvironments(
   const valuesByChart = groupBy(others, (file) => chartOfValues(file, keysByChart))
   for (const chart of charts) {
     const outside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
-    const files = [...otherValuesFiles(chart, directory), ...outside]
-    if (files.length === 0) choose({ chart: local(chart) }, [chart])
-    for (const { name } of files) choose({ chart: local(chart), values: [local(name)] }, [name])
+    const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
+    const defaults = { chart: local(chart) }
+    if (files.length === 0) choose(defaults, [chart])
+    // Every values file reads the chart too, so the defaults own no file.
+    else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
+      choose(defaults, [])
+    for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])
   }
   return withNames(chosen.map(({ source }) => source))
 }
@@ -111,6 +116,21 @@ function pathsReadBy(environment: Environment, render: (environment: Environment
     if (error instanceof InputError) return new Set()
     throw error
   }
+}
+
+/** Whether it renders objects that the API server would accept. */
+function isDeployable(environment: Environment, render: (environment: Environment) => Input): boolean {
+  try {
+    return !checkedWhole(environment, render(environment)).problems.some(isRejection)
+  } catch (error) {
+    if (error instanceof InputError) return false
+    throw error
+  }
+}
+
+function isInInnerChart(path: string, chart: string): boolean {
+  const parent = dirname(resolve(path))
+  return parent !== resolve(chart) && (isChart(parent) || isInInnerChart(parent, chart))
 }
 
 /** Of the charts that a file fits, the one that its path names, or else the one that it fits better than any other. */

@@ -1,10 +1,11 @@
 // Starts to render one release: a chart, a kustomization or a plain directory.
-import { existsSync, readdirSync, realpathSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
 import { digestOf, leafDigests } from '@kubewire/analysis/internal'
 import ignore from 'ignore'
 import { matchesGlob } from './argo.ts'
+import { imageParameters } from './argo-overrides.ts'
 import { absentDependencies, dependencyValues, offlineChart } from './chart-dependencies.ts'
 import { templateLocator, templatesOf } from './chart-output.ts'
 import { type Fields, stringsOf } from './fields.ts'
@@ -108,10 +109,9 @@ export function startRelease(repository: Repository, release: Release, path: str
   if (release.remote !== undefined) return [chartPart(repository, undefined, release)]
   if (path === undefined) throw new InputError('its source is not in this repository')
   if (!isDirectory(path)) return [chartPart(repository, path, release)]
-  if (release.helm !== undefined && readdirSync(path).some((name) => name.startsWith('.argocd-source')))
-    throw new InputError('a file .argocd-source overrides its parameters')
-  if (isChart(path) && !(release.helm === undefined && repository.kustomizer.at(path)))
-    return [chartPart(repository, path, release)]
+  const helm = release.helm && { ...release.helm, setString: [...release.helm.setString, ...imageParameters(path)] }
+  if (isChart(path) && !(helm === undefined && repository.kustomizer.at(path)))
+    return [chartPart(repository, path, { ...release, ...(helm && { helm }) })]
   if (repository.kustomizer.at(path) !== undefined) return [kustomizationPart(repository, path, release)]
   return plainParts(repository, path, release)
 }

@@ -44,6 +44,11 @@ export function unreadFiles(
   const keysOf = memoized(valueKeysOf)
   const readsFiles = (chart: string): boolean =>
     all.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
+  // helm renders a chart inside another one only if it is under `charts/`.
+  const isRendered = (chart: string): boolean => {
+    const outer = charts.find((one) => one !== chart && isInside(chart, one))
+    return named.has(chart) || outer === undefined || (isInside(chart, join(outer, 'charts')) && isRendered(outer))
+  }
 
   return all
     .filter((file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)))
@@ -51,7 +56,7 @@ export function unreadFiles(
       const id = relative(config.root, file)
       const chart = charts.find((one) => isInside(file, one))
       const pathInChart = chart === undefined ? '' : relative(chart, file)
-      if (used.has(file) && (chart === undefined || isReadByHelm(pathInChart))) return []
+      if (used.has(file) && (chart === undefined || (isReadByHelm(pathInChart) && isRendered(chart)))) return []
       const text = textAt(file)
       const isForTools = /(?:^|\/)\./.test(id) && !hasKind.test(text) && !basename(file).includes('values')
       if (isForTools || isExcluded(file)) return []
@@ -61,6 +66,7 @@ export function unreadFiles(
         const fits = (one: string): boolean => fitOf(text, keysOf(one)) > 0
         return basename(file).includes('values') || networkingValue.test(text) || (chart ? [chart] : charts).some(fits)
       }
-      return used.has(file) && chart !== undefined && readsFiles(chart) && !isValues() ? [] : { id, text, isValues }
+      const isReadAsFile = used.has(file) && chart !== undefined && isRendered(chart) && readsFiles(chart)
+      return isReadAsFile && !isValues() ? [] : { id, text, isValues }
     })
 }

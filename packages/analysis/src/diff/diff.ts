@@ -11,6 +11,7 @@ import { checkNode, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { judgeRequests, requestChanges } from './access/requests.ts'
 import { completeSides, type Side } from './answers/sides.ts'
+import { withOldAddresses } from './fields/assumed-addresses.ts'
 import { dnsChanges } from './fields/dns-effects.ts'
 import { foreignEffects } from './fields/foreign-effects.ts'
 import { diffGateways } from './fields/gateway-effects.ts'
@@ -35,14 +36,14 @@ export interface DiffResult {
 /** Which DNS records differ, and which lines of the cluster's Corefile unless another is given. */
 export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
-  return resultOf([old, now], dnsChanges(old.snapshot, now.snapshot, corefile, plugins), [])
+  return resultOf([old, now], dnsChanges(old.snapshot, withOldAddresses(old)(now).snapshot, corefile, plugins), [])
 }
 
 /** Which Service addresses, endpoints and traffic policies differ. */
 export function diffProxy(before: Source, after: Source, settings: ProxySettings = {}): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
   checkNode([old.snapshot, now.snapshot], settings)
-  return resultOf([old, now], proxyChanges(old.snapshot, now.snapshot, settings), [])
+  return resultOf([old, now], proxyChanges(old.snapshot, withOldAddresses(old)(now).snapshot, settings), [])
 }
 
 /**
@@ -67,7 +68,10 @@ export function ingressResult(
   const requests = requestChanges(inputs, findings)
   const ofRoutes = [...requests.lost, ...(gateways?.faults ?? []), ...requests.ofRoutes, ...(gateways?.fields ?? [])]
   if (gateways?.isConversion) return resultOf(inputs, [...ofRoutes, ...requests.ofIngresses], gateways.notCompared)
-  const [old, now] = [findController(inputs[0], options), findController(inputs[1], options)]
+  const [old, now] = [
+    findController(inputs[0], options),
+    findController(withOldAddresses(inputs[0])(inputs[1]), options),
+  ]
   const comparesOthers = options.ingressClass === undefined
   const others = [...old.others, ...now.others].map(keyOf)
   const changes = [

@@ -3,6 +3,7 @@
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import type { Branch, Decision } from '@kubewire/nginx-gen/internal'
+import { authServiceHop } from './auth-service-hop.ts'
 import { clientHops, noteReplacedAddress, type PlaceOf } from './client-hops.ts'
 import { accessOf } from './demands.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
@@ -31,7 +32,13 @@ export function accessHops(
   noteReplacedAddress(scene, model, access)
   // Another location may take the request, so the login of this one proves nothing.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
-  const hops = isUncertain ? [] : clientHops(access, decision, request, placesIn(model, ingress))
+  const placeOf = placesIn(model, ingress)
+  const hops = isUncertain ? [] : clientHops(access, decision, request, placeOf)
+  const url = placeOf('external authentication')
+  const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
+  const ofAuthService = isUncertain ? undefined : authServiceHop(scene, model, access, request, { url, signIn })
+  // nginx checks the client's address before it sends the auth subrequest.
+  if (ofAuthService) return [...hops.filter(({ ranges }) => ranges !== undefined), ofAuthService]
   if (hops.length > 0 || (decision.kind === 'needs-credentials' && request.credentials)) return hops
   return [decisionHop(model, ingress, decision) ?? []].flat()
 }
@@ -94,11 +101,11 @@ export function problemHop(scene: Scene, model: Model, problem: Problem, what: s
     return missing(scene, 'route', problem.missing, { object, field, fix: `create the ${problem.missing.kind}` })
   if (problem.needsSetting !== undefined && !scene.knows('ConfigMap') && model.options.configMap === undefined)
     return unknown('route', {
-      what: `${what} under its default settings`,
+      what: `${what} under its default settings (${settingsFor(problem)}; see controller.config of kubewire.yaml)`,
       object,
       field,
       message,
-      fix: "add the controller's ConfigMap to the input",
+      fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
     })
   // Files often hold a stand-in for credentials, or for the address of what checks them.
   const mayBeStandIn =
@@ -106,6 +113,11 @@ export function problemHop(scene: Scene, model: Model, problem: Problem, what: s
     !scene.knows('Secret', object.namespace) &&
     Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
   return (mayBeStandIn ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
+}
+
+/** A snippet needs a second setting, which the controller reports only once the first is set. */
+function settingsFor({ path, needsSetting }: Problem): string {
+  return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
 }
 
 function placesIn(model: Model, ingress: Ingress): PlaceOf {

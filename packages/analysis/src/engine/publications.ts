@@ -1,6 +1,6 @@
 // Every rule by which an Ingress or route leads to a Service, each with a request that it probably takes. Only following
 // that request says what happens to it.
-import { type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import {
   routesOf,
   type ServedRule,
@@ -97,7 +97,8 @@ function ofIngress(ingress: Ingress): readonly Publication[] {
 
 function ofRoutes({ snapshot }: Input): readonly Publication[] {
   if (routesOf(snapshot).length === 0) return []
-  return resolveOtherGateways(snapshot, undefined).resolution.gateways.flatMap(({ listeners }) => [
+  const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
+  return resolution.gateways.flatMap(({ object, listeners }) => [
     ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
       owner: route,
       service,
@@ -110,14 +111,22 @@ function ofRoutes({ snapshot }: Input): readonly Publication[] {
           owner: rule.route,
           service: { kind, namespace, name },
           port,
-          question: questionFor(rule),
+          question: questionFor(rule, assumed.has(keyOf(object))),
         }),
       ),
     ),
   ])
 }
 
-function questionFor({ listener: { object: listener }, hostname, match }: ServedRule): Question {
+/** Of a Gateway that is not in the input, only the port and the section name that a route gives are known. */
+function assumedListener({ object, routes }: ServedRule['listener']): { protocol: string; port: number | undefined } {
+  const isNamed = routes.some((route) => route.object.spec?.parentRefs?.some(({ port }) => port === object.port))
+  const port = isNamed ? object.port : undefined
+  return { protocol: port === 443 || /https|websecure|tls/.test(object.name) ? 'HTTPS' : 'HTTP', port }
+}
+
+function questionFor({ listener: resolved, hostname, match }: ServedRule, isAssumed: boolean): Question {
+  const listener = isAssumed ? assumedListener(resolved) : resolved.object
   const pairs = (matches: typeof match.headers, separator: string): readonly string[] =>
     matches.map(
       ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,

@@ -1,10 +1,11 @@
 // What holds today for each published URL, as the assertions of a scenario: its backend, its login and its source ranges.
 
-import { addressesAround, firstOfEach } from '../diff/questions/clients.ts'
+import { printRef } from '@kubewire/kube-model'
+import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/questions/clients.ts'
 import { outsideAddress, privateAddresses } from '../engine/client.ts'
 import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'
 import { publicationsOf } from '../engine/publications.ts'
-import { type Question, readTarget } from '../engine/read-question.ts'
+import { readTarget } from '../engine/read-question.ts'
 import type { ExplainOptions } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import { explainVerdict } from './explain.ts'
@@ -18,11 +19,23 @@ export interface CurrentRules {
   readonly gaps: string[]
 }
 
+interface Answer {
+  readonly from: string
+  readonly credentials: 'all' | 'none'
+  readonly diagnosis: Diagnosis
+}
+
+type Ask = (clients: readonly string[], credentials?: Answer['credentials']) => Promise<readonly Answer[]>
+type Lists = readonly (readonly string[])[]
+
+const isDenied = ({ diagnosis }: Answer): boolean => diagnosis.verdict === 'fails'
+
 /** Each assertion was evaluated, and holds. */
 export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
   const rules: CurrentRules = { connections: [], requireLogin: [], gaps: [] }
-  const questions = publicationsOf(input).flatMap(({ question, isOtherScheme }) => (isOtherScheme ? [] : question))
-  for (const question of firstOfEach(questions, (one) => one)) {
+  const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
+  const listsWithBoundaries = new Set<string>()
+  for (const { question, owner } of firstOfEach(publications, (one) => one.question)) {
     const { request } = readTarget(question)
     if (request === undefined) continue
     const { to, method, headers = [] } = question
@@ -32,15 +45,32 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
       ...(method && { method }),
       ...(headers.length > 0 && { headers: request.headers }),
     })
-    const answers = await answersByClient(input, question, options)
-    const add = (from: string, expect: object): unknown =>
-      rules.connections.push({ ...written(from), credentials: ['all'], expect })
+    const ask: Ask = (clients, credentials = 'all') =>
+      Promise.all(
+        clients.map(async (from) => ({
+          from,
+          credentials,
+          diagnosis: await explainVerdict(input, { ...question, from, credentials: [credentials] }, options),
+        })),
+      )
+    const { answers, lists } = await answersByClient(ask)
+    const add = ({ from, credentials }: Answer, expect: object): unknown =>
+      rules.connections.push({ ...written(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
-    for (const backend of new Set(admitted && routedServices(admitted.diagnosis)))
-      add(admitted?.from ?? '', { backend })
-    for (const { from, diagnosis } of answers)
-      if (diagnosis.verdict === 'fails' && (admitted || decidingHop(diagnosis.hops)?.ranges))
-        add(from, { verdict: 'fails' })
+    if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) add(admitted, { backend })
+    for (const answer of answers)
+      if (isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges))
+        add(answer, { verdict: 'fails' })
+    // The URLs of one object share its lists, so the boundaries are tested on the first.
+    const key = JSON.stringify([printRef(owner), lists])
+    if (admitted && !listsWithBoundaries.has(key)) {
+      listsWithBoundaries.add(key)
+      for (const answer of await answersAtBoundaries(ask, lists)) {
+        const [backend] = routedServices(answer.diagnosis)
+        if (isDenied(answer)) add(answer, { verdict: 'fails' })
+        else if (backend !== undefined) add(answer, { backend })
+      }
+    }
     const logins = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
       from,
       ...explainLogin(input, { ...question, from }, options),
@@ -50,27 +80,23 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     if (required) rules.requireLogin.push(written(required.from))
     else if (first && (!admitted || first.login === 'unknown')) rules.gaps.push(first.diagnosis.summary)
   }
-  return rules
+  return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
 }
 
 /** For any client outside if its address does not matter, and otherwise for one address of each kind. */
-async function answersByClient(
-  input: Input,
-  question: Question,
-  options: ExplainOptions,
-): Promise<readonly { readonly from: string; readonly diagnosis: Diagnosis }[]> {
-  const ask = (clients: readonly string[]): ReturnType<typeof answersByClient> =>
-    Promise.all(
-      clients.map(async (from) => ({
-        from,
-        diagnosis: await explainVerdict(input, { ...question, from, credentials: ['all'] }, options),
-      })),
-    )
+async function answersByClient(ask: Ask): Promise<{ readonly answers: readonly Answer[]; readonly lists: Lists }> {
   const outside = await ask([''])
   const first = outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await ask(privateAddresses))] : outside
   const lists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
-  if (lists.length === 0) return first
+  if (lists.length === 0) return { answers: first, lists }
   // Behind an internal load balancer, only a private address shows that a list denies.
   const isInternal = (await ask([outsideAddress]))[0]?.diagnosis.hops.every(({ stage }) => stage !== 'route')
-  return ask(addressesAround(isInternal ? [...lists, privateAddresses] : lists))
+  return { answers: await ask(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }
+}
+
+/** With `satisfy: any`, credentials admit every address, so only a client without them shows the boundaries. */
+async function answersAtBoundaries(ask: Ask, lists: Lists): Promise<readonly Answer[]> {
+  const addresses = boundaryAddresses(lists.flat())
+  const answers = await ask(addresses)
+  return answers.some(isDenied) ? answers : ask(addresses, 'none')
 }

@@ -37,6 +37,8 @@ export interface Input {
   readonly podCidrs?: readonly string[]
   /** For an environment: the files and charts that it was rendered from, by their paths in the repository. */
   readonly readPaths?: readonly string[]
+  /** For an environment: the Flux variables in its networking objects that have no value. */
+  readonly unresolvedVariables?: readonly string[]
   /** The templates of the charts that were rendered. */
   readonly templates?: readonly { readonly id: string; readonly text: string; readonly hasOutput: boolean }[]
   /** With `-n` or `-l`: what was read in whole, and whether an object is among those that were asked for. */

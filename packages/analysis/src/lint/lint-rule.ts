@@ -12,6 +12,8 @@ export interface LintFinding {
   readonly message: string
   /** Set if the finding rests on an absent object. Unless the input is complete, it becomes a note with this text. */
   readonly ifIncomplete?: string
+  /** Like `ifIncomplete`, but the finding is dropped instead of becoming a note. */
+  readonly needsComplete?: boolean
 }
 
 /** How bad it is: something does not work, something surprises, something could be better (never exit 1). */

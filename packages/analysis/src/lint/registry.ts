@@ -3,6 +3,8 @@
 import type { LintRule } from './lint-rule.ts'
 import { annotationRefused } from './rules/annotation-refused.ts'
 import { annotationUnknown } from './rules/annotation-unknown.ts'
+import { authServiceUnreachable } from './rules/auth-service-unreachable.ts'
+import { authSigninLoop } from './rules/auth-signin-loop.ts'
 import { canaryReachesElsewhere } from './rules/canary-reaches-elsewhere.ts'
 import { canaryWithoutMain } from './rules/canary-without-main.ts'
 import { clientAddressLost } from './rules/client-address-lost.ts'
@@ -56,6 +58,8 @@ import { tlsSecretMissing } from './rules/tls-secret-missing.ts'
 export const lintRules: readonly LintRule[] = [
   annotationRefused,
   annotationUnknown,
+  authServiceUnreachable,
+  authSigninLoop,
   canaryReachesElsewhere,
   canaryWithoutMain,
   clientAddressLost,

@@ -19,6 +19,9 @@ const restsOn: { readonly [rule: string]: readonly string[] } = {
   'tls-secret-missing': ['Secret'],
 }
 
+/** The rules whose absent object can be in another namespace. */
+const acrossNamespaces = ['auth-service-unreachable', 'route-not-attached']
+
 /** Every finding of these rules; suppressed ones are marked. */
 export function runLint(
   input: Input,
@@ -29,21 +32,24 @@ export function runLint(
   const objects = input.objects.map(withDefaultNamespace)
   const findings = rules.flatMap(({ id, severity, check }) => {
     onRule?.(id)
-    return check(input.snapshot, objects).map(({ ifIncomplete, ...found }): RuleFinding => {
-      const doubt =
-        ifIncomplete ??
-        (placeholder.test(found.message) ? `unless the placeholder is substituted: ${found.message}` : undefined)
-      const isHidden =
-        input.isCluster &&
-        (restsOn[id] ?? ['Service']).some(
-          (kind) => !knows(input, false, kind, id === 'route-not-attached' ? undefined : found.object.namespace),
-        )
-      const note =
-        (isComplete && !isHidden) || doubt === undefined ? {} : ({ severity: 'note', message: doubt } as const)
-      const ref = printRef(found.object)
-      const position = input.positionOf?.(ref, found.path) ?? input.positions.get(ref)
-      return { rule: id, severity, ...found, ...note, ...(position === undefined ? {} : { position }) }
-    })
+    return check(input.snapshot, objects).flatMap(
+      ({ ifIncomplete, needsComplete, ...found }): readonly RuleFinding[] => {
+        const doubt =
+          ifIncomplete ??
+          (placeholder.test(found.message) ? `unless the placeholder is substituted: ${found.message}` : undefined)
+        const isHidden =
+          input.isCluster &&
+          (restsOn[id] ?? ['Service']).some(
+            (kind) => !knows(input, false, kind, acrossNamespaces.includes(id) ? undefined : found.object.namespace),
+          )
+        if (needsComplete && (!isComplete || isHidden)) return []
+        const note =
+          (isComplete && !isHidden) || doubt === undefined ? {} : ({ severity: 'note', message: doubt } as const)
+        const ref = printRef(found.object)
+        const position = input.positionOf?.(ref, found.path) ?? input.positions.get(ref)
+        return [{ rule: id, severity, ...found, ...note, ...(position === undefined ? {} : { position }) }]
+      },
+    )
   })
   return suppressFindings(findings, objects, today)
 }

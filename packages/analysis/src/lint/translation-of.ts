@@ -37,7 +37,8 @@ export function outcomeOf(snapshot: ClusterSnapshot, request: SimulatedRequest):
   return askIngresses(withEndpoints(model), request).trace.outcome
 }
 
-const withEndpoints = oncePer((model: Model): Model => {
+/** The model with an endpoint for every backend. */
+export const withEndpoints: (model: Model) => Model = oncePer((model: Model): Model => {
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
   return { ...model, backends: model.backends.map((backend) => ({ ...backend, endpoints })) }
 })

@@ -19,7 +19,7 @@ export function jsonValue(_key: string, value: unknown): unknown {
 export function escapeMarkdown(text: string): string {
   // Code hosts turn URLs, `@team` and `#12` into links and notifications, except in code spans.
   return escapeLine(text)
-    .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]+)/i)
+    .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]*[^\s`|\\<>").,;:])/i)
     .map((part, at) => (at % 2 === 1 ? `\`${part}\`` : escapePunctuation(part)))
     .join('')
 }

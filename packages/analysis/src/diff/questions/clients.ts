@@ -21,6 +21,16 @@ export function addressesAround(allLists: readonly (readonly string[])[]): reado
   )
 }
 
+/** The first and last address of each range, and their neighbours outside it. */
+export function boundaryAddresses(ranges: readonly string[]): readonly string[] {
+  const addresses = parsedRanges(ranges).flatMap(({ family, first, last }) =>
+    [first - 1n, first, last, last + 1n]
+      .filter((value) => value === BigInt.asUintN(family === 4 ? 32 : 128, value))
+      .map((value) => ipOf(family, value).text),
+  )
+  return [...new Set(addresses)]
+}
+
 /** Every set of credentials that these demands can tell apart, the smallest first. */
 export function credentialSets(demands: readonly Demand[]): readonly (readonly Credential[])[] {
   const accepted = demands.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))

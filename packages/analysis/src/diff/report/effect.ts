@@ -38,6 +38,8 @@ export interface EffectChange {
   readonly url?: string
   /** For a change of access: what proves it. */
   readonly witness?: Witness
+  /** The file of accepted changes records it, so it does not fail. */
+  readonly isAccepted?: boolean
 }
 
 /** One client and one request that the two sides answer differently. */
@@ -160,7 +162,7 @@ export function printChanges(
   const subjects = changes.map(subjectOf)
   const lines = changes.flatMap((change, at) => [
     ...(subjects[at] === subjects[at - 1] ? [] : [subjectOf(change)]),
-    `  ${headOf(change)}`,
+    `  ${headOf(change)}${change.isAccepted ? ' (accepted)' : ''}`,
     ...(change.before === undefined ? [] : [`  - ${change.before}`]),
     ...(change.after === undefined ? [] : [`  + ${change.after}`]),
     ...witnessLines(change).map((line) => `    ${line}`),

@@ -23,6 +23,8 @@ export interface NetworkDiff {
   readonly hasUncomparedChanges?: boolean
   /** The entries of `notCompared` that say so. The others are the same on both sides, or harmless. */
   readonly uncomparedChanges?: readonly string[]
+  /** The entries of `notCompared` that differ, and that the file of accepted changes records. They do not fail. */
+  readonly acceptedUncompared?: readonly string[]
   /** The entries for `diff.harmlessValues` of kubewire.yaml that would cover the changed values among that. */
   readonly uncomparedValues?: readonly string[]
   /** What could not be read, on either side. */
@@ -44,7 +46,7 @@ export const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
 /** The sections in which something differs, of those that a gate names; by default of all. */
 export function failingSections(result: NetworkDiff, failOn?: readonly string[]): readonly string[] {
   const differing = [
-    ...sectionNames.filter((name) => result[name].length > 0),
+    ...sectionNames.filter((name) => result[name].some(({ isAccepted }) => !isAccepted)),
     ...(result.hasUncomparedChanges ? ['notCompared'] : []),
   ]
   return differing.filter((name) => failOn?.includes(name) ?? true)

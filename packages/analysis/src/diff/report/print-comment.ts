@@ -4,6 +4,7 @@ import { groupBy, printProblem } from '@kubewire/kube-model'
 import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
 import { type EffectChange, printChanges } from './effect.ts'
 import { failingSections, type NetworkDiff } from './network-diff.ts'
+import { uncomparedSentence } from './uncompared-sentence.ts'
 
 const labels = { lostProtections: 'Protection lost', cut: 'Cut', exposed: 'Exposed', opened: 'Opened' } as const
 const reasons: { readonly [section: string]: string } = {
@@ -21,14 +22,26 @@ type Labelled = EffectChange & { readonly label: string }
 
 /** Markdown for GitHub and GitLab. */
 export function printComment(result: NetworkDiff, failOn: readonly string[] | undefined): string {
-  const { changes, notCompared, uncomparedChanges = [], uncomparedValues = [], problems } = result
+  const {
+    changes,
+    notCompared,
+    uncomparedChanges = [],
+    acceptedUncompared = [],
+    uncomparedValues = [],
+    problems,
+  } = result
   const entries = (Object.keys(labels) as (keyof typeof labels)[]).flatMap((section) =>
-    result[section].map((change) => ({ ...change, label: labels[section] })),
+    result[section].map((change) => ({
+      ...change,
+      label: `${labels[section]}${change.isAccepted ? ' (accepted)' : ''}`,
+    })),
   )
   const sentences = [
     ...new Set(problems.map((problem) => `- **Cannot be read:** ${shortened(printProblem(problem))}\n`)),
-    ...sentencesOf(entries),
-    ...uncomparedChanges.map((line) => `- **Not compared:** ${shortened(line)}\n`),
+    ...sentencesOf(entries.filter(({ isAccepted }) => !isAccepted)),
+    ...uncomparedChanges.map((line) => `- **Not compared:** ${shortened(uncomparedSentence(line))}\n`),
+    ...sentencesOf(entries.filter(({ isAccepted }) => isAccepted)),
+    ...acceptedUncompared.map((line) => `- **Not compared (accepted):** ${shortened(uncomparedSentence(line))}\n`),
   ]
   const hidden = sentences.splice(mostSentences)
   const details = [
@@ -39,7 +52,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
       uncomparedValues,
     ),
     changes.length === 0 ? '' : `\nOther changes:\n\n${printChanges(acrossEnvironments(changes), 'markdown')}`,
-    markdownList('Not compared:', notCompared),
+    markdownList('Not compared:', notCompared.map(uncomparedSentence)),
   ]
   const folded = (summary: string): string =>
     `<details><summary>${summary}</summary>\n\n${details.join('').trim()}\n\n</details>\n`
@@ -75,11 +88,12 @@ function sentencesOf(entries: readonly Labelled[]): readonly string[] {
     const environments = environmentsOf([first, ...others])
     const hosts = new Set([first, ...others].map(({ subject }) => subject)).size - 1
     const likewise = hosts === 0 ? '' : `; likewise on ${hosts} more ${hosts === 1 ? 'host' : 'hosts'}`
-    return `- **${first.label}**${environments && ` in ${shortened(environments)}`}: ${shortened(describe(first))}${likewise}.\n`
+    return `- **${first.label}**${environments && ` in ${shortened(environments)}`}: ${shortened(describeChange(first))}${likewise}.\n`
   })
 }
 
-function describe({
+/** One change in one sentence, without a full stop. */
+export function describeChange({
   subject,
   verdict,
   question,
@@ -101,7 +115,7 @@ function printWitness(change: Labelled): string {
       line ? markdownCode(line) : [],
     ),
   ]
-  const head = escapeMarkdown(`${label}${environment ? ` in ${environment}` : ''}: ${describe(change)}`)
+  const head = escapeMarkdown(`${label}${environment ? ` in ${environment}` : ''}: ${describeChange(change)}`)
   return `- ${head}\n${parts.map((part) => `  - ${part}\n`).join('')}`
 }
 

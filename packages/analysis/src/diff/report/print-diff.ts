@@ -26,10 +26,11 @@ export function printDiff(
 }
 
 /** What has changed comes first, because only that fails a gate. */
-function printNotCompared({ notCompared, uncomparedChanges = [] }: NetworkDiff): string {
-  const others = notCompared.filter((line) => !uncomparedChanges.includes(line))
+function printNotCompared({ notCompared, uncomparedChanges = [], acceptedUncompared = [] }: NetworkDiff): string {
+  const others = notCompared.filter((line) => !uncomparedChanges.includes(line) && !acceptedUncompared.includes(line))
   return [
     ...uncomparedChanges.map((line) => `needs review, not compared: ${escapeLine(line)}\n`),
+    ...acceptedUncompared.map((line) => `accepted, not compared: ${escapeLine(line)}\n`),
     ...others.map((line) => `not compared: ${escapeLine(line)}\n`),
   ].join('')
 }

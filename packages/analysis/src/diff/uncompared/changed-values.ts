@@ -79,7 +79,8 @@ export function differingPaths(old: Valued[1], now: Valued[1]): readonly string[
 
 const emptyMapping = digestOf({})
 
-function endsLike(path: string, pattern: string): boolean {
+/** Whether a path ends with a pattern of `diff.harmlessValues`. */
+export function endsLike(path: string, pattern: string): boolean {
   const pieces = `.${pattern}`.split('*')
   const last = pieces.pop() ?? ''
   let rest = `.${path}`

@@ -1,0 +1,67 @@
+// The fields that a change edits, with digests of their old and new values. They identify the change more exactly than
+// its findings do: two different snippets, for example, give the same line in a report.
+
+import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import { podTemplateOf } from '@kubewire/kube-model/infer'
+import { annotations } from '@kubewire/nginx-gen'
+import { nginx } from '../engine/ingress-rules.ts'
+import { isReadKind } from '../input/api-versions.ts'
+import { leafDigests } from '../input/digest.ts'
+import { nameOfObject } from '../input/environments.ts'
+import type { Input } from '../input/input.ts'
+import { differingPaths, endsLike, type Valued } from './uncompared/changed-values.ts'
+
+/** A value is `undefined` on the side that lacks the field. */
+export interface EditedField {
+  readonly name: string
+  readonly path: string
+  readonly before: string | undefined
+  readonly after: string | undefined
+}
+
+/** What every release of an application changes. */
+const releaseFields = ['labels["app.kubernetes.io/version"]', 'labels["helm.sh/chart"]', 'annotations.checksum/*']
+const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[*].image', 'containers[*].resources.*']
+const tuningAnnotations = annotations
+  .flatMap(({ names, access }) => (access === 'harmless' ? names : []))
+  .map((name) => `annotations[${JSON.stringify(nginx + name)}]`)
+
+/** Omits the fields that cannot affect access, and those that the old side declares harmless. */
+export function editedFields(before: Input, after: Input): readonly EditedField[] {
+  const { harmlessValues = [] } = before
+  const harmlessIn = (object: KubeObject): readonly string[] => {
+    if (podTemplateOf(object) !== undefined) return [...releaseFields, ...workloadFields, ...harmlessValues]
+    return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
+  }
+  const [old, now] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
+  const ofObjects = [...new Map([...old, ...now])].flatMap(([name, definitions]) => {
+    const valued = (objects: readonly KubeObject[] = []): readonly Valued[] =>
+      objects.map((object) => [name, leafDigests(object)])
+    return editedValues(valued(old.get(name)), valued(now.get(name)), definitions.slice(0, 1).flatMap(harmlessIn))
+  })
+  const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly Valued[] => [
+    ...skipped.flatMap(({ name, id = name, digest, values }): readonly Valued[] =>
+      digest === undefined ? [] : [[id, values ?? { '': digest }]],
+    ),
+    ...[...origins].map(([id, origin]): Valued => [`origin of ${id}`, { '': origin }]),
+  ]
+  return [...ofObjects, ...editedValues(unrendered(before), unrendered(after), harmlessValues)]
+}
+
+/** The same for named values. Several definitions of one name are compared in order. */
+export function editedValues(
+  before: readonly Valued[],
+  after: readonly Valued[],
+  harmless: readonly string[] = [],
+): readonly EditedField[] {
+  const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
+  return [...new Set([...old.keys(), ...now.keys()])].flatMap((name) => {
+    const [was, is] = [old.get(name) ?? [], now.get(name) ?? []]
+    return (was.length > is.length ? was : is).flatMap((_, at) => {
+      const [a, b] = [was[at]?.[1] ?? {}, is[at]?.[1] ?? {}]
+      return differingPaths(a, b)
+        .filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
+        .map((path) => ({ name, path, before: a[path], after: b[path] }))
+    })
+  })
+}

@@ -1,0 +1,65 @@
+// Assumed addresses come from a hash of the name, so a new Pod or Service can displace another. That is not a change.
+
+import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
+import { assumedPods } from '@kubewire/kube-model/infer'
+import type { Input } from '../../input/input.ts'
+import { oncePer } from '../../input/knows.ts'
+
+/** The new side, in whose Services and EndpointSlices everything keeps the address that the old side assumed for it. */
+export const withOldAddresses: (before: Input) => (after: Input) => Input = oncePer((before: Input) =>
+  oncePer((after: Input): Input => {
+    const moves = movesBetween(assumedAddresses(before), assumedAddresses(after))
+    if (moves.size === 0) return after
+    const moved = (address: string): string => moves.get(address) ?? address
+    const { services, endpointSlices } = snapshotOf([
+      ...[...after.snapshot.services].map((service) => {
+        const { clusterIP, clusterIPs } = service.spec ?? {}
+        if (clusterIP === undefined || clusterIPs === undefined) return service
+        return { ...service, spec: { ...service.spec, clusterIP: moved(clusterIP), clusterIPs: clusterIPs.map(moved) } }
+      }),
+      ...[...after.snapshot.endpointSlices].map((slice) => ({
+        ...slice,
+        endpoints: slice.endpoints?.map((one) => ({ ...one, addresses: one.addresses?.map(moved) })),
+      })),
+    ])
+    return { ...after, snapshot: { ...after.snapshot, services, endpointSlices } }
+  }),
+)
+
+/** The addresses by their owners, one map for each pool that they are taken from. */
+type Pools = readonly ReadonlyMap<string, string | undefined>[]
+
+function assumedAddresses({ objects, snapshot }: Input): Pools {
+  const pods = assumedPods(objects).filter(({ isAddressAssumed }) => isAddressAssumed)
+  const services = objects
+    .filter((object): object is Service => object.kind === 'Service')
+    .filter(({ spec }) => !spec?.clusterIP && !spec?.clusterIPs?.length)
+    .flatMap(({ metadata }) => snapshot.services.get(metadata?.name ?? '', metadata?.namespace ?? 'default') ?? [])
+  return [
+    ...(['ipv4', 'ipv6'] as const).map(
+      (family) => new Map(pods.map((pod) => [`${pod.namespace}/${pod.name}`, pod[family]])),
+    ),
+    ...['.', ':'].map(
+      (separator) =>
+        new Map(services.map((one) => [keyOf(one), one.spec?.clusterIPs?.find((ip) => ip.includes(separator))])),
+    ),
+  ]
+}
+
+/** A permutation: each displaced owner gets its address back, and the newcomer gets one that became free. */
+function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> {
+  return new Map(
+    after.flatMap((pool, at) => {
+      const back = new Map(
+        [...pool].flatMap(([owner, address]) => {
+          const old = before[at]?.get(owner)
+          return old === undefined || address === undefined || old === address ? [] : [[address, old] as const]
+        }),
+      )
+      const taken = new Set(back.values())
+      const freed = [...back.keys()].filter((address) => !taken.has(address))
+      const displaced = [...taken].filter((address) => !back.has(address))
+      return [...back, ...displaced.map((address, index) => [address, freed[index] ?? address] as const)]
+    }),
+  )
+}

@@ -1,0 +1,40 @@
+// The lines of `notCompared` as sentences for a pull request comment. Programs read the lines, so these keep their form.
+
+/** By the title of a list: why the effect of its items is not known. */
+const reasons = new Map([
+  ['objects of other APIs that differ', 'Kubewire does not evaluate this API'],
+  ['objects and files that were not rendered or read that differ', 'Kubewire could not render or read this'],
+  [
+    'settings of proxies and network plugins that differ',
+    'Kubewire does not evaluate the settings of this proxy or network plugin',
+  ],
+  [
+    'labels that other policies may select by that differ',
+    'A policy that Kubewire does not evaluate may select by this label',
+  ],
+  ['annotations that other controllers act on that differ', 'Another controller acts on this annotation'],
+  ['objects with several definitions that differ', 'The files define this more than once'],
+  ['changed files that nothing renders', 'No environment renders this'],
+  ['changed values files that no environment reads', 'No environment reads these values'],
+  [
+    'changes that take effect in no environment',
+    'This takes effect in no environment, but may where the chart gets fewer values',
+  ],
+])
+
+/** For `TITLE: COUNT (ITEMS)`, with or without `in ENVIRONMENTS: ` before it. Any other line is only capitalized. */
+export function uncomparedSentence(line: string): string {
+  const [, environments, rest = line] = /^in ([\w./, -]+): (.*)$/s.exec(line) ?? []
+  const [, title, list] = /^([^:]+): \d+ \((.*)\)$/s.exec(rest) ?? []
+  const opening = (text: string): string =>
+    environments ? `In ${environments}, ${text}` : text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())
+  if (title === undefined || list === undefined) return `${opening(rest).replace(/\.$/, '')}.`
+  const items = list
+    .replaceAll(/ \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g, ' changed in $1')
+    .replaceAll(' (changed)', ' changed')
+    .replaceAll(/ \((added|removed)\)/g, ' was $1')
+  const reason = reasons.get(title)
+  if (reason === undefined) return `${opening(title)}: ${items}.`
+  const change = items === list ? `${items} changed` : items
+  return `${environments ? opening(change) : change}. ${reason}.`
+}

@@ -1,0 +1,58 @@
+// The auth subrequest of a location: whether its Service can answer, and whether a client can reach the sign-in page.
+
+import type { Model } from '@kubewire/nginx-gen'
+import { oncePer } from '../input/knows.ts'
+import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } from '../layers/external-auth.ts'
+import { simulationOf } from './client-hops.ts'
+import type { Access } from './demands.ts'
+import type { WebRequest } from './entrance.ts'
+import { fails, type Hop, type Trouble } from './hop.ts'
+import type { Scene } from './scene.ts'
+
+type Field = Pick<Trouble, 'object' | 'field'>
+
+const isIngressNginx = oncePer(runsIngressNginx)
+
+/** A hop if external authentication cannot admit the client. It still counts as a login, since it admits no request. */
+export function authServiceHop(
+  scene: Scene,
+  model: Model,
+  { demands = [], protections: { authUrl }, satisfiesAny }: Access,
+  request: WebRequest,
+  fields: { readonly url: Field; readonly signIn: Field },
+): Hop | undefined {
+  if (authUrl === undefined || !demands.some(({ kind }) => kind === 'external authentication')) return undefined
+  const error = serviceError(scene, authUrl)
+  if (error !== undefined) {
+    const what = `the auth subrequest fails, so the controller answers 500: ${error.what}`
+    if (!satisfiesAny) return fails('route', { ...fields.url, what, fix: error.fix, needsLogin: true })
+    scene.notes.add(`for clients that need a session, ${what}`)
+  }
+  const page = protectedSignIn(...simulationOf(model, { ...request, credentials: [] }))
+  if (page === undefined) return undefined
+  const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
+  if (!request.credentials?.some(({ kind }) => kind === 'external authentication'))
+    return fails('route', {
+      ...fields.signIn,
+      what,
+      fix: 'serve that path from an Ingress without auth-url',
+      needsLogin: true,
+    })
+  scene.notes.add(`without a session: ${what}`)
+  return undefined
+}
+
+/** What the input does not decide becomes a note. */
+function serviceError(scene: Scene, url: string): ReturnType<typeof describeAuthError> | undefined {
+  const service = authServiceOf(scene.snapshot, url)
+  if (service === undefined || (service.error === 'absent' && !scene.knows('Service', service.ref.namespace))) {
+    scene.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)
+    return undefined
+  }
+  if (service.error === undefined) return undefined
+  const error = describeAuthError(service)
+  if (service.error !== 'short name') return error
+  const isAffected = isIngressNginx(scene.input.objects)
+  if (isAffected === undefined) scene.notes.add(`${error.what}, although ingress-ts does; ${error.fix}`)
+  return isAffected ? error : undefined
+}

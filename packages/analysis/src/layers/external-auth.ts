@@ -1,0 +1,92 @@
+// What `auth-url` and `auth-signin` lead to. `explain` and `lint` both read it here.
+
+import { type ClusterSnapshot, type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { podTemplateOf } from '@kubewire/kube-model/infer'
+import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
+import { protectionsOf } from '@kubewire/nginx-gen/gateway'
+import { askIngresses } from '@kubewire/nginx-gen/internal'
+
+/** The Service that an `auth-url` names, and what keeps the auth subrequest from reaching it. */
+export interface AuthService {
+  readonly ref: ObjectRef
+  readonly port: number
+  /** `short name` affects only ingress-nginx, whose resolver has no search list. */
+  readonly error?: 'absent' | 'port' | 'short name'
+}
+
+/** `undefined` if the URL does not name a Service. `NAME.NAMESPACE` does so only if that Service is in the snapshot. */
+export function authServiceOf({ services }: ClusterSnapshot, url: string): AuthService | undefined {
+  const [, scheme, name, namespace, suffix = '', written] =
+    /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]+)?)?(?::(\d+))?(?:[/?]|$)/.exec(url.toLowerCase()) ??
+    []
+  if (name === undefined || namespace === undefined) return undefined
+  const target = { ref: { kind: 'Service', namespace, name }, port: Number(written ?? (scheme === 'https' ? 443 : 80)) }
+  const service = services.get(name, namespace)
+  if (service === undefined)
+    return /^\.svc(?:\.cluster\.local\.?)?$/.test(suffix) ? { ...target, error: 'absent' } : undefined
+  const { type, clusterIP, ports = [] } = service.spec ?? {}
+  // These names resolve to other hosts or to Pods, on which any port may be open.
+  const hasAnyPort = type === 'ExternalName' || clusterIP === 'None'
+  if (!hasAnyPort && !ports.some(({ port, protocol = 'TCP' }) => port === target.port && protocol === 'TCP'))
+    return { ...target, error: 'port' }
+  return suffix === '' || suffix === '.svc' ? { ...target, error: 'short name' } : target
+}
+
+/** The error in words, and its remedy. */
+export function describeAuthError({ ref, port, error }: AuthService): { readonly what: string; readonly fix: string } {
+  if (error === 'absent')
+    return { what: `${printRef(ref)} does not exist`, fix: 'create the Service, or correct the URL' }
+  if (error === 'port')
+    return { what: `${printRef(ref)} has no port ${port}`, fix: 'use a port of the Service in the URL' }
+  return {
+    what: `ingress-nginx does not resolve the short name of ${printRef(ref)}`,
+    fix: `write ${ref.name}.${ref.namespace}.svc.cluster.local in the URL`,
+  }
+}
+
+/** Whether the input runs ingress-nginx and not ingress-ts; `undefined` if it has neither. */
+export function runsIngressNginx(objects: readonly KubeObject[]): boolean | undefined {
+  const images = objects.flatMap((one) => podTemplateOf(one)?.spec?.containers ?? []).map(({ image = '' }) => image)
+  if (images.some((image) => image.includes('ingress-ts'))) return false
+  return images.some((image) => /ingress-nginx\/controller|nginx-ingress-controller/.test(image)) || undefined
+}
+
+/**
+ * The sign-in URL of a request, if the same `auth-url` protects it too. A client without a session is then redirected
+ * without end.
+ *
+ * @param model - one in which every backend has an endpoint
+ */
+export function protectedSignIn(model: Model, request: SimulatedRequest): string | undefined {
+  const { host = '', scheme = 'http' } = request
+  const own = externalAuthOf(model, request)
+  const written = own?.signIn
+    ?.replace(/\?.*/, '')
+    .replaceAll(/\$\{?(?:best_http_host|http_host|host|server_name)\b\}?/g, host)
+    .replace(/^\$\{?(?:pass_access_)?scheme\}?/, scheme)
+  if (written === undefined || written.includes('$') || !URL.canParse(written)) return undefined
+  const { protocol, hostname, pathname, port } = new URL(written)
+  if (port !== '') return undefined
+  const page = externalAuthOf(model, {
+    scheme: protocol === 'https:' ? 'https' : 'http',
+    host: hostname,
+    path: pathname,
+  })
+  // A host that no rule names may be served elsewhere.
+  const isServedHere = hostname === host || page?.server !== '_'
+  return isServedHere && page?.url === own?.url && page?.signIn !== undefined ? written : undefined
+}
+
+/** `undefined` unless every client of the request needs a session. */
+function externalAuthOf(
+  model: Model,
+  request: SimulatedRequest,
+): { readonly url: string; readonly signIn: string | undefined; readonly server: string | undefined } | undefined {
+  const { trace, decision, features = model.plain, target } = askIngresses(model, request)
+  const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''
+  const { authUrl, satisfiesAny } = protectionsOf(model, features, path, target)
+  if (authUrl === undefined || satisfiesAny || decision.location === undefined || decision.kind === 'redirected')
+    return undefined
+  const { signin } = features['external-auth'] as { readonly signin?: string }
+  return { url: authUrl, signIn: signin, server: decision.server?.host }
+}

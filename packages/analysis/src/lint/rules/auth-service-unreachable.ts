@@ -1,0 +1,60 @@
+// An `auth-url` whose Service cannot answer: nginx returns 500 for every request.
+
+import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/kube-model'
+import { authServiceOf, describeAuthError, runsIngressNginx } from '../../layers/external-auth.ts'
+import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
+import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
+import { translationOf } from '../translation-of.ts'
+
+/** Checks the `auth-url` annotations, and `global-auth-url` of the controller's ConfigMap. */
+export const authServiceUnreachable: LintRule = {
+  id: 'auth-service-unreachable',
+  severity: 'warning',
+  summary: 'an auth-url names a Service or port that does not exist',
+  docs:
+    'If the auth subrequest fails, nginx returns 500. The URL needs a port of the Service, not its `targetPort`. For ' +
+    'ingress-nginx it also needs the full name, `NAME.NAMESPACE.svc.cluster.local`. A Service that is not in the files ' +
+    'is reported only with `--complete`.',
+  example: `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: front
+  namespace: shop
+  annotations:
+    nginx.ingress.kubernetes.io/auth-url: http://sso.shop.svc.cluster.local/verify
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: shop.example.org
+      http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: sso, namespace: shop}
+spec: {ports: [{port: 4180}]}
+`,
+  check: (snapshot, objects = []) =>
+    authUrlsIn(snapshot).flatMap(({ object, path, url }): readonly LintFinding[] => {
+      const service = authServiceOf(snapshot, url)
+      if (service?.error === undefined) return []
+      const { what, fix } = describeAuthError(service)
+      const found = finding(object, path, `${what}: requests return 500; ${fix}`)
+      if (service.error === 'absent') return [{ ...found, needsComplete: true }]
+      const isAffected = service.error === 'port' || runsIngressNginx(objects)
+      if (isAffected === undefined) return [{ ...found, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
+      return isAffected ? [found] : []
+    }),
+}
+
+function authUrlsIn(snapshot: ClusterSnapshot): readonly { object: KubeObject; path: string; url: string }[] {
+  const [namespace, name = ''] = (translationOf(snapshot).value.options.configMap ?? '').split('/')
+  const settings = snapshot.configMaps.get(name, namespace)
+  return [
+    ...sortedObjects(snapshot.ingresses)
+      .filter((ingress) => !isCanary(ingress))
+      .map((object) => ({ object, path: annotationPath('auth-url'), url: annotationOf(object, 'auth-url') ?? '' })),
+    ...(settings
+      ? [{ object: settings, path: 'data["global-auth-url"]', url: settings.data?.['global-auth-url'] ?? '' }]
+      : []),
+  ]
+}

@@ -1,0 +1,48 @@
+// A sign-in page behind the authentication that it signs in to: clients without a session are redirected without end.
+
+import { sortedObjects } from '@kubewire/kube-model'
+import { protectedSignIn } from '../../layers/external-auth.ts'
+import { annotationOf, annotationPath } from '../ingress-annotations.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+import { translationOf, withEndpoints } from '../translation-of.ts'
+
+/** Simulates a request to each path, and then to its sign-in URL. */
+export const authSigninLoop: LintRule = {
+  id: 'auth-signin-loop',
+  severity: 'warning',
+  summary: 'the sign-in page of an Ingress is behind the same authentication',
+  docs:
+    '`auth-url` applies to every path of its Ingress. If one of them serves the `auth-signin` URL, the sign-in page ' +
+    'redirects to itself. Serve that path from a second Ingress without `auth-url`.',
+  example: `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: front
+  namespace: shop
+  annotations:
+    nginx.ingress.kubernetes.io/auth-url: https://sso.example.org/verify
+    nginx.ingress.kubernetes.io/auth-signin: http://$host/oauth2/start
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: shop.example.org
+      http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
+`,
+  check: (snapshot) => {
+    const { value: model } = translationOf(snapshot)
+    return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
+      const hasOwn = annotationOf(ingress, 'auth-signin') !== undefined
+      if (!hasOwn && !model.settings['global-auth-signin']) return []
+      const pages = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
+        (http?.paths ?? []).flatMap(
+          ({ path = '/' }) =>
+            protectedSignIn(withEndpoints(model), { scheme: 'https', host: host.replace(/^\*/, 'any'), path }) ?? [],
+        ),
+      )
+      return pages.slice(0, 1).map((page) => {
+        const message = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
+        return finding(ingress, hasOwn ? annotationPath('auth-signin') : '', message)
+      })
+    })
+  },
+}

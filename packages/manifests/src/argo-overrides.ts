@@ -1,0 +1,40 @@
+// The `.argocd-source*.yaml` files of a directory, in which Argo CD Image Updater commits new image tags.
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { InputError } from '@kubewire/analysis'
+import { meaningOf } from '@kubewire/analysis/internal'
+import * as v from 'valibot'
+import { readFileText } from './read-file.ts'
+import { escapedValue } from './release.ts'
+
+const imageParameter = v.strictObject({
+  name: v.pipe(v.string(), v.regex(/^(?:[\w.-]+\.)?\w*image(?:\.?(?:tag|name|repository|registry|digest))?$/i)),
+  value: v.pipe(v.union([v.string(), v.number()]), v.transform(String), v.regex(/^[\w.:/@+-]*$/)),
+  forceString: v.optional(v.boolean()),
+  forcestring: v.optional(v.boolean()),
+})
+const onlyImages = v.strictObject({
+  kustomize: v.optional(v.strictObject({ images: v.array(v.string()) })),
+  helm: v.optional(v.strictObject({ parameters: v.array(imageParameter) })),
+})
+
+/** The paths of the override files in a directory. */
+export function overrideFiles(directory: string): readonly string[] {
+  return readdirSync(directory)
+    .filter((name) => name.startsWith('.argocd-source'))
+    .sort()
+    .map((name) => join(directory, name))
+}
+
+/**
+ * The Helm parameters that the override files set, as `KEY=VALUE`. The images of a kustomization do not affect networking.
+ *
+ * @throws InputError when a file sets anything other than images
+ */
+export function imageParameters(directory: string): readonly string[] {
+  return overrideFiles(directory).flatMap((file) => {
+    const { success, output } = v.safeParse(onlyImages, meaningOf(readFileText(file)))
+    if (!success) throw new InputError('a file .argocd-source overrides its parameters')
+    return (output.helm?.parameters ?? []).map(({ name, value }) => `${name}=${escapedValue(value)}`)
+  })
+}
