@@ -76,16 +76,17 @@ async function untilUp(child: ChildProcess): Promise<void> {
   })
 }
 
-// Its Pods listen on a port of the ingress controller.
+// Its Pods listen on a port of the ingress controller, and its Ingress has no class.
 const ownManifests = `apiVersion: v1
 kind: Service
 metadata: {name: web}
 spec: {selector: {app: web}, ports: [{port: 80, targetPort: http}]}
 ---
 apiVersion: apps/v1
-kind: Deployment
+kind: StatefulSet
 metadata: {name: web}
 spec:
+  serviceName: web
   replicas: 2
   selector: {matchLabels: {app: web}}
   template:
@@ -96,7 +97,6 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: web}
 spec:
-  ingressClassName: nginx
   tls: [{hosts: [web.example.org], secretName: web-tls}]
   rules:
     - host: web.example.org
@@ -130,7 +130,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     const own = join(folder, 'own')
     mkdirSync(own)
     writeFileSync(join(own, 'web.yaml'), ownManifests)
-    const { code, stdout } = await start(['--once', '-f', own, '--name', name]).ended
+    const { code, stdout } = await start(['--once', '-f', join(own, 'web.yaml'), '--name', name]).ended
     expect(stdout).toMatch(/^ok \d+ - default\/web answers: .* → web at \S+:80 got GET/m)
     expect(stdout).toMatch(/^ok \d+ - default\/web serves https:\/\/web\.example\.org\/: .* → 200/m)
     expect(stdout).not.toMatch(/^not ok/m)

@@ -1,11 +1,13 @@
 // `kubewire up`: the demo cluster on any manifests; `--once` runs its checks and ends.
 
-import { cp, mkdtemp, rm, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type Command, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
+import { editedFile } from '../up/checks/changes.ts'
 import { checksFor } from '../up/checks/registry.ts'
 import { type Demo, startDemo } from '../up/demo.ts'
 import { startHighPortDemo } from '../up/high-port-demo.ts'
@@ -14,43 +16,45 @@ import { planDemo } from '../up/plan.ts'
 import { runChecks } from '../up/run-checks.ts'
 import { printTour } from '../up/tour.ts'
 import { untilSignal } from '../up/until-signal.ts'
-import { whyNoDemo } from '../up/why-no-demo.ts'
+import { whyNoDemo, whyNoIngress } from '../up/why-no-demo.ts'
 
 const flags = {
   filename: {
     kind: 'array',
     default: [],
-    help: 'manifest directory; changes are applied while the demo runs',
+    help: 'manifest file, directory, kustomization or Helm chart; changes are applied while the demo runs',
     shorthand: 'f',
   },
+  env: { kind: 'string', default: '', help: 'the environment to run, if the directory has a kubewire.yaml' },
   once: { kind: 'bool', default: false, help: 'run the checks and exit, with status 0 if all pass' },
   name: { kind: 'string', default: '', help: 'prefix of the network namespaces; default kubewire' },
 } as const
 
 /** The command. */
 export const command: Command = defineCommand({
-  usage: '-f DIRECTORY [--once]',
+  usage: '-f PATH [--once]',
+  choosesEnvironments: true,
   flags,
   run: async ({ values, output }) => {
-    const [folder] = values.filename
-    if (folder === undefined || values.filename.length > 1) throw new UsageError('expected one -f DIRECTORY')
-    const info = await stat(folder).catch(() => undefined)
-    if (!info?.isDirectory()) throw new InputError(`expected a directory at ${folder}`)
+    const [path] = values.filename
+    if (path === undefined || values.filename.length > 1) throw new UsageError('expected one -f PATH')
+    if (!existsSync(path)) throw new InputError(`expected a directory or a file at ${path}`)
     // Debian gives an ordinary user a PATH without the directory of nginx.
     process.env['PATH'] = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/local/sbin:/usr/sbin:/sbin`
     const name = values.name === '' ? (values.once ? `kw${process.pid}` : 'kubewire') : values.name
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
-    const remedy = whyNoDemo()
+    const whyHighPorts = whyNoDemo()
+    const remedy = whyHighPorts ?? whyNoIngress()
     const start: Start = (manifests, signal) =>
-      (remedy === undefined ? startDemo : startHighPortDemo)(
+      (whyHighPorts === undefined ? startDemo : startHighPortDemo)(
         planDemo(name),
-        manifests,
+        { path: manifests, env: values.env },
         (text) => output.note(`${text}\n`),
         signal,
       )
-    if (!values.once) return orProblem(output, () => runUntilSignal(start, resolve(folder), output, remedy))
+    if (!values.once) return orProblem(output, () => runUntilSignal(start, resolve(path), output, remedy))
     if (remedy !== undefined) output.note(`${remedy}\n`)
-    return orProblem(output, () => runOnce(start, folder, output))
+    return orProblem(output, () => runOnce(start, path, output))
   },
 })
 
@@ -66,13 +70,14 @@ async function orProblem(output: Output, run: () => Promise<ExitCode>): Promise<
   }
 }
 
-// The checks edit files: they get a copy.
-async function runOnce(start: Start, folder: string, output: Output): Promise<ExitCode> {
+async function runOnce(start: Start, path: string, output: Output): Promise<ExitCode> {
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
   const end = untilSignal()
   try {
-    await cp(folder, copy, { recursive: true })
-    const demo = await start(copy, end.signal)
+    // A check of examples/shop edits a file, so it gets a copy. Other input may refer to files outside its directory.
+    const isEdited = existsSync(join(path, editedFile))
+    if (isEdited) await cp(path, copy, { recursive: true })
+    const demo = await start(isEdited ? copy : path, end.signal)
     const stopped = Promise.race([demo.crashed, end.signalled])
     try {
       return await runChecks(await checksFor(demo), demo.world, output, stopped)
@@ -87,12 +92,12 @@ async function runOnce(start: Start, folder: string, output: Output): Promise<Ex
 
 async function runUntilSignal(
   start: Start,
-  folder: string,
+  path: string,
   output: Output,
   remedy: string | undefined,
 ): Promise<ExitCode> {
   const end = untilSignal()
-  const demo = await start(folder, end.signal)
+  const demo = await start(path, end.signal)
   try {
     await printTour(demo, output, remedy)
     const reason = await Promise.race([demo.crashed, end.signalled])

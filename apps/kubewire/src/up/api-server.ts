@@ -1,12 +1,13 @@
-// The demo's API server: in this process, on loopback, filled from a folder of manifests and kept in step with it.
+// The demo's API server: in this process, on loopback, filled from the user's manifests and kept in step with them.
 
 import { chown, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connectCluster } from '@kubewire/daemon-kit'
 import type { Cluster } from '@kubewire/informer'
-import { type KubeObject, printProblem } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { createMiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
 import { addBaseObjects } from './base-objects.ts'
+import { type DemoInput, followInput } from './follow-input.ts'
 import { installGatewayApi } from './gateway-api.ts'
 import { demoNetwork } from './plan.ts'
 import { missingSecrets, type TlsSecret } from './tls-secrets.ts'
@@ -25,8 +26,8 @@ export interface DemoApi {
   close(): Promise<void>
 }
 
-/** Starts it; resolves when every object of the folder is there. `stateFolder` gets the kubeconfig and demo.crt. */
-export async function startApi(stateFolder: string, manifests: string, say: (text: string) => void): Promise<DemoApi> {
+/** Starts it; resolves when every object of the input is there. `stateFolder` gets the kubeconfig and demo.crt. */
+export async function startApi(stateFolder: string, input: DemoInput, say: (text: string) => void): Promise<DemoApi> {
   const certificate = await makeCertificate([
     'localhost',
     'kubernetes',
@@ -38,10 +39,12 @@ export async function startApi(stateFolder: string, manifests: string, say: (tex
   const server = await createMiniApiServer({ certificate, serviceCidrs: demoNetwork.serviceNetworks })
   server.apply(apiServerSlice(demoNetwork.apiAddress))
   installGatewayApi(server)
-  await server.followManifests(manifests, { onProblem: (problem) => say(printProblem(problem)), pollMs: 500 })
+  let followed: { close(): void } | undefined
   try {
+    followed = followInput(server, input, say)
     addBaseObjects(server)
   } catch (error) {
+    followed?.close()
     await server.close()
     throw error
   }
@@ -61,6 +64,7 @@ export async function startApi(stateFolder: string, manifests: string, say: (tex
     kubeconfigFor: (url) => server.kubeconfig().replace(server.url, url),
     secrets,
     close: async () => {
+      followed.close()
       await cluster.close()
       await server.close()
     },

@@ -16,17 +16,18 @@ export interface DemoDaemons {
   close(): Promise<void>
 }
 
-/** Starts all three at once and waits until each is ready. */
+/** Starts them at once and waits until each is ready. */
 export async function startDaemons(
   plan: DemoPlan,
   cluster: Cluster,
   kubeconfig: string,
+  hasIngress: boolean,
   signal: AbortSignal,
 ): Promise<DemoDaemons> {
   const corefile = await mountCorefile(cluster, join(plan.stateFolder, 'Corefile'))
   const started = await Promise.allSettled(
-    [dnsDaemon(plan, kubeconfig), proxyDaemon(plan, kubeconfig), ingressDaemon(plan, kubeconfig)].map((daemon) =>
-      startDaemon({ ...daemon, signal }),
+    [dnsDaemon, proxyDaemon, ...(hasIngress ? [ingressDaemon] : [])].map((daemon) =>
+      startDaemon({ ...daemon(plan, kubeconfig), signal }),
     ),
   )
   const processes = started.filter((result) => result.status === 'fulfilled').map((result) => result.value)
@@ -52,6 +53,9 @@ function dnsDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   }
 }
 
+/** Where kube-proxy-ts writes its log. */
+export const proxyLogOf = ({ stateFolder }: DemoPlan): string => join(stateFolder, 'kube-proxy-ts.log')
+
 function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   return {
     name: 'kube-proxy-ts',
@@ -69,7 +73,7 @@ function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       '--conntrack-tcp-timeout-close-wait=0s',
     ],
     readyUrl: 'http://127.0.0.1:10256/healthz',
-    logPath: join(plan.stateFolder, 'kube-proxy-ts.log'),
+    logPath: proxyLogOf(plan),
   }
 }
 

@@ -4,13 +4,16 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { startApiRelay } from './api-relay.ts'
 import { type DemoApi, startApi } from './api-server.ts'
-import { startDaemons } from './daemons.ts'
+import { proxyLogOf, startDaemons } from './daemons.ts'
 import { waitForFirstAnswer } from './first-answer.ts'
+import type { DemoInput } from './follow-input.ts'
 import { DemoError } from './netns.ts'
 import { createNetwork, removeNetwork } from './network.ts'
 import { type DemoPlan, demoNetwork } from './plan.ts'
 import { podsIn, startPods } from './pods.ts'
+import { withProxyLog } from './proxy-failure.ts'
 import { claimStateFolder, releaseStateFolder } from './state-folder.ts'
+import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 import { type DemoWorld, demoWorld } from './world.ts'
 
@@ -26,7 +29,7 @@ export interface Demo {
 /** Starts everything; on an error, or when `signal` aborts, what was started is closed again. */
 export function startDemo(
   plan: DemoPlan,
-  manifests: string,
+  input: DemoInput,
   say: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Demo> {
@@ -37,8 +40,8 @@ export function startDemo(
     closers.push(() => removeNetwork(plan))
     await createNetwork(plan)
     interrupted(signal)
-    say(`API server: watching ${manifests}`)
-    const api = await startApi(plan.stateFolder, manifests, say)
+    say(`API server: watching ${input.path}`)
+    const api = await startApi(plan.stateFolder, input, say)
     closers.push(() => api.close())
     interrupted(signal)
     const relay = await startApiRelay(plan, api.port)
@@ -52,13 +55,16 @@ export function startDemo(
     closers.push(() => pods.close())
     interrupted(signal)
     say(`pods: ${pods.count} echo endpoints`)
-    say('daemons: coredns-ts, kube-proxy-ts, ingress-ts')
-    const daemons = await startDaemons(plan, api.cluster, inside, signal)
-    closers.push(() => daemons.close())
-    const crashed = Promise.race(daemons.processes.map((daemon) => daemon.crashed))
-    const world = demoWorld(plan, api.cluster, manifests)
-    await waitForFirstAnswer(world)
-    return { world, api, crashed }
+    const world = { ...demoWorld(plan, api.cluster, input), hasIngress: hasNginx() }
+    say(`daemons: coredns-ts, kube-proxy-ts${world.hasIngress ? ', ingress-ts' : ''}`)
+    try {
+      const daemons = await startDaemons(plan, api.cluster, inside, world.hasIngress, signal)
+      closers.push(() => daemons.close())
+      await waitForFirstAnswer(world)
+      return { world, api, crashed: Promise.race(daemons.processes.map((daemon) => daemon.crashed)) }
+    } catch (error) {
+      throw error instanceof DemoError && !signal.aborted ? await withProxyLog(error, proxyLogOf(plan)) : error
+    }
   })
 }
 

@@ -5,20 +5,22 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startApi } from './api-server.ts'
 import { type Demo, startInOrder } from './demo.ts'
+import type { DemoInput } from './follow-input.ts'
 import { findHighPorts, highPortWorld } from './high-port.ts'
 import { startHighPortDns } from './high-port-dns.ts'
-import { hasNginx, startHighPortIngress } from './high-port-ingress.ts'
+import { startHighPortIngress } from './high-port-ingress.ts'
 import { loopbackPods } from './high-port-slices.ts'
 import type { DemoPlan } from './plan.ts'
 import { startPods } from './pods.ts'
 import { startSliceRelay } from './slice-relay.ts'
+import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 import { demoWorld } from './world.ts'
 
 /** Takes the place of `startDemo`. */
 export function startHighPortDemo(
   plan: DemoPlan,
-  manifests: string,
+  input: DemoInput,
   say: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Demo> {
@@ -28,12 +30,12 @@ export function startHighPortDemo(
     // nginx's workers pass through it when root runs this; what is secret in it has modes of its own.
     await chmod(stateFolder, 0o711)
     const ports = await findHighPorts()
-    const api = await startApi(stateFolder, manifests, say)
+    const api = await startApi(stateFolder, input, say)
     closers.push(api.close)
     closers.push((await startWorkloads(api.cluster, say, signal)).close)
     const dns = await startHighPortDns(stateFolder, api, ports.dns)
     closers.push(dns.close)
-    const world = highPortWorld(demoWorld({ ...plan, stateFolder }, api.cluster, manifests), ports, hasNginx())
+    const world = highPortWorld(demoWorld({ ...plan, stateFolder }, api.cluster, input), ports, hasNginx())
     if (!world.hasIngress) return { world, api, crashed: dns.crashed }
 
     const pods = loopbackPods(ports.endpoints)

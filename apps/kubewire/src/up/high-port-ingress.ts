@@ -1,18 +1,10 @@
 // ingress-ts with a real nginx on high ports of this machine.
 
-import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { bundlePath } from './daemons.ts'
 import { endpointPortCount, type HighPorts } from './high-port.ts'
-import { hasProgram } from './why-no-demo.ts'
-
-/** Whether this machine has nginx, with the modules that ingress-ts loads. */
-export function hasNginx(): boolean {
-  const modules = ['http_lua', 'http_headers_more_filter', 'stream']
-  return modules.every((name) => existsSync(`/usr/lib/nginx/modules/ngx_${name}_module.so`)) && hasProgram('nginx')
-}
 
 /** @param kubeconfigText - for an API server that shows the Pods on loopback */
 export async function startHighPortIngress(

@@ -1,17 +1,17 @@
 import type { Pod } from '@kubewire/kube-model'
 import { pod } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { type Deployment, ownerLabel, planWorkloads, type WorkloadStep } from './plan-workloads.ts'
+import { ownerLabel, planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 
-const milk = (replicas: number, readyReplicas?: number): Deployment => ({
+const milk = (replicas: number, readyReplicas?: number): Workload => ({
   kind: 'Deployment',
   metadata: { name: 'milk', namespace: 'shop' },
   spec: { replicas, template: { metadata: { labels: { app: 'milk' } }, spec: { containers: [] } } },
   ...(readyReplicas === undefined ? {} : { status: { readyReplicas } }),
 })
-const running = (name: string, ip: string): Pod => pod(`shop/${name}`, [ip], { [ownerLabel]: 'milk' })
+const running = (name: string, ip: string): Pod => pod(`shop/${name}`, [ip], { [ownerLabel()]: 'milk' })
 
-function plan(deployments: readonly Deployment[], pods: readonly Pod[]): string[] {
+function plan(deployments: readonly Workload[], pods: readonly Pod[]): string[] {
   return planWorkloads(deployments, pods, 'node-1').map((step: WorkloadStep) => {
     if (step.kind === 'create-pod') return `create ${step.pod.metadata?.name}`
     if (step.kind === 'start-pod') return `start ${step.name} at ${step.ips[0]}${step.needsNode ? ' on a node' : ''}`
@@ -24,6 +24,18 @@ const two = running('milk-2', '10.244.1.101')
 
 test.each([
   ['pods that are missing are made', [milk(2)], [], ['create milk-1', 'create milk-2']],
+  [
+    'a StatefulSet numbers its Pods from 0',
+    [{ ...milk(2), kind: 'StatefulSet' }],
+    [],
+    ['create milk-0', 'create milk-1'],
+  ],
+  [
+    'a DaemonSet does not own the Pods of a Deployment of its name',
+    [{ ...milk(1), kind: 'DaemonSet' }],
+    [one],
+    ['create milk-daemonset-1', 'delete milk-1'],
+  ],
   ['pods beyond the number go', [milk(1, 1)], [one, two], ['delete milk-2']],
   ['pods of a Deployment that is gone go', [], [one], ['delete milk-1']],
   ['what is ready is reported once', [milk(2)], [one, two], ['report 2']],

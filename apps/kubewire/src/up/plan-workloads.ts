@@ -1,12 +1,17 @@
-// What a controller manager, a scheduler and a kubelet would do next for Deployments and Pods, as values: the demo's
+// What a controller manager, a scheduler and a kubelet would do next for workloads and Pods, as values: the demo's
 // substitute for all three. Pods get a name with a number, an address, and are ready at once.
 
 import { compareText, type KubeObject, keyOf, type Pod } from '@kubewire/kube-model'
 
-/** apps/v1 Deployment, the fields that count here. */
-export interface Deployment extends KubeObject {
+/** The kinds of apps/v1 that get Pods. */
+export const servedWorkloads: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet']
+
+/** The fields of those kinds that count here. */
+export interface Workload extends KubeObject {
   readonly spec?: {
     readonly replicas?: number
+    readonly serviceName?: string
+    readonly ordinals?: { readonly start?: number }
     readonly template?: { readonly metadata?: KubeObject['metadata']; readonly spec?: object }
   }
   readonly status?: { readonly replicas?: number; readonly readyReplicas?: number }
@@ -25,47 +30,65 @@ export type WorkloadStep =
     }
   | { readonly kind: 'report'; readonly namespace: string; readonly name: string; readonly replicas: number }
 
-/** Label of the pods that belong to a Deployment of this name. */
-export const ownerLabel = 'demo.kubewire.example/deployment'
+/** The label whose value names the workload of this kind that a Pod belongs to. */
+export const ownerLabel = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
 
-/** The steps that bring pods in line with Deployments; an empty list when nothing is to be done. */
+/** The steps that bring Pods in line with workloads; an empty list when nothing is to be done. */
 export function planWorkloads(
-  deployments: readonly Deployment[],
+  workloads: readonly Workload[],
   pods: readonly Pod[],
   nodeName: string,
 ): readonly WorkloadStep[] {
-  const steps: WorkloadStep[] = []
-  const owners = new Set(deployments.map((deployment) => keyOf(deployment)))
-  for (const deployment of [...deployments].sort((a, b) => compareText(keyOf(a), keyOf(b)))) {
-    steps.push(...deploymentSteps(deployment, pods, nodeName))
-  }
+  // The ReplicaSets in a dump of a cluster would double the Pods of their Deployments.
+  const active = workloads.filter(({ kind, metadata }) => kind !== 'ReplicaSet' || !metadata?.ownerReferences?.length)
+  const steps = active
+    .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
+    .flatMap((one) => workloadSteps(one, pods, nodeName))
+  const owners = new Set(active.map((one) => `${one.kind} ${keyOf(one)}`))
   for (const pod of pods) {
-    const { namespace = '', name = '', labels } = pod.metadata ?? {}
-    const owner = labels?.[ownerLabel]
-    if (owner !== undefined && !owners.has(`${namespace}/${owner}` as never))
+    const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
+    const kind = servedWorkloads.find((one) => ownerLabel(one) in labels)
+    if (kind !== undefined && !owners.has(`${kind} ${namespace}/${labels[ownerLabel(kind)]}`))
       steps.push({ kind: 'delete-pod', namespace, name })
   }
   return [...steps, ...startSteps(pods)]
 }
 
-function deploymentSteps(deployment: Deployment, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
-  const { namespace = '', name = '' } = deployment.metadata ?? {}
-  const { replicas = 1, template } = deployment.spec ?? {}
-  const own = pods.filter((pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel] === name)
-  const wanted = new Set(Array.from({ length: replicas }, (_, i) => `${name}-${i + 1}`))
+/** The demo has one node, so a DaemonSet has one Pod. */
+function podsOf(
+  { kind = '', metadata: { namespace = '', name = '' } = {}, spec = {} }: Workload,
+  nodeName: string,
+): readonly Pod[] {
+  const { replicas = 1, template, serviceName, ordinals } = spec
+  const labels = { ...template?.metadata?.labels, [ownerLabel(kind)]: name }
+  return Array.from({ length: replicas }, (_, at): Pod => {
+    if (kind !== 'StatefulSet') {
+      const prefix = kind === 'Deployment' ? name : `${name}-${kind.toLowerCase()}`
+      return { metadata: { name: `${prefix}-${at + 1}`, namespace, labels }, spec: { ...template?.spec, nodeName } }
+    }
+    const index = String(at + (ordinals?.start ?? 0))
+    const hostname = `${name}-${index}`
+    const own = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': index }
+    return {
+      metadata: { name: hostname, namespace, labels: { ...labels, ...own } },
+      spec: { ...template?.spec, nodeName, hostname, ...(serviceName && { subdomain: serviceName }) },
+    }
+  })
+}
+
+function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
+  const { kind, metadata: { namespace = '', name = '' } = {}, status } = workload
+  const own = pods.filter(
+    (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel(kind)] === name,
+  )
+  const wanted = new Map(podsOf(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
   const there = new Set(own.map((pod) => pod.metadata?.name ?? ''))
   const steps: WorkloadStep[] = []
   for (const podName of there) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
-  for (const podName of wanted) {
-    if (there.has(podName)) continue
-    const labels = { ...template?.metadata?.labels, [ownerLabel]: name }
-    const metadata = { name: podName, namespace, labels }
-    steps.push({ kind: 'create-pod', pod: { metadata, spec: { ...template?.spec, nodeName } } as Pod })
-  }
+  for (const [podName, pod] of wanted) if (!there.has(podName)) steps.push({ kind: 'create-pod', pod })
   const ready = own.filter((pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined).length
-  if (deployment.status?.readyReplicas !== ready && !(ready === 0 && deployment.status?.readyReplicas === undefined)) {
+  if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== ready)
     steps.push({ kind: 'report', namespace, name, replicas: ready })
-  }
   return steps
 }
 

@@ -6,6 +6,7 @@ import { ownObjects, urlsOf } from './checks/any-cluster.ts'
 import { type Check, isExpected } from './checks/check.ts'
 import { tourChecks } from './checks/registry.ts'
 import type { Demo } from './demo.ts'
+import type { DemoInput } from './follow-input.ts'
 import { hasProgram } from './why-no-demo.ts'
 import { type DemoWorld, quoteWord, sudoPrefix } from './world.ts'
 
@@ -20,9 +21,7 @@ export async function printTour({ world, api }: Demo, output: Output, remedy: st
     ...(world.hasNode ? ['kube-proxy-ts'] : []),
     ...(world.hasIngress ? ['ingress-ts'] : []),
   ]
-  output.data(
-    `\nRunning: ${daemons.join(', ')}. Paste a command into ${terminal}, or edit the files in ${world.manifests}.\n\n`,
-  )
+  output.data(`\nRunning: ${daemons.join(', ')}. Paste a command into ${terminal}, or edit ${world.input.path}.\n\n`)
   for (const check of await tourChecks(world)) output.data(await printCheck(check, world))
   output.data(await printTrace(world))
   if (world.hasNode) output.data(printStep("the node's rules", world.commandLine('[node] iptables-save -t nat')))
@@ -33,7 +32,7 @@ export async function printTour({ world, api }: Demo, output: Output, remedy: st
         `kubectl --kubeconfig ${quoteWord(api.kubeconfig)} get svc,ing -A`,
       ),
     )
-  const ui = [kubewire, 'ui', '-Rf', world.manifests]
+  const ui = [kubewire, 'ui', ...inputFlags(world.input)]
   output.data(printStep('who may call whom, in a browser', ui.map(quoteWord).join(' ')))
   if (world.dnsAddress !== undefined) output.data(`DNS listens on ${world.dnsAddress}.\n`)
   if (remedy !== undefined) output.data(`${remedy}\n\n`)
@@ -65,7 +64,7 @@ async function printTrace(world: DemoWorld): Promise<string> {
     ])
   const [question] = [...requests, ...packets]
   if (question === undefined) return ''
-  const words = [kubewire, ...question, '-Rf', world.manifests]
+  const words = [kubewire, ...question, ...inputFlags(world.input)]
   const { stdout, stderr } = await world.runHere([process.execPath, ...words])
   const command = `${words.map(quoteWord).join(' ')} | head -n ${traceLineCount}`
   return printStep(
@@ -73,6 +72,10 @@ async function printTrace(world: DemoWorld): Promise<string> {
     command,
     (stdout || stderr).split('\n', traceLineCount).join('\n'),
   )
+}
+
+function inputFlags({ path, env }: DemoInput): readonly string[] {
+  return ['-Rf', path, ...(env ? ['--env', env] : [])]
 }
 
 function printStep(title: string, command: string, answer = ''): string {

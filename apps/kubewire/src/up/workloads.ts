@@ -1,20 +1,12 @@
 // Runs what `planWorkloads` decides against the API server: pods appear, get addresses and go.
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
-import { type Cluster, createInformer, defineResource, type Resource } from '@kubewire/informer'
+import { type Cluster, createInformer, defineResource } from '@kubewire/informer'
 import { Pods } from '@kubewire/informer/resources'
 import { merge } from 'rxjs'
 import { demoNetwork } from './plan.ts'
-import { type Deployment, planWorkloads, type WorkloadStep } from './plan-workloads.ts'
+import { planWorkloads, servedWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 import { whenAborted } from './until-signal.ts'
-
-const Deployments: Resource<Deployment> = defineResource<Deployment>({
-  group: 'apps',
-  version: 'v1',
-  plural: 'deployments',
-  kind: 'Deployment',
-  isNamespaced: true,
-})
 
 /** Starts; resolves when every pod of the first look runs, or when `signal` aborts. */
 export async function startWorkloads(
@@ -22,11 +14,24 @@ export async function startWorkloads(
   note: (text: string) => void,
   signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
-  const deployments = createInformer(cluster.source(Deployments)).start()
+  const workloads = servedWorkloads.map((kind) => {
+    const resource = defineResource<Workload>({
+      group: 'apps',
+      version: 'v1',
+      plural: `${kind.toLowerCase()}s`,
+      kind,
+      isNamespaced: true,
+    })
+    return { kind, informer: createInformer(cluster.source(resource)).start() }
+  })
+  // Lists do not repeat the kind of their items.
+  const listWorkloads = (): readonly Workload[] =>
+    workloads.flatMap(({ kind, informer }) => [...informer.store].map((one) => ({ ...one, kind })))
   const pods = createInformer(cluster.source(Pods)).start()
-  await Promise.all([deployments.synced(), pods.synced()])
+  const informers = [...workloads.map(({ informer }) => informer), pods]
+  await Promise.all(informers.map((one) => one.synced()))
   const loop = createSyncLoop<readonly WorkloadStep[], readonly WorkloadStep[]>({
-    snapshot: () => planWorkloads([...deployments.store], [...pods.store], demoNetwork.nodeName),
+    snapshot: () => planWorkloads(listWorkloads(), [...pods.store], demoNetwork.nodeName),
     plan: (steps) => (steps.length === 0 ? undefined : steps),
     apply: async (steps) => {
       for (const step of steps) await applyStep(cluster, step)
@@ -36,14 +41,14 @@ export async function startWorkloads(
     minIntervalMs: 50,
     retryMs: 200,
   })
-  const subscription = merge(deployments.events$, pods.events$).subscribe(() => loop.markDirty())
+  const subscription = merge(...informers.map(({ events$ }) => events$)).subscribe(() => loop.markDirty())
   loop.markDirty()
   await Promise.race([loop.idle(), whenAborted(signal)])
   return {
     close: async () => {
       subscription.unsubscribe()
       await loop.close()
-      await Promise.all([deployments.close(), pods.close()])
+      await Promise.all(informers.map((one) => one.close()))
     },
   }
 }

@@ -3,6 +3,7 @@
 import { type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { Query, Reply } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
+import type { DemoInput } from './follow-input.ts'
 import { inside, split } from './netns.ts'
 import type { DemoNamespace, DemoPlan } from './plan.ts'
 
@@ -10,8 +11,8 @@ import type { DemoNamespace, DemoPlan } from './plan.ts'
 export interface DemoWorld {
   readonly plan: DemoPlan
   readonly cluster: Cluster
-  /** The folder of manifests that the API server follows. */
-  readonly manifests: string
+  /** What the API server follows. */
+  readonly input: DemoInput
   /** Whether there are network namespaces and kube-proxy-ts. */
   readonly hasNode: boolean
   readonly hasIngress: boolean
@@ -30,7 +31,7 @@ export interface DemoWorld {
 }
 
 /** The world of a demo that is up. */
-export function demoWorld(plan: DemoPlan, cluster: Cluster, manifests: string): DemoWorld {
+export function demoWorld(plan: DemoPlan, cluster: Cluster, input: DemoInput): DemoWorld {
   const runHere = ([program, ...args]: readonly [string, ...string[]]): Promise<CommandResult> =>
     runCommand(program, args, { timeoutMs: 20_000 })
   const run = (namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult> =>
@@ -38,7 +39,7 @@ export function demoWorld(plan: DemoPlan, cluster: Cluster, manifests: string): 
   return {
     plan,
     cluster,
-    manifests,
+    input,
     run,
     runHere,
     runSelf: (namespace, words) => run(namespace, [process.execPath, process.argv[1] ?? '', ...words]),

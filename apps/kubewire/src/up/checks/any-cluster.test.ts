@@ -2,6 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
 import { ingressChecksOf, serviceChecks } from './any-cluster.ts'
+import { isExpected } from './check.ts'
 
 const tea = service('shop/tea', { clusterIP: '10.96.4.4' })
 const world = undefined as never
@@ -48,8 +49,27 @@ test('an Ingress is asked for each path, over HTTPS where it has TLS', () => {
   ]
   const checks = ingressChecksOf(ingress('shop/front', { tls: [{ hosts: ['a.example.org'] }], rules }))
   expect(checks.map(({ name }) => name)).toEqual([
-    'shop/front serves https://a.example.org/v1',
+    'shop/front serves https://a.example.org/v1/x',
     'shop/front serves https://a.example.org/cup',
   ])
   expect(checks[0]?.asked(world)).toContain('--resolve a.example.org:443:203.0.113.10')
+})
+
+test.each([
+  ['200', {}, true],
+  ['404', {}, false],
+  ['401', {}, false],
+  ['401', { 'auth-type': 'basic' }, true],
+  ['404', { 'auth-type': 'basic' }, false],
+  ['403', { 'allowlist-source-range': '10.0.0.0/8' }, true],
+  ['308 https://a.example.org', {}, true],
+  ['301 https://b.example.org/', {}, false],
+  ['301 https://b.example.org/', { 'permanent-redirect': 'https://b.example.org/' }, true],
+])('the answer %s of an Ingress with %j passes: %s', (answer, values, passes) => {
+  const annotations = Object.fromEntries(
+    Object.entries(values).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
+  )
+  const rules = [{ host: 'a.example.org', http: { paths: [{ path: '/', pathType: 'Prefix', backend: {} }] } }]
+  const [check] = ingressChecksOf({ metadata: { name: 'a', annotations }, spec: { rules } })
+  expect(isExpected(check, answer)).toBe(passes)
 })

@@ -1,8 +1,8 @@
 // Checks for a folder of somebody's own: made from what its Services and Ingresses are, not from what we know of them.
 
-import { readyEndpoints, slicesOf } from '@kubewire/analysis/internal'
+import { readyEndpoints, sampleUrl, slicesOf } from '@kubewire/analysis/internal'
 import type { Cluster, Resource } from '@kubewire/informer'
-import { EndpointSlices, Ingresses, Services } from '@kubewire/informer/resources'
+import { ConfigMaps, EndpointSlices, Ingresses, Services } from '@kubewire/informer/resources'
 import {
   type ClusterSnapshot,
   type Ingress,
@@ -27,7 +27,11 @@ const maxOfEach = 15
 /** Checks for every Service and Ingress of the running cluster, up to a limit. */
 export async function anyClusterChecks(world: DemoWorld): Promise<readonly Check[]> {
   const { snapshot, services, ingresses } = await ownObjects(world)
-  return [...services.flatMap((service) => serviceChecks(snapshot, service)), ...ingresses.flatMap(ingressChecksOf)]
+  const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
+  return [
+    ...services.flatMap((service) => serviceChecks(snapshot, service)),
+    ...ingresses.flatMap((ingress) => ingressChecksOf(ingress, settings)),
+  ]
 }
 
 /** The running cluster, and the first Services and Ingresses of the user's files. */
@@ -48,6 +52,7 @@ async function snapshotOfCluster({ cluster }: DemoWorld): Promise<ClusterSnapsho
     ...(await listed(cluster, Services)),
     ...(await listed(cluster, EndpointSlices)),
     ...(await listed(cluster, Ingresses)),
+    ...(await listed(cluster, ConfigMaps)),
   ])
 }
 
@@ -99,11 +104,40 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   return [...checks, answers]
 }
 
-/** What an Ingress promises: that each of its paths is answered by somebody, if only with the way to HTTPS. */
-export function ingressChecksOf(ingress: Ingress): readonly Check[] {
+type Settings = { readonly [key: string]: string }
+
+/** The statuses that an annotation or a key of the controller's ConfigMap asks for, besides the 200 of a mock Pod. */
+const statusesByKey: readonly (readonly [key: RegExp, statuses: readonly number[]])[] = [
+  [/^auth-type$/, [401]],
+  [/^(?:global-)?auth-url$/, [401, 403]],
+  [/^(?:global-)?auth-signin$|^app-root$|^temporal-redirect$/, [302]],
+  [/^auth-tls-secret$/, [400, 403]],
+  [/^(?:allow|white|deny)list-source-range$|^block-cidrs$/, [403]],
+  [/^permanent-redirect$/, [301]],
+]
+
+function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[] {
+  const prefix = 'nginx.ingress.kubernetes.io/'
+  const annotations = Object.entries(metadata?.annotations ?? {}).flatMap(([key, value]) =>
+    key.startsWith(prefix) ? [[key.slice(prefix.length), value] as const] : [],
+  )
+  return [...Object.entries(settings), ...annotations].flatMap(([key, value]) => {
+    if (/^(?:permanent|temporal)-redirect-code$/.test(key)) return Number(value)
+    if (key.endsWith('-snippet')) return [...value.matchAll(/\breturn (\d{3})\b/g)].map(([, status]) => Number(status))
+    return statusesByKey.find(([pattern]) => pattern.test(key))?.[1] ?? []
+  })
+}
+
+/** What an Ingress promises: each path gets a status that the objects ask for, or the redirect to its HTTPS URL. */
+export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly Check[] {
+  const statuses = [...new Set([200, ...statusesOf(ingress, settings)])].join('|')
   return urlsOf(ingress).map((url) => {
     const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')
-    return programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, /^[1-4][0-9][0-9]/, { isInTour: true })
+    const { protocol, host } = new URL(url)
+    const toTls = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''
+    const expected = new RegExp(`^(?:${statuses})\\b${toTls}`)
+    const check = programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, expected, { isInTour: true })
+    return { ...check, needsIngress: true }
   })
 }
 
@@ -112,7 +146,7 @@ export function urlsOf(ingress: Ingress): readonly string[] {
   const tlsHosts = new Set((ingress.spec?.tls ?? []).flatMap(({ hosts = [] }) => hosts))
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }) => {
     if (host?.startsWith('*')) return []
-    const origin = host ? `${tlsHosts.has(host) ? 'https' : 'http'}://${host}` : 'http://any.example.org'
-    return (http?.paths ?? []).map(({ path = '/' }) => origin + (/^\/[\w/.-]*/.exec(path)?.[0] ?? '/'))
+    const scheme = host && tlsHosts.has(host) ? 'https' : 'http'
+    return (http?.paths ?? []).map(({ path = '/' }) => sampleUrl(scheme, host || 'any.example.org', path))
   })
 }

@@ -9,6 +9,9 @@ import { type Check, endpointsOf, eventually } from './check.ts'
 import { curlHost } from './ingress.ts'
 
 const slicePath = '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/tea-a'
+/** The file of examples/shop that a check edits. */
+export const editedFile = '40-data.yaml'
+
 const ingressesPath = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses'
 const added = '10.244.1.13'
 
@@ -26,6 +29,7 @@ export const changeChecks: readonly Check[] = [
   },
   {
     name: 'a new endpoint gets HTTP requests without an nginx reload',
+    needsIngress: true,
     expected: /10\.244\.1\.13[\s\S]* after .*; same workers$/,
     asked: () => '[outside] curl https://shop.example.org/',
     ask: async (world) => {
@@ -57,7 +61,7 @@ export const changeChecks: readonly Check[] = [
     expected: /^10\.244\.1\.92 after /,
     asked: () => 'edit 40-data.yaml: db-2 is ready; [client] dig db-2.db.data.svc.cluster.local',
     ask: async (world) => {
-      const path = join(world.manifests, '40-data.yaml')
+      const path = join(world.input.path, editedFile)
       const text = await readFile(path, 'utf8')
       await writeAtomic(path, text.replace(/(hostname: db-2, .*)ready: false/, '$1ready: true'))
       const command = ['dig', '+short', `@${demoNetwork.dnsService}`, 'db-2.db.data.svc.cluster.local'] as const
@@ -69,6 +73,7 @@ export const changeChecks: readonly Check[] = [
   },
   {
     name: 'an invalid Ingress is quarantined, and a valid one created later works',
+    needsIngress: true,
     expected: /^tea at .* after /,
     asked: () => 'POST ingress broken (path /a(b), POST ingress fresh; [outside] curl http://fresh.example.org/',
     ask: async (world) => {
@@ -83,12 +88,14 @@ export const changeChecks: readonly Check[] = [
   },
   {
     name: 'other Ingresses are unaffected',
+    needsIngress: true,
     expected: /^orders at /,
     asked: () => '[outside] curl http://api.example.org/v1/ping',
     ask: async (world) => (await world.run('outside', curlHost('http://api.example.org/v1/ping'))).stdout.trim(),
   },
   {
     name: 'a deleted Ingress is no longer served',
+    needsIngress: true,
     expected: /^404 after /,
     asked: () => 'DELETE ingress fresh; [outside] curl http://fresh.example.org/',
     ask: async (world) => {

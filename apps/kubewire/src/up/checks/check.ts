@@ -17,6 +17,8 @@ export interface Check<World = DemoWorld> {
   readonly isDnsQuery?: boolean
   /** Only the real network can answer it. */
   readonly needsNode?: boolean
+  /** It sends a request to the ingress controller. */
+  readonly needsIngress?: boolean
   /** Why it cannot be asked here; `undefined` when it can. */
   readonly whyNot?: (world: World) => Promise<string | undefined>
 }

@@ -1,8 +1,8 @@
 // All checks in the order they run: changes come last.
 
 import { snapshotOf } from '@kubewire/kube-model'
-import { loadPaths } from '@kubewire/manifests/internal'
 import type { Demo } from '../demo.ts'
+import { readDemoInput } from '../follow-input.ts'
 import { hasProgram } from '../why-no-demo.ts'
 import type { DemoWorld } from '../world.ts'
 import { anyClusterChecks } from './any-cluster.ts'
@@ -14,13 +14,19 @@ import { kubectlChecks } from './kubectl.ts'
 import { proxyChecks } from './proxy.ts'
 import { simulatedPackets, simulatedRequests } from './simulated.ts'
 
-const checks: readonly Check[] = [...dnsChecks, ...proxyChecks, ...ingressChecks, ...kubectlChecks, ...changeChecks]
+const checks: readonly Check[] = [
+  ...dnsChecks,
+  ...proxyChecks,
+  ...ingressChecks.map((check) => ({ ...check, needsIngress: true })),
+  ...kubectlChecks,
+  ...changeChecks,
+]
 
 /** The checks for what runs: the list for `examples/shop`, made-up ones for any other folder. */
 export async function checksFor({ world, api }: Demo): Promise<readonly Check[]> {
   if (!(await isShop(world))) return askable(await anyClusterChecks(world), world)
-  if (world.hasNode) return checks
-  const { objects } = loadPaths([world.manifests], {}).input
+  if (world.hasNode) return askable(checks, world)
+  const { objects } = readDemoInput(world.input)
   const snapshot = snapshotOf([...objects, ...api.secrets.map(({ secret }) => secret)])
   const simulated = [...simulatedPackets, ...(world.hasIngress ? [] : simulatedRequests)].map(
     ({ name, expected, asked, ask }): Check => ({
@@ -42,7 +48,7 @@ export async function tourChecks(world: DemoWorld): Promise<readonly Check[]> {
 }
 
 function askable(list: readonly Check[], world: DemoWorld): readonly Check[] {
-  if (world.hasNode) return list
+  if (world.hasNode) return list.filter(({ needsIngress }) => world.hasIngress || !needsIngress)
   const noCurl = hasProgram('curl') ? undefined : 'curl is not installed'
   return list
     .filter(({ needsNode, isDnsQuery }) => isDnsQuery || (world.hasIngress && !needsNode))

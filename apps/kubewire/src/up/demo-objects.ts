@@ -1,0 +1,52 @@
+// The user's objects as the demo's API server gets them.
+
+import type { Ingress, KubeObject, Pod } from '@kubewire/kube-model'
+import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
+import { servedWorkloads } from './plan-workloads.ts'
+
+interface Workload extends KubeObject {
+  readonly spec?: { readonly replicas?: number; readonly template?: Pod; readonly jobTemplate?: Workload }
+}
+
+/** The other objects need these. */
+const firstKinds = ['Namespace', 'CustomResourceDefinition', 'Node', 'IngressClass']
+
+/** In the order in which to apply them. */
+export function demoObjects(objects: readonly KubeObject[]): readonly KubeObject[] {
+  const isDefaultClass = ({ kind, metadata }: KubeObject): boolean =>
+    kind === 'IngressClass' && metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
+  const defaultClass = objects.find(isDefaultClass)?.metadata?.name ?? 'nginx'
+  const rank = ({ kind = '' }: KubeObject): number =>
+    firstKinds.includes(kind) ? firstKinds.indexOf(kind) : firstKinds.length
+  return objects
+    .map((object) => (object.kind === 'Ingress' ? withClass(object, defaultClass) : asServedWorkload(object)))
+    .sort((a, b) => rank(a) - rank(b))
+}
+
+/** An API server sets the default class only when it creates an Ingress, so an edit would drop it. */
+function withClass(ingress: Ingress, ingressClassName: string): Ingress {
+  return classOf(ingress) === undefined ? { ...ingress, spec: { ...ingress.spec, ingressClassName } } : ingress
+}
+
+/** A workload of a kind that the API server lacks, such as a Job or an Argo Rollout, becomes a Deployment. */
+function asServedWorkload(object: Workload): KubeObject {
+  const { apiVersion = '', kind = '', metadata, spec } = object
+  if (kind === 'Pod' || (apiVersion === 'apps/v1' && servedWorkloads.includes(kind))) return object
+  const template = apiVersion.startsWith('batch/')
+    ? (spec?.jobTemplate ?? object).spec?.template
+    : podTemplateOf(object)
+  if (template === undefined) return object
+  const name = `${metadata?.name}-${kind.toLowerCase()}`
+  const labels = { ...template.metadata?.labels, 'demo.kubewire.example/kind': kind }
+  const deployment = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { ...metadata, name },
+    spec: {
+      replicas: spec?.replicas ?? 1,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { ...template.spec, restartPolicy: 'Always' } },
+    },
+  }
+  return deployment
+}

@@ -1,0 +1,124 @@
+// Applies what `-f` names to the demo's API server, and again whenever a file that it is rendered from changes.
+
+import { basename, dirname, resolve } from 'node:path'
+import type { Input } from '@kubewire/analysis'
+import { describeSkipped, isUnreadable } from '@kubewire/analysis/internal'
+import { deepEqual, type KubeObject, printProblem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import {
+  chooseEnvironment,
+  configAt,
+  type Environment,
+  indexFiles,
+  isDirectory,
+  loadPaths,
+  repositoryRoot,
+} from '@kubewire/manifests/internal'
+import type { MiniApiServer } from '@kubewire/mini-apiserver'
+import { demoObjects } from './demo-objects.ts'
+
+/** A file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
+export interface DemoInput {
+  readonly path: string
+  /** The environment of that kubewire.yaml. */
+  readonly env?: string
+}
+
+type Server = Pick<MiniApiServer, 'apply' | 'delete'>
+
+const pollMs = 300
+
+/**
+ * Returns after the first load. Objects written through the API stay until their definition in the files changes.
+ *
+ * @throws InputError when the first load fails; later failures are reported, and the objects stay
+ */
+export function followInput(server: Server, input: DemoInput, say: (text: string) => void): { close(): void } {
+  let digest = digestOfFiles(input)
+  let applied: ReadonlyMap<string, KubeObject> = new Map()
+  let reported: readonly string[] = []
+  const report = (lines: readonly string[]): void => {
+    for (const line of new Set(lines)) if (!reported.includes(line)) say(line)
+    reported = lines
+  }
+  const load = (): void => {
+    const { objects, problems, skipped = [] } = readDemoInput(input)
+    const errors = problems.filter(({ severity }) => severity === 'error')
+    const read = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
+    // What a half-written file no longer shows is not deleted.
+    const wanted = new Map([...(problems.some(isUnreadable) ? applied : []), ...read])
+    const rejections = writeDifference(server, applied, wanted)
+    applied = new Map([...wanted].filter(([key]) => !rejections.has(key) || applied.has(key)))
+    report([...errors.map(printProblem), ...describeSkipped(skipped, 3), ...rejections.values()])
+  }
+  const poll = (): void => {
+    const startMs = performance.now()
+    let scanMs = 0
+    try {
+      const now = digestOfFiles(input)
+      scanMs = performance.now() - startMs
+      if (now !== digest) {
+        digest = now
+        load()
+      }
+    } catch (error) {
+      report([`${messageOf(error)}; the cluster keeps its objects`])
+    }
+    // A large repository is scanned less often.
+    timer = setTimeout(poll, Math.max(pollMs, 20 * scanMs)).unref()
+  }
+  load()
+  let timer = setTimeout(poll, pollMs).unref()
+  return { close: () => clearTimeout(timer) }
+}
+
+/** An empty directory is an empty cluster. */
+export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
+  const environment = environmentOf(input)
+  const isEmpty = ![...indexFiles(environment.config).filesOf(environment)].some((file) =>
+    /\.(?:ya?ml|json)$/.test(file),
+  )
+  if (isEmpty && isDirectory(input.path)) return { objects: [], problems: [] }
+  return loadPaths(input.path, input.env ? { env: input.env } : {}).input
+}
+
+function digestOfFiles(input: DemoInput): string {
+  const environment = environmentOf(input)
+  return indexFiles(environment.config).digestOf(environment)
+}
+
+/** Only to find its files, which include the bases of a kustomization outside the directory. */
+function environmentOf({ path, env }: DemoInput): Environment {
+  const declared = configAt(path)
+  if (declared !== undefined) return chooseEnvironment(declared, env)
+  const directory = dirname(resolve(path))
+  const config = {
+    directory,
+    root: repositoryRoot(isDirectory(path) ? path : directory),
+    settings: { environments: {} },
+  }
+  return { name: '', config, sources: [{ directory: basename(resolve(path)) }] }
+}
+
+/** Returns why objects were rejected, by their keys. */
+function writeDifference(
+  server: Server,
+  applied: ReadonlyMap<string, KubeObject>,
+  wanted: ReadonlyMap<string, KubeObject>,
+): ReadonlyMap<string, string> {
+  const rejections = new Map<string, string>()
+  const attempt = (key: string, write: () => void): void => {
+    try {
+      write()
+    } catch (error) {
+      rejections.set(key, `${key} is skipped: ${messageOf(error)}`)
+    }
+  }
+  for (const [key, object] of [...applied].reverse()) {
+    const { kind, name, namespace } = refOf(withDefaultNamespace(object))
+    if (!wanted.has(key)) attempt(key, () => server.delete(kind, name, namespace))
+  }
+  for (const [key, object] of wanted) if (!deepEqual(applied.get(key), object)) attempt(key, () => server.apply(object))
+  return rejections
+}
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

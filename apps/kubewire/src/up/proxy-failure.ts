@@ -1,0 +1,27 @@
+// Without the proxy's rules, DNS is unreachable too. Its log tells the two failures apart.
+
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DemoError } from './netns.ts'
+
+/** The match or target that iptables could not load, by the messages of its legacy and nft variants. */
+function missingExtension(log: string): string | undefined {
+  const [, loaded, revision] =
+    /Couldn't load (?:match|target) \W{1,2}(\w+)|Extension (\w+) (?:revision \d+|is) not supported/.exec(log) ?? []
+  return loaded ?? revision
+}
+
+/** The error of a failed start, with its cause and a copy of the log that outlives the demo. */
+export async function withProxyLog(error: DemoError, logPath: string): Promise<DemoError> {
+  const log = await readFile(logPath, 'utf8').catch(() => '')
+  if (log === '') return error
+  const copy = join(await mkdtemp(join(tmpdir(), 'kubewire-log-')), 'kube-proxy-ts.log')
+  await writeFile(copy, log)
+  const extension = missingExtension(log)
+  const cause =
+    extension === undefined
+      ? error.message
+      : `kube-proxy-ts cannot write its rules, because iptables lacks the extension "${extension}". Load its kernel module (modprobe xt_${extension}), or use a kernel that has it.`
+  return new DemoError(`${cause}\nThe log of kube-proxy-ts is kept in ${copy}`, { cause: error })
+}
