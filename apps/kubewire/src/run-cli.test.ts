@@ -35,6 +35,20 @@ spec: {clusterIP: 10.96.4.4, ports: [{port: 80}]}
 
 test.each([
   ['help is data', ['--help'], 0, /Usage: kubewire COMMAND/, /^$/],
+  [
+    'help lists the everyday commands first',
+    ['--help'],
+    0,
+    /Everyday commands:\n {2}init .*\n(?: {2}\w.*\n){5}\nOther commands:/,
+    /^$/,
+  ],
+  [
+    'help groups the flags of a daemon',
+    ['diff', '--help'],
+    0,
+    /your kube-proxy \(seldom needed\):\n +--(?:node|cluster-cidr)/,
+    /^$/,
+  ],
   ['no words at all show help', [], 0, /Usage: kubewire COMMAND/, /^$/],
   ['an area alone shows its verbs on request', ['proxy', '--help'], 0, /proxy explain/, /^$/],
   [

@@ -2,7 +2,7 @@
 
 import { ArgumentError } from '@kubewire/analysis/errors'
 import { parseFlags, printFlags } from '@kubewire/daemon-kit'
-import { escapeLine, isOneEditAway, quoteFound } from '@kubewire/kube-model'
+import { escapeLine, groupBy, isOneEditAway, quoteFound } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
 import type { Command } from './command.ts'
 import { type CommandEntry, commands } from './commands/registry.ts'
@@ -122,13 +122,17 @@ function meantCommands(word: string): string {
 
 function printOverview(entries: readonly CommandEntry[]): string {
   const width = Math.max(...entries.map(({ name }) => name.length)) + 3
+  const list = (title: string, group: readonly CommandEntry[]): readonly string[] =>
+    group.length === 0 ? [] : [title, ...group.map(({ name, summary }) => `  ${name.padEnd(width)}${summary}`), '']
+  const everyday = entries.filter(({ isEveryday }) => isEveryday)
+  const others = entries.filter(({ isEveryday }) => !isEveryday)
   return [
     'Render, trace, lint and test Kubernetes DNS, Service and Ingress networking from manifests.',
     '',
     'Usage: kubewire COMMAND (-f FILE|DIRECTORY|CHART|- | -k DIRECTORY | --context NAME) [flags]',
     '',
-    ...entries.map(({ name, summary }) => `  ${name.padEnd(width)}${summary}`),
-    '',
+    ...list('Everyday commands:', everyday),
+    ...list(everyday.length > 0 ? 'Other commands:' : 'Commands:', others),
     'Examples (examples/shop is in the repository; you can use your own manifests instead):',
     ...entries.map(({ example }) => `  ${example}`),
     '',
@@ -140,8 +144,15 @@ function printOverview(entries: readonly CommandEntry[]): string {
 
 async function printCommandHelp(entry: CommandEntry, command: Command): Promise<string> {
   const { ingressFlags } = await import('./input/ingress-flags.ts')
-  const flags = Object.entries(command.flags)
-  const ofController = flags.filter(([, flag]) => Object.values(ingressFlags).includes(flag))
+  const { proxyFlags } = await import('./input/proxy-flags.ts')
+  const { dnsFlags } = await import('./input/dns-input.ts')
+  const daemonFlags = { 'ingress controller': ingressFlags, 'kube-proxy': proxyFlags, 'DNS server': dnsFlags }
+  const groups = groupBy(
+    Object.entries(command.flags),
+    ([, flag]) => Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0],
+  )
+  const list = (title: string, daemon?: string): readonly string[] =>
+    groups.has(daemon) ? [title, printFlags(Object.fromEntries(groups.get(daemon) ?? []), pflag)] : []
   return [
     `${entry.summary.charAt(0).toUpperCase()}${entry.summary.slice(1)}.`,
     '',
@@ -150,13 +161,12 @@ async function printCommandHelp(entry: CommandEntry, command: Command): Promise<
     'Example:',
     `  ${entry.example}`,
     '',
-    'Flags:',
-    printFlags(Object.fromEntries(flags.filter((one) => !ofController.includes(one))), pflag),
-    ...(ofController.length === 0
-      ? []
-      : [
-          'Flags that describe your ingress controller (seldom needed):',
-          printFlags(Object.fromEntries(ofController), pflag),
-        ]),
+    ...list('Flags:'),
+    ...Object.keys(daemonFlags).flatMap((daemon) =>
+      list(
+        `Flags that describe your ${daemon}${entry.isEveryday || daemon === 'ingress controller' ? ' (seldom needed)' : ''}:`,
+        daemon,
+      ),
+    ),
   ].join('\n')
 }

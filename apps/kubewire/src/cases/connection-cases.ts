@@ -19,8 +19,15 @@ export async function runConnections(
   }
   const source = manifests !== undefined && own.length === 0 ? manifests : [...(manifests?.objects ?? []), ...own]
   const results: ProbeResult[] = []
-  const record = (name: string, { from, to }: Question, holds: boolean, wanted: string, found: Diagnosis): void => {
-    const detail = `expected ${wanted}, found ${printDiagnosis(found).trimEnd()}`
+  const record = (
+    name: string,
+    { from, to }: Question,
+    holds: boolean,
+    wanted: string,
+    found: Diagnosis,
+    lead = '',
+  ): void => {
+    const detail = `expected ${wanted}, found ${lead}${printDiagnosis(found).trimEnd()}`
     results.push({
       probe: `${name} ${from || 'outside'} → ${to}`,
       ...(holds ? { outcome: 'passed' } : { outcome: 'failed', detail }),
@@ -40,7 +47,14 @@ export async function runConnections(
   }
   for (const [at, question] of requireLogin.map(questionOf).entries()) {
     const { login, diagnosis } = explainLogin(source, question, options)
-    record(`requireLogin[${at}]`, question, login === 'required', 'a login', diagnosis)
+    record(
+      `requireLogin[${at}]`,
+      question,
+      login === 'required',
+      'a login',
+      diagnosis,
+      login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : '',
+    )
   }
   for (const [at, question] of isolated.map(questionOf).entries()) {
     const diagnosis = explainAnyWay(source, question, options)

@@ -1,16 +1,20 @@
 // `kubewire diff`: what a change exposes, unprotects and cuts, between directories, git revisions or a cluster.
 
-import { diff, printDiff } from '@kubewire/analysis'
+import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
 import { failingSections } from '@kubewire/analysis/internal'
+import { parseFlags } from '@kubewire/daemon-kit'
 import { quoteFound } from '@kubewire/kube-model'
 import { diffSections } from '@kubewire/manifests/internal'
-import { type Command, defineCommand } from '../command.ts'
-import { exitCode, UsageError } from '../exit-code.ts'
+import { type Command, defineCommand, type Invocation } from '../command.ts'
+import { exitCode, InputError, UsageError } from '../exit-code.ts'
+import type { AcceptedFile } from '../input/accepted-file.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import { noteLines, reportProblems } from '../output/output.ts'
+import type { Sides } from '../input/read-sides.ts'
+import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { withAccepted } from './accept-changes.ts'
 import { compareSides, diffFlags } from './run-diff.ts'
 
 const flags = {
@@ -18,6 +22,11 @@ const flags = {
     kind: 'list',
     default: [],
     help: `exit 1 only for these sections, of ${diffSections.join(', ')}; default: diff.failOn of OLD's kubewire.yaml, else all`,
+  },
+  accepted: {
+    kind: 'string',
+    default: '',
+    help: "file of accepted changes in OLD and NEW, whose new entries do not fail; default: diff.accepted of OLD's kubewire.yaml",
   },
   ...diffFlags,
   recursive: { ...diffFlags.recursive, default: true },
@@ -36,39 +45,71 @@ export const command: Command = defineCommand({
   run: async (invocation) => {
     const { values, given, output } = invocation
     const chosen = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
-    const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
-    const { format, changesIn, settings, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
-      invocation,
-      (before, after, own) =>
-        diff(before, after, {
-          ingress: ingressOptionsOf(own, given),
-          proxy: { ...proxy, clusterCidrs: own['cluster-cidr'] },
-          corefile,
-        }),
-    )
-    const lists = {
-      exposed: changesIn((one) => one.exposed),
-      lostProtections: changesIn((one) => one.lostProtections),
-      cut: changesIn((one) => one.cut),
-      opened: changesIn((one) => one.opened),
-      changes: changesIn((one) => one.changes),
-    }
-    const result = {
-      hasChanges: rest.hasUncomparedChanges || Object.values(lists).some(({ length }) => length > 0),
-      ...lists,
-      ...rest,
-      ...(uncomparedChanges.length > 0 && { uncomparedChanges }),
-      ...(uncomparedValues.length > 0 && { uncomparedValues }),
-    }
-    const failOn = chosen ?? settings?.failOn
+    const { format, sides, result: found } = await compareAll(invocation)
+    const { result, unused } = withAccepted(found, sides)
+    const failOn = chosen ?? sides.settings?.failOn
     output.data(printDiff(result, format, { failOn }))
-    if (rest.problems.length > 0) return reportProblems(output, rest.problems)
+    if (result.problems.length > 0) return reportProblems(output, result.problems)
     const failing = failingSections(result, failOn)
     if (failOn !== undefined && failing.length > 0) output.note(`fails because of: ${failing.join(', ')}\n`)
-    if (failOn !== undefined && failing.includes('notCompared')) noteLines(output, howToAllow(uncomparedValues))
+    if (sides.accepted && failing.length > 0) noteLines(output, howToAccept(sides.accepted, unused))
+    if (failOn !== undefined && failing.includes('notCompared'))
+      noteLines(output, howToAllow(result.uncomparedValues ?? []))
     return failing.length > 0 ? exitCode.findings : exitCode.fine
   },
 })
+
+interface Comparison {
+  readonly format: 'text' | 'markdown' | 'json'
+  readonly sides: Sides
+  /** Of all environments; nothing is accepted yet. */
+  readonly result: NetworkDiff
+}
+
+/** What `kubewire diff` finds with these arguments. */
+export function compareWith(argv: readonly string[], output: Output): Promise<Comparison> {
+  const { values, given, args } = parseFlags(flags, argv, { dialect: 'pflag' })
+  return compareAll({ values, given, args, output })
+}
+
+async function compareAll(invocation: Invocation<typeof flags>): Promise<Comparison> {
+  const { values, given, output } = invocation
+  const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
+  const { format, changesIn, sides, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
+    invocation,
+    (before, after, own) =>
+      diff(before, after, {
+        ingress: ingressOptionsOf(own, given),
+        proxy: { ...proxy, clusterCidrs: own['cluster-cidr'] },
+        corefile,
+      }),
+  )
+  const lists = {
+    exposed: changesIn((one) => one.exposed),
+    lostProtections: changesIn((one) => one.lostProtections),
+    cut: changesIn((one) => one.cut),
+    opened: changesIn((one) => one.opened),
+    changes: changesIn((one) => one.changes),
+  }
+  const result = {
+    hasChanges: rest.hasUncomparedChanges || Object.values(lists).some(({ length }) => length > 0),
+    ...lists,
+    ...rest,
+    ...(uncomparedChanges.length > 0 && { uncomparedChanges }),
+    ...(uncomparedValues.length > 0 && { uncomparedValues }),
+  }
+  return { format, sides, result }
+}
+
+function howToAccept({ name, old }: AcceptedFile, unused: number): readonly string[] {
+  if (old instanceof InputError) return [`nothing is accepted until the old side's ${name} is repaired: ${old.message}`]
+  return [
+    ...(unused > 0
+      ? [`new entries of ${name} that match no finding: ${unused}; they were recorded for another change`]
+      : []),
+    `if the change is intended, run kubewire init --accept TARGET_BRANCH, and commit ${name}`,
+  ]
+}
 
 const mostSuggestions = 10
 

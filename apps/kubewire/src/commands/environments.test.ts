@@ -99,12 +99,12 @@ describe.skipIf(!hasGit || !hasHelm)('a chart', () => {
   it('gets an environment for each values file, and only one that changed is rendered', async () => {
     commit({ ...chart, 'envs/test.yaml': 'public: false\n---\n[' })
     write({ 'envs/test.yaml': 'public: false' })
-    expect(await run('init')).toMatch(/^0 environment prod: 1 objects\nenvironment test/)
+    expect(await run('init')).toMatch(/^0 environment c: 1 objects\nenvironment prod: 1 objects\nenvironment test/)
     expect(await run('init')).toMatch(/^2 .*already exists/)
     expect(await run('diff HEAD .', { ...publish, 'envs/test.yaml': 'public: false\n---\n[' })).toMatch(
-      /^1 .*1 of 2 \(prod\).*w\.test in prod/s,
+      /^1 .*1 of 3 \(prod\).*w\.test in prod/s,
     )
-    expect(await run('ingress list')).toMatch(/^2 .*one of prod, test/)
+    expect(await run('ingress list')).toMatch(/^2 .*one of c, prod, test/)
     expect(await run('lint --env prod', optional('proxy-read-timeout: fast'))).toMatch(
       /c\/templates\/i\.yaml:7: .*in prod/,
     )
@@ -127,7 +127,7 @@ describe.skipIf(!hasGit || !hasHelm)('a chart', () => {
 
   it('gets an environment for a values file of any name, by its content', async () => {
     commit({ ...inChart, 'deploy/eu.yaml': 'public: true', 'deploy/team.yaml': 'members: 3' })
-    expect((await run('init')).match(/(?<=environment )\w+/g)).toEqual(['eu', 'live', 'prod', 'test'])
+    expect((await run('init')).match(/(?<=environment )\w+/g)).toEqual(['c', 'eu', 'live', 'prod', 'test'])
   })
 
   it.each([
@@ -499,4 +499,91 @@ it.skipIf(!hasGit)('diff says why a word is no revision, and compares paths with
   onTestFinished(() => vi.unstubAllEnvs())
   expect(await run('diff HEAD .')).toMatch(/^3 .*git is not on PATH/)
   expect(await run('diff . .')).toMatch(/^0 /)
+})
+
+describe.skipIf(!hasGit || !hasHelm)('a default value that every environment overrides', () => {
+  const values = (office, more = '') => ({ 'c/values.yaml': `office: ${office}\nallowlist: ${office}\n${more}` })
+  const files = {
+    ...chart,
+    ...values('10.0.0.0/8'),
+    'c/templates/i.yaml': ingress('allowlist-source-range: {{ .Values.office }}'),
+    'envs/prod.yaml': 'office: 10.1.0.0/16\nallowlist: a\ntag: a',
+    'kubewire.yaml': `environments: {a: {sources: [{chart: c, values: [envs/prod.yaml]}]}}\n${gate}`,
+  }
+  const required = { 'c/templates/s.yaml': `${service}# {{ required "a tag" .Values.tag }}\n` }
+
+  it.each([
+    ['render', {}],
+    ['do not render', required],
+  ])('fails if it can affect access and the defaults %s, and passes if it cannot', async (_, more) => {
+    commit({ ...files, ...more })
+    expect(await run('diff HEAD . -o markdown', values('0.0.0.0/0'))).toMatch(
+      /^1 .*The defaults of chart c changed\. This takes effect in no environment/is,
+    )
+    expect(await run('diff HEAD .', values('10.0.0.0/8', 'replicaCount: 2'))).toMatch(/^0 /)
+  })
+
+  it('passes if the old side excludes values.yaml', async () => {
+    commit({ ...files, 'kubewire.yaml': `${files['kubewire.yaml']}\nexclude: [c/values.yaml]` })
+    expect(await run('diff HEAD .', values('0.0.0.0/0'))).toMatch(/^0 /)
+  })
+
+  it('gets no environment from init if the defaults do not render', async () => {
+    commit({ ...chart, ...required, 'envs/prod.yaml': 'public: true\ntag: a' })
+    expect(await run('init --dry-run')).not.toContain('environment c')
+  })
+})
+
+it.skipIf(!hasGit || !hasHelm)(
+  'a chart inside another is no values file of it, and its changes are named',
+  async () => {
+    const inner = (annotation) => ({ 'c/parts/b/templates/i.yaml': ingress(annotation) })
+    commit({
+      ...chart,
+      'c/parts/b/Chart.yaml': chart['c/Chart.yaml'],
+      'c/parts/b/values.yaml': 'public: true',
+      ...inner('auth-url: http://a.test'),
+    })
+    expect(await run('init')).not.toMatch(/^environment b/m)
+    commitMore({})
+    expect(await run('diff HEAD .', inner('a: b'))).toMatch(/^1 .*nothing renders: 1 \(c\/parts\/b\/templates/s)
+  },
+)
+
+it.skipIf(!hasGit)(
+  'init assumes that snippets are allowed, unless the files have the ConfigMap of the controller',
+  async () => {
+    commit({ 'k8s/i.yaml': ingress('configuration-snippet: return 418;') })
+    expect(await run('explain http://w.test/ -f k8s')).toMatch(
+      /rejects .*allow-snippet-annotations.*controller\.config/,
+    )
+    expect(await run('init --dry-run')).toMatch(
+      /# Assumed, .*\n.*\n +controller:\n +config:\n +allow-snippet-annotations: "true"/,
+    )
+    const settings = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ingress-nginx-controller}'
+    expect(await run('init --dry-run', { 'k8s/c.yaml': settings })).not.toContain('controller:')
+  },
+)
+
+it.skipIf(!hasGit)('init names the Flux variables without a value, but not those of nginx', async () => {
+  commit({
+    'k8s/s.yaml': service,
+    'k8s/i.yaml': ingress(`configuration-snippet: return 200 \${uri};`).replace('w.test', `"w.\${DOMAIN}"`),
+  })
+  expect(await run('init --dry-run')).toContain('variables: {DOMAIN: VALUE}')
+})
+
+it.skipIf(!hasGit || !isInstalled('kubectl'))('an .argocd-source file may set images, and nothing else', async () => {
+  const overrides = (text) => ({ 'app/.argocd-source-a.yaml': `kustomize: {${text}}` })
+  commit({
+    ...declared(),
+    'k8s/a.yaml':
+      'apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: app}}',
+    'app/kustomization.yaml': 'resources: [s.yaml]',
+    'app/s.yaml': service,
+    ...overrides('images: [a:1]'),
+  })
+  expect(await run('dns render')).toContain('web.default')
+  expect(await run('diff HEAD .', overrides('images: [a:2]'))).toMatch(/^0 /)
+  expect(await run('diff HEAD .', overrides('images: [a:2], namePrefix: b-'))).toMatch(/^1 .*argocd-source overrides/s)
 })

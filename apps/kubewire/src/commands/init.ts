@@ -1,9 +1,8 @@
-// `kubewire init`: a first kubewire.yaml, from what the repository holds.
+// `kubewire init`: a first kubewire.yaml from what the repository holds, the files for CI, and their updates.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { listed, networkingKindsIn } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
+import { listed } from '@kubewire/analysis/internal'
 import {
   type Config,
   checkedWhole,
@@ -11,118 +10,83 @@ import {
   configName,
   type Environment,
   environmentsOf,
-  indexFiles,
   isDirectory,
   loadEnvironment,
   pathOfSource,
   proposeEnvironments,
   repositoryRoot,
-  type UnreadFile,
+  type Settings,
 } from '@kubewire/manifests/internal'
-import { stringify } from 'yaml'
-import { starterFiles } from '../cases/starter.ts'
 import { type Command, defineCommand } from '../command.ts'
 import { exitCode, InputError, UsageError } from '../exit-code.ts'
-import { noteLines } from '../output/output.ts'
+import { noteLines, type Output } from '../output/output.ts'
+import { writing } from '../output/write-file.ts'
+import { adviceOn, adviceOnVariables, needsSnippetSettings, snippetSettings } from '../starter/advice.ts'
+import { ciFiles, type StarterFile } from '../starter/ci-files.ts'
+import type { Rendered } from '../starter/plan-tests.ts'
+import { printConfig } from '../starter/print-config.ts'
+import { gitPackageOf } from '../starter/workflow.ts'
+import { acceptChanges } from './init-accept.ts'
 
 const flags = {
   ci: {
     kind: 'bool',
     default: false,
-    help: 'also write rule tests of what holds today, and a GitHub workflow; existing files stay',
+    help: 'also write rule tests of what holds today, a GitHub workflow, and a copy of kubewire for it; existing files stay',
   },
-  'dry-run': { kind: 'bool', default: false, help: 'print the file instead of writing it' },
+  'install-from': {
+    kind: 'string',
+    default: '',
+    help: "with --ci: URL#COMMIT of Kubewire's git repository, which the workflow builds instead of running a copy",
+  },
+  accept: {
+    kind: 'string',
+    default: '',
+    help: 'record what diff finds since this target branch as intended, and update the generated tests',
+  },
+  'allow-downloads': {
+    kind: 'bool',
+    default: false,
+    help: 'with --accept: compare remote charts and bases, if the diff of your workflow does',
+  },
+  'dry-run': { kind: 'bool', default: false, help: 'print the files instead of writing them' },
 } as const
 
-const settings = `
-diff:
-  failOn: [exposed, lostProtections, cut, opened, notCompared]
-  # In a chart or object that cannot be evaluated, a change of these values does not fail.
-  harmlessValues:
-    - image
-    - image.tag
-    - image.digest
-    - imageTag
-    - images[*].newTag
-    - images[*].digest
-    - appVersion
-    - replicas
-    - replicaCount
-    - minReplicas
-    - maxReplicas
-    - resources.limits.*
-    - resources.requests.*
-    - '*Probe.*Seconds'
-    - '*Probe.*Threshold'
-    - terminationGracePeriodSeconds
-    - revisionHistoryLimit
-    - priorityClassName
-    - tolerations*
-    - topologySpreadConstraints*
-    - affinity.*Affinity.*
-    - imagePullPolicy
-    - image.pullPolicy
-    - imageName
-    - instances
-    - nodeSets[*].count
-    - enablePDB
-    - storage.size
-    - persistence.size
-    - storageClass
-    - storageClassName
-    - autoscaling.*
-    - podDisruptionBudget.*
-    - rollingUpdate.*
-    - logLevel
-    - retention
-    - retentionSize
-    - serviceMonitor.interval
-    - prometheusSpec.*Selector*
-    - values.defaultRules.*
-    # A new version of a chart or remote base that is not rendered may change its networking, so it fails. To trust new versions:
-    # - chart.version
-    # - helmCharts[*].version
-    # - base.version
-    - sops.*
-    # A Secret that SOPS has encrypted may hold a login or a chart's values, so a change fails. To trust its content:
-    # - stringData.*
-
-lint:
-  failOn: error
-`
-
-const choiceOfVersions =
-  'some charts are remote, or bases of kustomizations, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them'
+type Render = (environment: Environment) => Input
 
 /** The command. */
 export const command: Command = defineCommand({
   usage: '[DIRECTORY] [flags]',
   takesWords: true,
   flags,
-  run: async ({ values, args: [directory = '.', ...more], output }) => {
+  run: async ({ values, given, args: [directory = '.', ...more], output }) => {
     if (more.length > 0 || !isDirectory(directory)) throw new UsageError('expected one directory')
+    if (given.has('install-from') && !values.ci) throw new UsageError('--install-from needs --ci')
+    if (given.has('allow-downloads') && !given.has('accept')) throw new UsageError('--allow-downloads needs --accept')
+    const gitPackage = given.has('install-from') ? gitPackageOf(values['install-from']) : undefined
+    const render = cachedRenderer(output)
     const file = join(directory, configName)
+    if (given.has('accept')) {
+      const config = configAt(directory)
+      if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
+      if (config === undefined) throw new UsageError(`--accept needs ${file}; run kubewire init --ci first`)
+      const rendered = environmentsOf(config).map((one) => tryRendering(one, render))
+      return acceptChanges(
+        config,
+        rendered,
+        { ...values, 'allow-downloads': given.has('allow-downloads') && values['allow-downloads'] },
+        output,
+      )
+    }
     const kept = values.ci ? configAt(directory) : undefined
     if (existsSync(file) && !values['dry-run'] && kept === undefined)
       throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
-    const inputs = new Map<string, Input>()
-    const render = (environment: Environment): Input => {
-      const { name: _name, config: _config, ...declared } = environment
-      const key = JSON.stringify(declared)
-      output.progress?.(`rendering ${declared.sources.map(pathOfSource).join(', ')}`, true)
-      const input = inputs.get(key) ?? loadEnvironment(environment)
-      inputs.set(key, input)
-      return input
-    }
-    const config: Config = kept ?? {
-      directory,
-      root: repositoryRoot(directory),
-      settings: { environments: proposeEnvironments(directory, render), lint: { failOn: 'error' } },
-    }
+    const proposal = proposeConfig(directory, render)
+    const config = kept ?? proposal
     const all = environmentsOf(config).map((one) => tryRendering(one, render))
     if (all.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
     noteLines(output, [
-      ...all.map(({ line }) => line),
+      ...all.flatMap(({ lines }) => lines),
       ...adviceOn(
         config,
         all.flatMap(({ input }) => input ?? []),
@@ -133,102 +97,106 @@ export const command: Command = defineCommand({
     const used = all.filter((one) => !broken.includes(one))
     if (used.length === 0)
       throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
-    const { files = [], notes = [] } = values.ci ? await starterFiles(config, used) : {}
+    const { files = [], notes = [] } = values.ci ? await ciFiles(config, used, gitPackage) : {}
+    const [written, commented] = [used.map((one) => one.environment), broken.map((one) => one.environment)]
     noteLines(output, [
       ...listed(
         'commented out until they render',
-        broken.map(({ environment }) => environment.name),
+        commented.map(({ name }) => name),
       ),
       ...notes,
     ])
-    const text = `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\nenvironments:\n${printEnvironments(used, '  ')}${printEnvironments(broken, '  # ')}${settings}`
-    for (const [path, content] of new Map([[file, text], ...files])) {
-      if (values.ci && existsSync(path)) noteLines(output, [`kept ${path}, which exists`])
-      else if (values['dry-run']) output.data(values.ci ? `--- # ${path}\n${content}` : content)
-      else {
-        writeNewFile(path, content)
-        noteLines(output, [`wrote ${path}${values.ci ? '' : '; review it, then run kubewire lint'}`])
-      }
-    }
+    const gaps = kept ? configGaps(all, proposal, render) : []
+    for (const one of [{ path: file, content: printConfig(written, commented), gaps }, ...files])
+      deliver(one, values, output)
     return exitCode.fine
   },
 })
 
-interface Rendered {
-  readonly environment: Environment
-  readonly line: string
-  readonly input?: Input
-}
-
-function printEnvironments(all: readonly Rendered[], prefix: string): string {
-  const texts = all.map(({ environment: { name, sources } }) => stringify({ [name]: { sources } }, { lineWidth: 0 }))
-  return texts.join('').replaceAll(/^(?=.)/gm, prefix)
-}
-
-/** What `diff` will not be able to compare, and what to do about it. */
-function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
-  const hasRemoteCharts = inputs
-    .flatMap(({ skipped = [] }) => skipped.flatMap(({ values = {} }) => Object.keys(values)))
-    .some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
-  const unread = indexFiles(config)
-    .unread(
-      inputs.flatMap(({ readPaths = [] }) => readPaths),
-      () => true,
-    )
-    .filter(
-      ({ id, text, isValues }) => /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || isValues(),
-    )
-  const reasonOf = ({ id, isValues }: UnreadFile): string => {
-    if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(id))
-      return 'their directory is hidden, vendored or for tests'
-    return isValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
+function cachedRenderer(output: Output): Render {
+  const inputs = new Map<string, Input>()
+  return (environment) => {
+    const { name: _name, config, ...declared } = environment
+    const key = JSON.stringify([declared, config.settings.exclude])
+    output.progress?.(`rendering ${declared.sources.map(pathOfSource).join(', ')}`, true)
+    const input = inputs.get(key) ?? loadEnvironment(environment)
+    inputs.set(key, input)
+    return input
   }
+}
+
+function proposeConfig(directory: string, render: Render): Config {
+  const configOf = (environments: Settings['environments']): Config => ({
+    directory,
+    root: repositoryRoot(directory),
+    settings: { environments, lint: { failOn: 'error' } },
+  })
+  const entries = environmentsOf(configOf(proposeEnvironments(directory, render))).map((environment) => {
+    const { name, sources } = environment
+    const hasSnippets = lacksSnippetSettings(tryRendering(environment, render))
+    return [name, { sources, ...(hasSnippets && { controller: { config: snippetSettings } }) }] as const
+  })
+  return configOf(Object.fromEntries(entries))
+}
+
+function lacksSnippetSettings({ environment, input }: Rendered): boolean {
+  return input !== undefined && needsSnippetSettings(environment, input)
+}
+
+/** What a new kubewire.yaml would have, and the existing one lacks. */
+function configGaps(declared: readonly Rendered[], proposal: Config, render: Render): readonly string[] {
+  const nameOf = (source: Environment['sources'][number]): string =>
+    [pathOfSource(source), ...(source.values ?? [])].join(' with ')
+  const sources = new Set(declared.flatMap(({ environment }) => environment.sources.map(nameOf)))
+  const undeclared = environmentsOf(proposal)
+    .filter((one) => tryRendering(one, render).input !== undefined)
+    .flatMap((one) => one.sources.map(nameOf))
+    .filter((name) => !sources.has(name))
   return [
-    ...[...groupBy(unread, reasonOf)].flatMap(([reason, files]) =>
-      listed(
-        `in no environment, since ${reason}`,
-        files.map(({ id }) => id),
+    ...listed('sources that are in no environment', undeclared),
+    ...declared
+      .filter(lacksSnippetSettings)
+      .map(
+        ({ environment: { name } }) =>
+          `${name} uses snippets, and needs controller: {config: ${JSON.stringify(snippetSettings)}}`,
       ),
-    ),
-    ...choiceOfTemplates(inputs.flatMap(({ templates = [] }) => templates)),
-    ...(hasRemoteCharts ? [choiceOfVersions] : []),
   ]
 }
 
-type Template = NonNullable<Input['templates']>[number]
-
-function choiceOfTemplates(templates: readonly Template[]): readonly string[] {
-  const rendered = new Set(templates.filter(({ hasOutput }) => hasOutput).map(({ id }) => id))
-  const off = templates.filter(({ id, text }) => !rendered.has(id) && networkingKindsIn(text).length > 0)
-  if (off.length === 0) return []
-  const names = [...new Set(off.map(({ id }) => id))].join(', ')
-  return [
-    `diff fails on each change of these templates, since nothing renders them: ${names}. Either add values that turn them on, or list them under exclude if you do not deploy them`,
-  ]
-}
-
-function writeNewFile(file: string, text: string): void {
-  try {
-    mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, text, { flag: 'wx' })
-  } catch (cause) {
-    throw new InputError(`cannot write ${file}: ${(cause as NodeJS.ErrnoException).code}`, { cause })
+function deliver(
+  { path, content, gaps }: StarterFile,
+  { ci, 'dry-run': isDryRun }: { readonly ci: boolean; readonly 'dry-run': boolean },
+  output: Output,
+): void {
+  const isText = typeof content === 'string'
+  if (ci && existsSync(path))
+    noteLines(output, [`kept ${path}, which ${gaps.length > 0 ? `is out of date: ${gaps.join('; ')}` : 'exists'}`])
+  else if (isDryRun && !isText) noteLines(output, [`would copy kubewire to ${path}`])
+  else if (isDryRun) output.data(ci ? `--- # ${path}\n${content}` : `${content}`)
+  else {
+    if (isText) writeNewFile(path, content)
+    else for (const [name, bytes] of content) writeNewFile(join(path, name), bytes)
+    noteLines(output, [`wrote ${path}${ci ? '' : '; review it, then run kubewire lint'}`])
   }
 }
 
-function tryRendering(environment: Environment, render: (environment: Environment) => Input): Rendered {
+function writeNewFile(file: string, content: string | Buffer): void {
+  writing(file, () => {
+    mkdirSync(dirname(file), { recursive: true })
+    writeFileSync(file, content, { flag: 'wx' })
+  })
+}
+
+function tryRendering(environment: Environment, render: Render): Rendered & { readonly lines: readonly string[] } {
   try {
     const input = checkedWhole(environment, render(environment))
     const { objects, skipped = [] } = input
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
-    return {
-      line: `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`,
-      environment,
-      input,
-    }
+    const line = `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
+    return { environment, input, lines: [line, ...adviceOnVariables(environment, input)] }
   } catch (error) {
     if (error instanceof InputError)
-      return { environment, line: `environment ${environment.name} needs an edit: ${error.message}` }
+      return { environment, lines: [`environment ${environment.name} needs an edit: ${error.message}`] }
     throw error
   }
 }

@@ -9,22 +9,54 @@ export interface CommandEntry {
   readonly summary: string
   /** One line that works in a clone of the repository, given the cluster or the dump that it names. */
   readonly example: string
+  /** It is listed in the first group of `--help`. */
+  readonly isEveryday?: boolean
   readonly load: () => Promise<{ readonly command: Command }>
 }
 
 /** The list. */
 export const commands: readonly CommandEntry[] = [
   {
-    name: 'explain',
-    summary: 'say whether a client reaches a URL or port, and if not, what to fix',
-    example: 'kubewire explain http://tea --from pod/shop/toolbox -f examples/shop',
-    load: () => import('./explain.ts'),
+    name: 'init',
+    summary: 'propose a kubewire.yaml that names the environments of a repository',
+    example: 'kubewire init examples/shop --dry-run',
+    isEveryday: true,
+    load: () => import('./init.ts'),
+  },
+  {
+    name: 'lint',
+    summary: 'check manifests for networking misconfigurations',
+    example: 'kubewire lint -f examples/shop',
+    isEveryday: true,
+    load: () => import('./lint.ts'),
+  },
+  {
+    name: 'test',
+    summary: 'run scenario files that test DNS queries, packets and HTTP requests',
+    example: 'kubewire test examples/ci/scenarios',
+    isEveryday: true,
+    load: () => import('./test.ts'),
   },
   {
     name: 'diff',
     summary: 'show what a change exposes, unprotects and cuts',
     example: 'kubewire diff examples/shop my-copy-of-shop',
+    isEveryday: true,
     load: () => import('./diff.ts'),
+  },
+  {
+    name: 'explain',
+    summary: 'say whether a client reaches a URL or port, and if not, what to fix',
+    example: 'kubewire explain http://tea --from pod/shop/toolbox -f examples/shop',
+    isEveryday: true,
+    load: () => import('./explain.ts'),
+  },
+  {
+    name: 'ui',
+    summary: 'serve a local web UI that traces DNS queries, connections and HTTP requests',
+    example: 'kubewire ui -f examples/shop',
+    isEveryday: true,
+    load: () => import('./ui.ts'),
   },
   {
     name: 'dns render',
@@ -117,18 +149,6 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./ingress-certs.ts'),
   },
   {
-    name: 'lint',
-    summary: 'check manifests for networking misconfigurations',
-    example: 'kubewire lint -f examples/shop',
-    load: () => import('./lint.ts'),
-  },
-  {
-    name: 'init',
-    summary: 'propose a kubewire.yaml that names the environments of a repository',
-    example: 'kubewire init examples/shop --dry-run',
-    load: () => import('./init.ts'),
-  },
-  {
     name: 'schema',
     summary: 'print the JSON Schema of a file format, for editors',
     example: 'kubewire schema scenario',
@@ -141,21 +161,9 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./audit.ts'),
   },
   {
-    name: 'test',
-    summary: 'run scenario files that test DNS queries, packets and HTTP requests',
-    example: 'kubewire test examples/ci/scenarios',
-    load: () => import('./test.ts'),
-  },
-  {
     name: 'up',
     summary: 'run a demo cluster from manifests, in separate network namespaces',
     example: 'kubewire up -f examples/shop',
     load: () => import('./up.ts'),
-  },
-  {
-    name: 'ui',
-    summary: 'serve a local web UI that traces DNS queries, connections and HTTP requests',
-    example: 'kubewire ui -f examples/shop',
-    load: () => import('./ui.ts'),
   },
 ]

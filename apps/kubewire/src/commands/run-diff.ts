@@ -35,7 +35,8 @@ interface DiffInvocation<Values> {
 }
 
 /** The results of all pairs. */
-interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>>, Pick<Sides, 'settings'> {
+interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
+  readonly sides: Sides
   readonly format: 'text' | 'markdown' | 'json'
   /** See `NetworkDiff`. */
   readonly uncomparedValues: readonly string[]
@@ -55,11 +56,8 @@ export async function compareSides<
   const format: string = values.output
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
-  const {
-    pairs,
-    rest: { differing: outside = [], harmless = [], paths = [] } = {},
-    settings,
-  } = await readSides(args, values, output)
+  const sides = await readSides(args, values, output)
+  const { pairs, rest: { differing: outside = [], harmless = [], paths = [] } = {} } = sides
   output.progress?.('comparing', true)
   const results: { readonly name: string | undefined; readonly result: Result }[] = []
   for (const { before, after, environment } of pairs)
@@ -79,7 +77,7 @@ export async function compareSides<
   const differing = [...listed('what only the old side cannot read', [...new Set(repaired)]), ...outside]
   return {
     format,
-    settings,
+    sides,
     uncomparedValues: [...new Set([...paths, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])])],
     changesIn: (list) =>
       results.flatMap(({ name, result }) =>

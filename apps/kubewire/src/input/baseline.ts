@@ -1,21 +1,27 @@
 // The findings that a team knows and has not fixed yet. An entry holds neither a line nor a message, which both change.
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import type { RuleFinding } from '@kubewire/analysis'
-import { printJson } from '@kubewire/analysis/internal'
-import { compareText, groupBy, printRef } from '@kubewire/kube-model'
-import { printYaml } from '@kubewire/kube-model/manifest'
+import { printRef } from '@kubewire/kube-model'
 import { mapping, readYamlFile, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { InputError } from '../exit-code.ts'
+import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 
 const entry = mapping({ rule: v.string(), object: v.string(), path: v.string() }, { environment: v.string() })
 type Entry = v.InferOutput<typeof entry>
 
-/** The file. */
-export const baselineSchema = mapping({ findings: sequenceOf(entry) }, {})
+/** `covers` names the rules of `laterRules` that ran when the file was written. */
+export const baselineSchema = mapping({ findings: sequenceOf(entry) }, { covers: sequenceOf(v.string()) })
+
+/** The rules that were added after baselines were. Their findings count as known until a baseline covers them. */
+const laterRules = [
+  'auth-service-unreachable',
+  'auth-signin-loop',
+  'cors-credentials-for-any-origin',
+  'grpc-route-shadowed',
+]
 
 /** Whether this run has looked for the finding of an entry. */
-type WasChecked = (entry: Entry) => boolean
+type WasChecked = (entry: Pick<Entry, 'rule' | 'environment'>) => boolean
 
 const entryOf = ({ rule, object, path, environment }: RuleFinding): Entry => ({
   rule,
@@ -27,13 +33,10 @@ const keyOf = ({ environment, rule, object, path }: Entry): string => JSON.strin
 
 /** Replaces the entries that were checked. A file that is no baseline is not overwritten. */
 export function updateBaseline(file: string, findings: readonly RuleFinding[], wasChecked: WasChecked): void {
-  const kept = existsSync(file) ? readYamlFile(baselineSchema, file).findings.filter((one) => !wasChecked(one)) : []
-  const entries = [...kept, ...findings.map(entryOf)].sort((a, b) => compareText(keyOf(a), keyOf(b)))
-  try {
-    writeFileSync(file, file.endsWith('.json') ? printJson({ findings: entries }) : printYaml({ findings: entries }))
-  } catch (cause) {
-    throw new InputError(`cannot write ${file}: ${(cause as NodeJS.ErrnoException).code}`, { cause })
-  }
+  const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: laterRules }
+  const kept = old.findings.filter((one) => !wasChecked(one))
+  const covers = laterRules.filter((rule) => old.covers?.includes(rule) || wasChecked({ rule }))
+  writeEntryFile(file, { findings: sortedEntries([...kept, ...findings.map(entryOf)], keyOf), covers })
 }
 
 /** The findings that the file lists, one for each entry, and the number of entries that nothing matches any longer. */
@@ -42,10 +45,9 @@ export function matchBaseline(
   findings: readonly RuleFinding[],
   wasChecked: WasChecked,
 ): { readonly known: ReadonlySet<RuleFinding>; readonly stale: number } {
-  const entries = readYamlFile(baselineSchema, file).findings.filter(wasChecked)
-  const listed = groupBy(entries, keyOf)
-  const known = [...groupBy(findings, (one) => keyOf(entryOf(one)))].flatMap(([key, alike]) =>
-    alike.slice(0, listed.get(key)?.length ?? 0),
-  )
-  return { known: new Set(known), stale: entries.length - known.length }
+  const { findings: all, covers = [] } = readYamlFile(baselineSchema, file)
+  const entries = all.filter(wasChecked)
+  const listed = matchEntries(findings, (one) => keyOf(entryOf(one)), entries.map(keyOf))
+  const uncovered = findings.filter(({ rule }) => laterRules.includes(rule) && !covers.includes(rule))
+  return { known: new Set([...listed, ...uncovered]), stale: entries.length - listed.size }
 }

@@ -1,9 +1,9 @@
 // `REVISION` or `REVISION:PATH` in place of a path: a temporary copy of that commit. The work tree is not touched.
 
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import type { Input, Skipped } from '@kubewire/analysis'
 import { isDirectory, isInstalled } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
@@ -109,8 +109,8 @@ function openPath(word: string): Side {
 export function openSide(word: string): Side {
   if (word.startsWith('-') || existsSync(word)) return openPath(word)
   const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(word) ?? []
-  const commit = git(['rev-parse', '--verify', '--quiet', `${revision}^{commit}`])
-  if (commit === undefined) {
+  const tree = git(['rev-parse', '--verify', '--quiet', `${revision}^{tree}`])
+  if (tree === undefined) {
     const why = isInstalled('git') ? 'git has no such revision here (a shallow clone lacks most)' : 'git is not on PATH'
     throw new InputError(`expected a path or a git revision at ${word}: it does not exist as a path, and ${why}`)
   }
@@ -122,7 +122,7 @@ export function openSide(word: string): Side {
     // The whole tree: a kustomization may refer to any of it. `.git` marks its root for Flux and Argo CD paths.
     mkdirSync(join(root, '.git'), { recursive: true })
     const top = git(['rev-parse', '--show-toplevel']) ?? '.'
-    const absent = unpack(top, commit, root, join(scratch, 'index'))
+    const absent = unpack(top, tree, root, join(scratch, 'index'))
     if (typeof absent === 'string')
       throw new InputError(`git cannot unpack revision ${revision}: ${absent.replaceAll(`${root}/`, '')}`)
     const inside = join(root, git(['rev-parse', '--show-prefix']) ?? '', path)
@@ -145,6 +145,31 @@ export function openSide(word: string): Side {
   } catch (error) {
     close()
     throw error
+  }
+}
+
+/**
+ * The two revisions that a pull request of the work tree would compare: where it left `target`, and a tree of its files
+ * without those that git ignores. Neither the index nor a ref is changed.
+ *
+ * @throws InputError when git cannot give them
+ */
+export function pullRequestSides(target: string): readonly [string, string] {
+  const base = target.startsWith('-') ? undefined : git(['merge-base', target, 'HEAD'])
+  if (base === undefined)
+    throw new InputError(`expected a directory, or a git revision that shares history with HEAD, at ${target}`)
+  const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
+  try {
+    const env = { GIT_INDEX_FILE: join(scratch, 'index') }
+    const index = resolve(git(['rev-parse', '--git-path', 'index']) ?? '')
+    // git distrusts the cached state of a file that is as new as the index, so the copy keeps its time.
+    if (existsSync(index)) cpSync(index, env.GIT_INDEX_FILE, { preserveTimestamps: true })
+    const added = runGit(['-c', 'core.splitIndex=false', 'add', '--all'], undefined, env)
+    const { status, stdout, stderr } = added.status === 0 ? runGit(['write-tree'], undefined, env) : added
+    if (status !== 0) throw new InputError(`git cannot read the work tree: ${stderr.trim().split('\n')[0]}`)
+    return [base, stdout.trim()]
+  } finally {
+    rmSync(scratch, { recursive: true, force: true })
   }
 }
 

@@ -3,8 +3,10 @@ import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type Input, readManifests } from '@kubewire/analysis'
 import {
-  type ChangedValues,
   changedValues,
+  type EditedField,
+  editedFields,
+  editedValues,
   isReadKind,
   isUnreadable,
   leafDigests,
@@ -27,21 +29,26 @@ import {
   type FileIndex,
   indexFiles,
   loadEnvironment,
+  loadWholeEnvironment,
   pathOfSource,
   type Settings,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
+import { type AcceptedFile, acceptedFileOf } from './accepted-file.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
 import { openSide, type Side } from './git-revision.ts'
+import { maskedChanges } from './masked-changes.ts'
 import { environmentOptions, type InputValues, readFiles } from './read-input.ts'
-import { type SideFiles, unreadChanges } from './unread-changes.ts'
+import { type OutsideChanges, type SideFiles, unreadChanges } from './unread-changes.ts'
 
 /** The flags that say what is compared. */
 export interface SideValues extends Omit<InputValues, 'filename' | 'kustomize'> {
   readonly kustomize: boolean
   readonly live: boolean
   readonly env: string
+  /** The file of accepted changes, from the directory of each side. Absent for commands that accept nothing. */
+  readonly accepted?: string
 }
 
 /** Two inputs to compare. */
@@ -56,20 +63,29 @@ export interface Pair {
 export interface Sides {
   readonly pairs: readonly Pair[]
   /** What differs outside every pair. */
-  readonly rest?: ChangedValues
+  readonly rest?: OutsideChanges
+  readonly accepted?: AcceptedFile | undefined
   /** From the old side, so that a change cannot excuse itself. */
   readonly settings?: Settings['diff']
 }
 
 /** Reads OLD and NEW: paths or git revisions, or the cluster and a path. */
-export async function readSides(args: readonly string[], values: SideValues, output: Output): Promise<Sides> {
-  if (args.length !== (values.live ? 1 : 2))
-    throw new UsageError(values.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
-  if (namesCluster(values) && !values.live) throw new UsageError('expected --live with a cluster')
+export async function readSides(args: readonly string[], given: SideValues, output: Output): Promise<Sides> {
+  if (args.length !== (given.live ? 1 : 2))
+    throw new UsageError(given.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
+  if (namesCluster(given) && !given.live) throw new UsageError('expected --live with a cluster')
+  if (given.accepted && given.live) throw new UsageError('--accepted needs two sets of files, not --live')
   const sides: Side[] = []
   try {
     for (const word of args) sides.push(openSide(word))
-    const own = values.kustomize ? [] : sides.map(({ path }) => configAt(path))
+    const own = given.kustomize ? [] : sides.map(({ path }) => configAt(path))
+    const name = given.accepted === undefined ? undefined : given.accepted || own[0]?.settings.diff?.accepted
+    const accepted = acceptedFileOf(sides, name)
+    const values = {
+      ...given,
+      accepted: accepted?.name ?? '',
+      exclude: [...(given.exclude ?? []), ...(accepted?.patterns ?? [])],
+    }
     const configs = values.kustomize || own.some(Boolean) ? own : configsOfWorkTree(sides, output)
     const config = configs.find(Boolean)
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
@@ -77,7 +93,7 @@ export async function readSides(args: readonly string[], values: SideValues, out
     const [old, now] = sides
     if (config === undefined || old === undefined || now === undefined) {
       const environment = config && chooseEnvironment(config, values.env)
-      return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff }
+      return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
     }
     const declared = (side: Side, at: 0 | 1): DeclaredSide => ({
       side,
@@ -85,7 +101,7 @@ export async function readSides(args: readonly string[], values: SideValues, out
       written: own[at]?.settings,
       isBorrowed: configs[at] === undefined,
     })
-    return await readEnvironments(declared(old, 0), declared(now, 1), values, output)
+    return { ...(await readEnvironments(declared(old, 0), declared(now, 1), values, output)), accepted }
   } catch (error) {
     throw error instanceof InputError
       ? new InputError(
@@ -145,7 +161,10 @@ async function readOnePair(
     } catch (error) {
       const isRendered = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
       if (!isRendered || (files[0]?.problems.some(isUnreadable) ?? true)) throw error
-      return { pairs: [], rest: { differing: [repairOf(side, error)], harmless: [], paths: [] } }
+      return {
+        pairs: [],
+        rest: { differing: [repairOf(side, error)], harmless: [], paths: [], edits: files.flatMap(allFieldsOf) },
+      }
     }
   }
   return { pairs: [pairOf(values.live ? await liveInputs(files, values, output) : files, values, environment)] }
@@ -168,6 +187,7 @@ interface DeclaredSide {
 
 interface IndexedSide extends Omit<SideFiles, 'unread'> {
   readonly side: Side
+  readonly config: Config
   readonly index: FileIndex
   /** The commits of those that are not checked out. */
   readonly submodules: string
@@ -181,6 +201,7 @@ function indexSide({ side, config, isBorrowed }: DeclaredSide): IndexedSide {
   const index = indexFiles(config)
   return {
     side,
+    config,
     index,
     isBorrowed,
     submodules: side.absent.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join(),
@@ -224,6 +245,7 @@ async function readEnvironments(
   }
   const pairs: Pair[] = []
   const repaired: string[] = []
+  const edits: EditedField[] = []
   for (const name of changed) {
     output.progress?.(`rendering ${name}`, true)
     const after = await render(sides[1], name)
@@ -233,18 +255,35 @@ async function readEnvironments(
     } catch (error) {
       if (after.problems.some(isUnreadable)) throw error
       repaired.push(repairOf(old.side, error))
+      edits.push(...allFieldsOf(after))
       sides[0].readPaths.push(...(after.readPaths ?? []))
     }
   }
   // An environment that may read a changed file has been rendered, so the others need not be.
-  const differs = (id: string): boolean => sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
+  const acceptedId = relative(old.config.root, join(old.config.directory, values.accepted ?? ''))
+  const differs = (id: string): boolean => id !== acceptedId && sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
   const filesOf = (one: IndexedSide): SideFiles => ({
     ...one,
     unread: values.env === '' ? one.index.unread(one.readPaths, differs) : [],
   })
   const settings = old.config.settings.diff
   const unread = unreadChanges(filesOf(sides[0]), filesOf(sides[1]), settings)
-  const rest = { ...unread, differing: [...repaired, ...changedSettings(old, now), ...unread.differing] }
+  const masked =
+    values.env === '' ? maskedChanges(sides, pairs, (one) => loadWholeEnvironment(one, environmentOptions(values))) : []
+  const written = writtenSettings(old, now)
+  const rest = {
+    ...unread,
+    differing: [
+      ...repaired,
+      ...changedValues(...written).differing,
+      ...unread.differing,
+      ...listed(
+        'changes that take effect in no environment',
+        masked.map(({ name }) => name),
+      ),
+    ],
+    edits: [...edits, ...editedValues(...written), ...(unread.edits ?? []), ...masked.flatMap((one) => one.edits)],
+  }
   return { pairs, rest, settings }
 }
 
@@ -254,12 +293,16 @@ function repairOf(old: Side, error: unknown): string {
   return `what only the new side renders: ${old.shown(error.message)}`
 }
 
-/** Other sources or exclusions could hide a change. */
-function changedSettings(old: DeclaredSide, now: DeclaredSide): readonly string[] {
-  if (old.isBorrowed && !now.config.settings.exclude?.length) return []
-  const valued = ({ written }: DeclaredSide): Parameters<typeof changedValues>[0] =>
+const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readManifests([]), input)
+
+type Valued = Parameters<typeof changedValues>[0]
+
+/** Other sources or exclusions could hide a change, so kubewire.yaml is compared too. */
+function writtenSettings(old: DeclaredSide, now: DeclaredSide): readonly [Valued, Valued] {
+  if (old.isBorrowed && !now.config.settings.exclude?.length) return [[], []]
+  const valued = ({ written }: DeclaredSide): Valued =>
     written === undefined ? [] : [[configName, leafDigests(written)]]
-  return changedValues(valued(old), valued(now)).differing
+  return [valued(old), valued(now)]
 }
 
 /** The cluster, and the cluster with the files applied. */

@@ -4,7 +4,10 @@ import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import {
   type ChangedValues,
+  changedTemplates,
   changedValues,
+  type EditedField,
+  editedValues,
   leafDigests,
   listed,
   meaningOf,
@@ -22,8 +25,13 @@ export interface SideFiles {
   readonly isBorrowed: boolean
 }
 
+/** What differs outside the compared objects, and its edited fields. */
+export interface OutsideChanges extends ChangedValues {
+  readonly edits?: readonly EditedField[]
+}
+
 /** Names each such file that differs. */
-export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings['diff']): ChangedValues {
+export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings['diff']): OutsideChanges {
   const leftovers = new Set(old.unread.filter((file) => isRemovedLeftover(file, old, now)).map(({ id }) => id))
   // A file that only one side lists is not changed by that: an environment has begun or ceased to read it.
   const differs = ({ id }: { readonly id: string }): boolean =>
@@ -48,6 +56,15 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings
       ...listed('removed files that no environment deployed', [...leftovers]),
     ],
     paths: ofValues.paths,
+    edits: [
+      ...changedTemplates(templatesOf(old), templatesOf(now)).differing.map((id) => ({
+        name: id,
+        path: '',
+        before: old.index.hashOf(id),
+        after: now.index.hashOf(id),
+      })),
+      ...editedValues(valuesOf(old), valuesOf(now), settings?.harmlessValues),
+    ],
   }
 }
 

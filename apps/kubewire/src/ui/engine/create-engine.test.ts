@@ -266,7 +266,7 @@ describe('with a Gateway', () => {
 
 test.each([
   [{ 'auth-url': 'http://sso.test/' }, 'login'],
-  [{ 'allowlist-source-range': '10.0.0.0/8' }, 'unknown'],
+  [{ 'allowlist-source-range': '10.0.0.0/8' }, 'restricted'],
 ])('the map marks a way with %j as %s', async (given, verdict) => {
   const annotations = Object.fromEntries(
     Object.entries(given).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),

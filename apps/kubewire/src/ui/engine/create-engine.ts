@@ -185,7 +185,9 @@ export function createEngine(document: ClusterDocument): Engine {
         const found = await explainVerdict(input, { from: '', to }, options)
         const asked =
           found.verdict === 'unknown' && readTarget({ to }).request ? explainLogin(input, { to }, options) : undefined
-        return asked?.login === 'required' ? { ...asked.diagnosis, verdict: 'login' } : found
+        if (asked?.login === 'required') return { ...asked.diagnosis, verdict: 'login' }
+        const isRestricted = found.verdict === 'unknown' && found.hops.some(({ ranges }) => ranges !== undefined)
+        return isRestricted ? { ...found, verdict: 'restricted' } : found
       }
       return withoutAddresses(await surveyService(service, callersOf()(service.ref), fromOutside), assumed)
     },

@@ -5,8 +5,8 @@ import type { ServiceCallers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from './summarize-cluster.ts'
 
-/** `login` means that a client gets no further without credentials. */
-export type WayVerdict = Diagnosis['verdict'] | 'login'
+/** `login` means that a client gets no further without credentials, and `restricted` that source ranges decide. */
+export type WayVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 
 /** Who may call a Service, and which of its ways from outside work. */
 export interface ServiceSurvey extends ServiceCallers {

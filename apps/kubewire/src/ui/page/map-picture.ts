@@ -41,7 +41,7 @@ export function createMapPicture(): MapPicture {
       return
     }
     const legend =
-      'Solid: allowed. Dashed: in part, or not known. Red: fails. ⊙: needs a login. Click an arrow or a name to explain it, and a namespace to fold or unfold it.'
+      'Green: open from outside. Blue: protected by a login (⊙) or by source ranges (◐). Grey: allowed between Pods. Red: fails. Dashed: in part, or not known. Click an arrow or a name to explain it, and a namespace to fold or unfold it.'
     element.replaceChildren(
       h('div', { class: 'map-canvas' }, drawLayout(layoutMap(graph), toggle)),
       h('p', { class: 'quiet' }, legend),

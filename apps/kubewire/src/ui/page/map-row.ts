@@ -18,7 +18,7 @@ export interface MapRow {
 type Open = (ref: ObjectRef) => void
 
 /** A sign for each verdict. */
-export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙' } as const
+export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙', restricted: '◐' } as const
 const shownAtFirst = 5
 
 /** Makes a row. */
@@ -81,6 +81,7 @@ function drawWay({ host, path, url, isCanary }: MapWay, survey: ServiceSurvey | 
     host === '' ? 'any host' : host,
     h('span', { class: 'way-path' }, path),
     verdict === 'login' && h('span', { class: 'way-tag' }, 'needs a login'),
+    verdict === 'restricted' && h('span', { class: 'way-tag' }, 'source ranges'),
     isCanary && h('span', { class: 'way-tag' }, 'canary'),
   )
 }

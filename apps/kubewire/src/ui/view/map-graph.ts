@@ -55,7 +55,7 @@ interface Call {
 
 const mostLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
-const mostOpenFirst: readonly WayVerdict[] = ['reaches', 'partly', 'unknown', 'login', 'fails']
+const mostOpenFirst: readonly WayVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
 
 /** Services of a namespace share a box if they have the same callers, and their Pods may call the same Services. */
 export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {

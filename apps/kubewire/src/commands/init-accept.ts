@@ -1,0 +1,89 @@
+// `kubewire init --accept`: records the findings of `diff`, and updates the generated assertions.
+
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { failingSections } from '@kubewire/analysis/internal'
+import { type Config, isDirectory, readFileText } from '@kubewire/manifests/internal'
+import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
+import { defaultAcceptedFile, writeAcceptedFile } from '../input/accepted-file.ts'
+import { pullRequestSides } from '../input/git-revision.ts'
+import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { writeTextFile, writing } from '../output/write-file.ts'
+import { hasTests, workflowIn } from '../starter/ci-files.ts'
+import { type PlannedTests, planTests, type Rendered } from '../starter/plan-tests.ts'
+import { workflowGaps } from '../starter/workflow.ts'
+import { entriesFor } from './accept-changes.ts'
+import { compareWith } from './diff.ts'
+
+/** The flags of `init` that apply. */
+interface AcceptValues {
+  /** The target branch of the pull request, or a directory with its files. */
+  readonly accept: string
+  readonly 'dry-run': boolean
+  readonly 'allow-downloads': boolean
+}
+
+/** Writes nothing unless both sides can be read. */
+export async function acceptChanges(
+  config: Config,
+  rendered: readonly Rendered[],
+  values: AcceptValues,
+  output: Output,
+): Promise<ExitCode> {
+  const { directory, settings } = config
+  const name = settings.diff?.accepted ?? defaultAcceptedFile
+  const words = isDirectory(values.accept)
+    ? [values.accept, directory]
+    : pullRequestSides(values.accept).map((revision) => `${revision}:${directory}`)
+  const flags = [`--accepted=${name}`, `--allow-downloads=${values['allow-downloads']}`]
+  const { result, sides } = await compareWith([...flags, '--', ...words], output)
+  if (result.problems.length > 0) return reportProblems(output, result.problems)
+  const old = sides.accepted?.old ?? []
+  if (old instanceof InputError) throw old
+  const recordsOthers = failingSections(result, sides.settings?.failOn).includes('changes')
+  const entries = entriesFor(result, sides)
+    .map(({ entry }) => entry)
+    .filter(({ section }) => section !== 'changes' || recordsOthers)
+  const tests = await planTests(config, rendered)
+  noteLines(output, [
+    ...tests.notes,
+    ...entries.map(
+      ({ section, environment, change }) => `${section}${environment ? ` in ${environment}` : ''}: ${change}`,
+    ),
+  ])
+  if (values['dry-run']) return exitCode.fine
+
+  const file = join(directory, name)
+  // Entries that an earlier run recorded on this branch are replaced.
+  if (entries.length > 0 || sides.accepted?.added.length) writeAcceptedFile(file, [...old, ...entries])
+  const lines = tests.files.flatMap(applyUpdate)
+  noteLines(output, [
+    entries.length > 0
+      ? `recorded in ${file}: ${entries.length}; commit it with the change`
+      : 'diff finds nothing to accept',
+    ...lines,
+    ...workflowNotes(config),
+  ])
+  return exitCode.fine
+}
+
+function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
+  if (updated === undefined)
+    return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]
+  const { text, kept } = updated
+  const ofUser =
+    kept > 0
+      ? [`assertions in ${path} that are not marked as generated: ${kept}; edit them if kubewire test fails`]
+      : []
+  if (text === old) return ofUser
+  writing(path, () => (text === undefined ? rmSync(path) : mkdirSync(dirname(path), { recursive: true })))
+  if (text !== undefined) writeTextFile(path, text)
+  return [`${text === undefined ? 'removed' : 'updated'} ${path}`, ...ofUser]
+}
+
+function workflowNotes(config: Config): readonly string[] {
+  const path = workflowIn(config)
+  const steps = { hasLint: false, hasTests: hasTests(config) }
+  const gaps = existsSync(path) ? workflowGaps(readFileText(path), config, steps, undefined) : []
+  return gaps.map((gap) => `${path} needs an edit: ${gap}`)
+}

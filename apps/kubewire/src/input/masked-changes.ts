@@ -1,0 +1,161 @@
+// Changes of a chart that take effect in no environment, because its values files override them or turn them off.
+// The chart may also be deployed with fewer of those files, so it is compared that way too.
+
+import { existsSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { diff, type Input } from '@kubewire/analysis'
+import {
+  type EditedField,
+  editedFields,
+  editedValues,
+  failingSections,
+  leafDigests,
+  mayBeHarmless,
+  meaningOf,
+} from '@kubewire/analysis/internal'
+import { groupBy } from '@kubewire/kube-model'
+import {
+  type Config,
+  controllerOptionsIn,
+  type Environment,
+  environmentsOf,
+  excludedBy,
+  type FileIndex,
+  isChart,
+  readFileText,
+} from '@kubewire/manifests/internal'
+import { InputError } from '../exit-code.ts'
+
+interface Side {
+  readonly config: Config
+  readonly index: FileIndex
+}
+
+/** An environment that was rendered on both sides. */
+interface Rendered {
+  readonly before: Input
+  readonly after: Input
+  readonly environment?: Environment | undefined
+}
+
+/** A chart with the first few of the values files that an environment gives it. */
+interface Layering {
+  readonly environment: Environment
+  readonly chart: string
+  readonly values: readonly string[]
+  /** The values files that are left out. */
+  readonly overrides: readonly string[]
+}
+
+/** The chart or values file whose change is masked, and the fields that the change would edit. */
+export interface MaskedChange {
+  readonly name: string
+  readonly edits: readonly EditedField[]
+}
+
+/** Those that can affect access. `exclude` of the old side exempts a values file. */
+export function maskedChanges(
+  sides: readonly [Side, Side],
+  pairs: readonly Rendered[],
+  render: (environment: Environment) => Input,
+): readonly MaskedChange[] {
+  const [{ config }] = sides
+  const isExcluded = excludedBy(config)
+  const layerings = groupBy(
+    pairs.flatMap((pair) => layeringsOf(pair, config)),
+    ({ chart, values }) => JSON.stringify([chart, values]),
+  )
+  const candidates = [...layerings.values()].flatMap((uses) => {
+    const [first] = uses
+    if (first === undefined || isDeclared(first, config) || isExcluded(join(config.directory, topFile(first))))
+      return []
+    const environments = sides.map((side) => environmentOf(first, side.config))
+    const digests = environments.map((one, at) => sides[at]?.index.digestOf(one))
+    return digests[0] === digests[1] ? [] : { first, uses, environments }
+  })
+  if (candidates.length === 0) return []
+  // Objects have other names in each environment, so only the fields and their values are matched.
+  const keyOf = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
+  const effective = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOf))
+  return candidates.flatMap(({ first, uses, environments }) => {
+    const [before, after] = environments.map((one) => unlessFailing(() => render(one)))
+    const name = first.values.length === 0 ? `the defaults of chart ${first.chart}` : topFile(first)
+    if (before === undefined || after === undefined) {
+      const edits = overriddenValues(sides, first, uses, effective.size === 0)
+      return edits.length > 0 ? { name, edits } : []
+    }
+    const edits = editedFields(before, after).filter((one) => !effective.has(keyOf(one)))
+    if (edits.length === 0) return []
+    const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(first.environment) }))
+    return sections.some((section) => section !== 'changes') ? { name, edits } : []
+  })
+}
+
+/** The values files of a chart that Flux or Argo CD deploys are not known here, so it has only its defaults. */
+function layeringsOf({ environment, before, after }: Rendered, { directory, root }: Config): readonly Layering[] {
+  if (environment === undefined) return []
+  const declared = environment.sources.flatMap(({ chart, values = [] }) =>
+    chart === undefined
+      ? []
+      : Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
+          environment,
+          chart: join(chart, '.'),
+          values: values.slice(0, count),
+          overrides: values.slice(count),
+        })),
+  )
+  const released = (before.readPaths ?? [])
+    .filter((path) => after.readPaths?.includes(path) && isChart(join(root, path)))
+    .map((path) => relative(directory, resolve(root, path)) || '.')
+    .filter((chart) => !declared.some((one) => one.chart === chart))
+  return [...declared, ...released.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
+}
+
+function isDeclared({ chart, values }: Layering, config: Config): boolean {
+  return environmentsOf(config)
+    .flatMap(({ sources }) => sources)
+    .some(
+      (one) => one.chart && join(one.chart, '.') === chart && !one.set && String(one.values ?? []) === String(values),
+    )
+}
+
+const topFile = ({ chart, values }: Layering): string => values.at(-1) ?? join(chart, 'values.yaml')
+
+function environmentOf({ environment, chart, values }: Layering, config: Config): Environment {
+  return { ...environment, config, sources: [{ chart, values: [...values] }] }
+}
+
+function unlessFailing(render: () => Input): Input | undefined {
+  try {
+    return render()
+  } catch (error) {
+    if (error instanceof InputError) return undefined
+    throw error
+  }
+}
+
+/** For a layering that does not render: the masked values whose names suggest access. */
+function overriddenValues(
+  [old, now]: readonly [Side, Side],
+  layering: Layering,
+  uses: readonly Layering[],
+  hasNoEffect: boolean,
+): readonly EditedField[] {
+  const valuesIn = ({ config }: Side, file: string): ReturnType<typeof leafDigests> => {
+    const path = join(config.directory, file)
+    return existsSync(path) ? leafDigests(meaningOf(readFileText(path))) : {}
+  }
+  // A list replaces the whole list below it.
+  const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
+  const overridden = uses.map(
+    ({ overrides }) => new Set(overrides.flatMap((one) => Object.keys(valuesIn(now, one))).map(keyOf)),
+  )
+  const file = topFile(layering)
+  return editedValues(
+    [[file, valuesIn(old, file)]],
+    [[file, valuesIn(now, file)]],
+    old.config.settings.diff?.harmlessValues,
+  )
+    .filter(({ path }) => !mayBeHarmless(path))
+    .filter(({ path }) => hasNoEffect || overridden.every((keys) => keys.has(keyOf(path))))
+}

@@ -1,0 +1,80 @@
+// What `init` tells the user about the files that it cannot use as they are.
+
+import type { Input } from '@kubewire/analysis'
+import { controllersOf, listed, networkingKindsIn } from '@kubewire/analysis/internal'
+import { groupBy } from '@kubewire/kube-model'
+import {
+  type Config,
+  controllerOptionsIn,
+  type Environment,
+  indexFiles,
+  type UnreadFile,
+} from '@kubewire/manifests/internal'
+
+const choiceOfVersions =
+  'some charts are remote, or bases of kustomizations, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them'
+
+/** What `diff` will not be able to compare, and what to do about it. */
+export function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
+  const hasRemoteCharts = inputs
+    .flatMap(({ skipped = [] }) => skipped.flatMap(({ values = {} }) => Object.keys(values)))
+    .some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
+  const unread = indexFiles(config)
+    .unread(
+      inputs.flatMap(({ readPaths = [] }) => readPaths),
+      () => true,
+    )
+    .filter(
+      ({ id, text, isValues }) => /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || isValues(),
+    )
+  const reasonOf = ({ id, isValues }: UnreadFile): string => {
+    if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(id))
+      return 'their directory is hidden, vendored or for tests'
+    return isValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
+  }
+  return [
+    ...[...groupBy(unread, reasonOf)].flatMap(([reason, files]) =>
+      listed(
+        `in no environment, since ${reason}`,
+        files.map(({ id }) => id),
+      ),
+    ),
+    ...choiceOfTemplates(inputs.flatMap(({ templates = [] }) => templates)),
+    ...(hasRemoteCharts ? [choiceOfVersions] : []),
+  ]
+}
+
+type Template = NonNullable<Input['templates']>[number]
+
+function choiceOfTemplates(templates: readonly Template[]): readonly string[] {
+  const rendered = new Set(templates.filter(({ hasOutput }) => hasOutput).map(({ id }) => id))
+  const off = templates.filter(({ id, text }) => !rendered.has(id) && networkingKindsIn(text).length > 0)
+  if (off.length === 0) return []
+  const names = [...new Set(off.map(({ id }) => id))].join(', ')
+  return [
+    `diff fails on each change of these templates, since nothing renders them: ${names}. Either add values that turn them on, or list them under exclude if you do not deploy them`,
+  ]
+}
+
+/** The ConfigMap entries under which ingress-nginx accepts snippets. */
+export const snippetSettings = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } as const
+
+/** Whether an Ingress is rejected for a snippet only because the input says nothing about its controller. */
+export function needsSnippetSettings(environment: Environment, input: Input): boolean {
+  const controllers = controllersOf(input, { ...controllerOptionsIn(environment), watchWithoutClass: true })
+  return (
+    controllers.every(({ options, args }) => options.configMap === undefined && args === undefined) &&
+    controllers.some(({ translation }) =>
+      translation.problems.some(({ path, needsSetting }) => needsSetting !== undefined && path.endsWith('-snippet"]')),
+    )
+  )
+}
+
+/** Names the Flux variables without a value, and the edit that sets them. */
+export function adviceOnVariables({ name }: Environment, { unresolvedVariables = [] }: Input): readonly string[] {
+  if (unresolvedVariables.length === 0) return []
+  const entries = unresolvedVariables.map((variable) => `${variable}: VALUE`).join(', ')
+  return [
+    `environment ${name} has unresolved variables, so objects that use them may get no tests; add this to it in kubewire.yaml: variables: {${entries}}`,
+  ]
+}

@@ -1,0 +1,63 @@
+// What `kubewire init --ci` adds to kubewire.yaml: rule tests, the workflow, and a copy of the command line.
+
+import { existsSync, readdirSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { type Config, isDirectory, readFileText } from '@kubewire/manifests/internal'
+import { bundleFiles, isCopyOf } from './copy-bundle.ts'
+import { type PlannedTests, passesLint, planTests, type Rendered, testsDirectory } from './plan-tests.ts'
+import { copyPath, printWorkflow, workflowGaps, workflowPath } from './workflow.ts'
+
+/** A file or directory that `init` writes, unless it exists. */
+export interface StarterFile {
+  readonly path: string
+  /** The text of a file, or the files of a directory. */
+  readonly content: string | ReadonlyMap<string, Buffer>
+  /** Why the existing one is out of date. */
+  readonly gaps: readonly string[]
+}
+
+/** The files, and what the user should know about them. */
+export async function ciFiles(
+  config: Config,
+  rendered: readonly Rendered[],
+  gitPackage: string | undefined,
+): Promise<{ readonly files: readonly StarterFile[]; readonly notes: readonly string[] }> {
+  const { files: planned, notes } = await planTests(config, rendered)
+  const tests = planned.flatMap(testFile)
+  const steps = { hasLint: passesLint(config, rendered), hasTests: tests.length > 0 || hasTests(config) }
+  const path = workflowIn(config)
+  const kept = existsSync(path) ? readFileText(path) : undefined
+  const content = printWorkflow(config, steps, gitPackage)
+  const gaps = kept === undefined ? [] : workflowGaps(kept, config, steps, gitPackage)
+  const workflow = { path, content, gaps: gaps.length > 0 ? [...gaps, 'edit it, or delete it and run this again'] : [] }
+  const failsLint = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
+  return {
+    files: [...tests, workflow, ...((kept ?? content).includes(`${copyPath}/main.js`) ? [copyIn(config)] : [])],
+    notes: [...notes, ...(steps.hasLint || kept !== undefined ? [] : [failsLint])],
+  }
+}
+
+/** From the current directory. */
+export const workflowIn = ({ root }: Config): string => relative('.', join(root, workflowPath))
+
+/** Whether the directory of the generated tests has any scenario file. */
+export function hasTests(config: Config): boolean {
+  const directory = testsDirectory(config)
+  return (
+    isDirectory(directory) &&
+    readdirSync(directory, { recursive: true, encoding: 'utf8' }).some((name) => /\.ya?ml$/.test(name))
+  )
+}
+
+function testFile({ path, old, updated }: PlannedTests): readonly StarterFile[] {
+  const content = old ?? updated?.text
+  const isOutdated = old !== undefined && updated !== undefined && updated.text !== old
+  const gap = 'it differs from the assertions that hold today; kubewire init --accept TARGET_BRANCH updates it'
+  return content === undefined ? [] : [{ path, content, gaps: isOutdated ? [gap] : [] }]
+}
+
+function copyIn({ root }: Config): StarterFile {
+  const [path, content] = [relative('.', join(root, copyPath)), bundleFiles()]
+  const gap = 'it is another build of kubewire than this one; delete it and run this again'
+  return { path, content, gaps: isCopyOf(content, path) ? [] : [gap] }
+}

@@ -1,0 +1,87 @@
+// The rule tests of each environment as they should be today, and whether lint passes.
+
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Input, lint } from '@kubewire/analysis'
+import { currentRules, isRejection, isUnreadable } from '@kubewire/analysis/internal'
+import {
+  type Config,
+  controllerOptionsIn,
+  type Environment,
+  isDirectory,
+  readFileText,
+  severities,
+} from '@kubewire/manifests/internal'
+import { type Assertions, type UpdatedTests, updateTests } from './generated-tests.ts'
+
+/** An environment, and its objects if it renders. */
+export interface Rendered {
+  readonly environment: Environment
+  readonly input?: Input
+}
+
+/** One scenario file. */
+export interface PlannedTests {
+  readonly path: string
+  /** Its present text, if it exists. */
+  readonly old: string | undefined
+  /** `undefined` if the file exists and cannot be updated. */
+  readonly updated: UpdatedTests | undefined
+}
+
+/** The directory of the generated tests. */
+export const testsDirectory = ({ directory }: Config): string => join(directory, 'kubewire-tests')
+
+const isReadable = (input: Input | undefined): input is Input =>
+  input !== undefined && !input.problems.some(isUnreadable)
+
+/** Also covers the files of environments that are no longer declared. */
+export async function planTests(
+  config: Config,
+  rendered: readonly Rendered[],
+): Promise<{ readonly files: readonly PlannedTests[]; readonly notes: readonly string[] }> {
+  const directory = testsDirectory(config)
+  const plan = (file: string, name: string, assertions: Assertions): PlannedTests => {
+    const path = join(directory, file)
+    const old = existsSync(path) ? readFileText(path) : undefined
+    return { path, old, updated: updateTests(name, assertions, old) }
+  }
+  const fileOf = (name: string): string => `${encodeURIComponent(name)}.yaml`
+  const files: PlannedTests[] = []
+  const notes: string[] = []
+  for (const { environment, input } of rendered) {
+    const { name } = environment
+    if (!isReadable(input)) {
+      notes.push(
+        `environment ${name} gets no tests, since a part of it cannot be read; kubewire lint --env ${name} names it`,
+      )
+      continue
+    }
+    const { gaps, ...assertions } = await currentRules(input, optionsOf(environment))
+    notes.push(...gaps.map((gap) => `in ${name}, not fully tested: ${gap}`))
+    files.push(plan(fileOf(name), name, assertions))
+  }
+  const declared = Object.keys(config.settings.environments).map(fileOf)
+  const orphans = (isDirectory(directory) ? readdirSync(directory) : [])
+    .filter((file) => file.endsWith('.yaml') && !declared.includes(file))
+    .map((file) =>
+      plan(file, file.slice(0, -'.yaml'.length).replaceAll('%2F', '/'), { connections: [], requireLogin: [] }),
+    )
+    .filter(({ updated }) => updated !== undefined)
+  return { files: [...files, ...orphans], notes }
+}
+
+/** With the `lint` settings of kubewire.yaml. */
+export function passesLint({ settings }: Config, rendered: readonly Rendered[]): boolean {
+  const { failOn = 'warning', skip = [], baseline } = settings.lint ?? {}
+  const failing: readonly string[] = baseline ? [] : severities.slice(0, severities.indexOf(failOn) + 1)
+  return rendered.every(({ environment, input }) => {
+    if (!isReadable(input)) return false
+    const { findings, problems } = lint(input, { ...optionsOf(environment), skip })
+    return !problems.some(isRejection) && !findings.some((one) => !one.suppression && failing.includes(one.severity))
+  })
+}
+
+function optionsOf(environment: Environment): Parameters<typeof currentRules>[1] {
+  return { isComplete: environment.complete ?? false, ingress: controllerOptionsIn(environment) }
+}

@@ -1,0 +1,77 @@
+// The text of a new kubewire.yaml.
+
+import type { Environment } from '@kubewire/manifests/internal'
+import { stringify } from 'yaml'
+
+const settings = `
+diff:
+  failOn: [exposed, lostProtections, cut, opened, notCompared]
+  # In a chart or object that cannot be evaluated, a change of these values does not fail.
+  harmlessValues:
+    - image
+    - image.tag
+    - image.digest
+    - imageTag
+    - images[*].newTag
+    - images[*].digest
+    - appVersion
+    - replicas
+    - replicaCount
+    - minReplicas
+    - maxReplicas
+    - resources.limits.*
+    - resources.requests.*
+    - '*Probe.*Seconds'
+    - '*Probe.*Threshold'
+    - terminationGracePeriodSeconds
+    - revisionHistoryLimit
+    - priorityClassName
+    - tolerations*
+    - topologySpreadConstraints*
+    - affinity.*Affinity.*
+    - imagePullPolicy
+    - image.pullPolicy
+    - imageName
+    - instances
+    - nodeSets[*].count
+    - enablePDB
+    - storage.size
+    - persistence.size
+    - storageClass
+    - storageClassName
+    - autoscaling.*
+    - podDisruptionBudget.*
+    - rollingUpdate.*
+    - logLevel
+    - retention
+    - retentionSize
+    - serviceMonitor.interval
+    - prometheusSpec.*Selector*
+    - values.defaultRules.*
+    # A new version of a chart or remote base that is not rendered may change its networking, so it fails. To trust new versions:
+    # - chart.version
+    # - helmCharts[*].version
+    # - base.version
+    - sops.*
+    # A Secret that SOPS has encrypted may hold a login or a chart's values, so a change fails. To trust its content:
+    # - stringData.*
+
+lint:
+  failOn: error
+`
+
+const snippetComment = `  # Assumed, because an Ingress has a snippet and the controller's ConfigMap is not in these files.
+  # Remove this if your controller rejects snippets, or once its ConfigMap is among the sources.
+`
+
+/** @param broken - environments to comment out */
+export function printConfig(environments: readonly Environment[], broken: readonly Environment[]): string {
+  return `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\nenvironments:\n${printEnvironments(environments, '  ')}${printEnvironments(broken, '  # ')}${settings}`
+}
+
+function printEnvironments(environments: readonly Environment[], prefix: string): string {
+  const texts = environments.map(({ name, sources, controller }) =>
+    stringify({ [name]: { sources, controller } }, { lineWidth: 0 }).replace(/^(?= {2}controller:$)/m, snippetComment),
+  )
+  return texts.join('').replaceAll(/^(?=.)/gm, prefix)
+}
