@@ -1,4 +1,5 @@
-// What the kubewire command line and its page need beyond the main entry. Not covered by the compatibility promise.
+// The `@kubewire/analysis/internal` entry: what the kubewire command line and its browser page need beyond the public
+// API. It may change in any release.
 
 export { parseFieldPath } from '@kubewire/kube-model/internal'
 export { auditIpvs, printIpvsAudit, proxyConfigurationsIn, proxyConfigurationsOf } from './audit/audit-ipvs.ts'

@@ -1,4 +1,6 @@
-// What differs in effect between two inputs. Models are compared; sample packets and requests illustrate.
+// Implements `diffDns`, `diffProxy` and `diffIngress`, which each compare the behaviour of one component for two
+// inputs. They compare the component's models, and use sample packets and requests to illustrate the differences.
+// `diff` in diff-all.ts combines all three.
 
 import { keyOf, type Problem, printRef } from '@kubewire/kube-model'
 import { isReadKind } from '../input/api-versions.ts'
@@ -22,24 +24,30 @@ import { diffEffects, type EffectChange } from './report/effect.ts'
 import { changedObjects } from './uncompared/not-modelled.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
 
-/** The outcome of a comparison. */
+/** The result of `diffDns`, `diffProxy` or `diffIngress`. */
 export interface DiffResult {
   readonly changes: readonly EffectChange[]
   /** Descriptions of input that could not be compared and may differ. */
   readonly notCompared: readonly string[]
-  /** Whether some of that input does differ. */
+  /** Whether some of the input in `notCompared` is known to differ. */
   readonly hasUncomparedChanges?: boolean
-  /** What could not be read, on either side. */
+  /** Errors for the documents that could not be read, on either side. */
   readonly problems: readonly Problem[]
 }
 
-/** Which DNS records differ, and which lines of the cluster's Corefile unless another is given. */
+/**
+ * Returns the DNS records that differ between two inputs. If `corefile` is given, both inputs use it. Otherwise each
+ * uses its own, and changed Corefile lines are reported too. Use `diff` to compare all components at once.
+ */
 export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
   return resultOf([old, now], dnsChanges(old.snapshot, withOldAddresses(old)(now).snapshot, corefile, plugins), [])
 }
 
-/** Which Service addresses, endpoints and traffic policies differ. */
+/**
+ * Returns the Service addresses, endpoints and traffic policies that differ between two inputs. Use `diff` to compare
+ * all components at once.
+ */
 export function diffProxy(before: Source, after: Source, settings: ProxySettings = {}): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
   checkNode([old.snapshot, now.snapshot], settings)
@@ -47,9 +55,10 @@ export function diffProxy(before: Source, after: Source, settings: ProxySettings
 }
 
 /**
- * Which routes, backends, certificates and settings differ. Unless `ingressClass` is given, the Ingresses and
- * ConfigMaps of other controllers are compared too, field by field. Gateway API objects of any class are compared by
- * sample requests, also against Ingresses; lost protections come first.
+ * Returns the routes, backends, certificates and settings that differ between two inputs. Unless `ingressClass` is
+ * given, the Ingresses and ConfigMaps of other controllers are also compared, field by field. Gateway API objects of
+ * any class are compared using sample requests, with each other and with Ingresses. Lost protections come first. Use
+ * `diff` to compare all components at once.
  */
 export function diffIngress(before: Source, after: Source, options: IngressOptions = {}): DiffResult {
   const inputs = [toInput(before), toInput(after)] as const
@@ -57,7 +66,7 @@ export function diffIngress(before: Source, after: Source, options: IngressOptio
   return ingressResult(sides, judgeRequests(sides, { hasAllControllers: false }).findings, options)
 }
 
-/** The result of `diffIngress`, given what the requests have shown. */
+/** Builds the result of `diffIngress` from the prepared sides and the findings of the sample requests. */
 export function ingressResult(
   sides: readonly [Side, Side],
   findings: readonly JudgedRequest[],
@@ -94,7 +103,7 @@ export function ingressResult(
   ])
 }
 
-/** The line about changed NetworkPolicies, which only `diff` compares. */
+/** Returns a `notCompared` line that names the changed NetworkPolicies, which only `diff` compares. */
 export function policiesNotCompared(inputs: readonly [Input, Input]): readonly string[] {
   const policies = changedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isReadKind(object))
   return policies.length === 0 ? [] : [`NetworkPolicies (see kubewire diff): ${listNames(policies, 20)}`]

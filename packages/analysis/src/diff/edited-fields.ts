@@ -1,5 +1,6 @@
-// The fields that a change edits, with digests of their old and new values. They identify the change more exactly than
-// its findings do: two different snippets, for example, give the same line in a report.
+// Lists the fields that differ between two inputs, with digests of their old and new values. The file of accepted
+// changes uses them because they identify a change more exactly than the report does: two different snippets, for
+// example, give the same report line.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -11,7 +12,7 @@ import { nameOfObject } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { differingPaths, endsLike, type Valued } from './uncompared/changed-values.ts'
 
-/** A value is `undefined` on the side that lacks the field. */
+/** A changed field. `before` and `after` are digests, and are `undefined` on the side that lacks the field. */
 export interface EditedField {
   readonly name: string
   readonly path: string
@@ -19,14 +20,16 @@ export interface EditedField {
   readonly after: string | undefined
 }
 
-/** What every release of an application changes. */
+/** The fields that change with every release of an application. */
 const releaseFields = ['labels["app.kubernetes.io/version"]', 'labels["helm.sh/chart"]', 'annotations.checksum/*']
 const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[*].image', 'containers[*].resources.*']
 const tuningAnnotations = annotations
   .flatMap(({ names, access }) => (access === 'harmless' ? names : []))
   .map((name) => `annotations[${JSON.stringify(nginx + name)}]`)
 
-/** Omits the fields that cannot affect access, and those that the old side declares harmless. */
+/**
+ * Returns the fields that differ, except those that cannot affect access and those that the old side declares harmless.
+ */
 export function editedFields(before: Input, after: Input): readonly EditedField[] {
   const { harmlessValues = [] } = before
   const harmlessIn = (object: KubeObject): readonly string[] => {
@@ -48,7 +51,10 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
   return [...ofObjects, ...editedValues(unrendered(before), unrendered(after), harmlessValues)]
 }
 
-/** The same for named values. Several definitions of one name are compared in order. */
+/**
+ * Returns the values that differ between two lists of named digests, except the `harmless` paths. Several definitions
+ * of one name are compared in order.
+ */
 export function editedValues(
   before: readonly Valued[],
   after: readonly Valued[],

@@ -1,4 +1,5 @@
-// What holds today for each published URL, as the assertions of a scenario: its backend, its login and its source ranges.
+// Generates scenario assertions from the current behaviour of each published URL: its backend, whether it requires
+// authentication, and which source ranges it allows. The command line uses them to write a repository's first tests.
 
 import { printRef } from '@kubewire/kube-model'
 import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/questions/clients.ts'
@@ -11,11 +12,11 @@ import type { Input } from '../input/input.ts'
 import { explainVerdict } from './explain.ts'
 import { explainLogin } from './login.ts'
 
-/** The lists of a scenario, and what they do not cover. */
+/** The assertions for a scenario file, and the URLs that they do not cover. */
 export interface CurrentRules {
   readonly connections: object[]
   readonly requireLogin: object[]
-  /** Why a URL has no backend to assert, or may have a login that is not evaluated. */
+  /** One explanation for each URL that has no backend to assert, or whose authentication could not be evaluated. */
   readonly gaps: string[]
 }
 
@@ -30,7 +31,7 @@ type Lists = readonly (readonly string[])[]
 
 const isDenied = ({ diagnosis }: Answer): boolean => diagnosis.verdict === 'fails'
 
-/** Each assertion was evaluated, and holds. */
+/** Evaluates every published URL, and returns assertions that are true for this input. */
 export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
   const rules: CurrentRules = { connections: [], requireLogin: [], gaps: [] }
   const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
@@ -83,18 +84,24 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
   return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
 }
 
-/** For any client outside if its address does not matter, and otherwise for one address of each kind. */
+/**
+ * Explains a request from an arbitrary external client, and from private addresses too if that fails. If source ranges
+ * apply, it uses one address from each group that they distinguish instead.
+ */
 async function answersByClient(ask: Ask): Promise<{ readonly answers: readonly Answer[]; readonly lists: Lists }> {
   const outside = await ask([''])
   const first = outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await ask(privateAddresses))] : outside
   const lists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
   if (lists.length === 0) return { answers: first, lists }
-  // Behind an internal load balancer, only a private address shows that a list denies.
+  // Behind an internal load balancer, only a private address can show that a source range denies a client.
   const isInternal = (await ask([outsideAddress]))[0]?.diagnosis.hops.every(({ stage }) => stage !== 'route')
   return { answers: await ask(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }
 }
 
-/** With `satisfy: any`, credentials admit every address, so only a client without them shows the boundaries. */
+/**
+ * Explains the request from the addresses at the edges of the source ranges. With `satisfy: any`, credentials admit
+ * every address, so if none is denied the requests are repeated without credentials.
+ */
 async function answersAtBoundaries(ask: Ask, lists: Lists): Promise<readonly Answer[]> {
   const addresses = boundaryAddresses(lists.flat())
   const answers = await ask(addresses)

@@ -1,8 +1,12 @@
-// What a command is asked about: objects, with what was found wrong or assumed, and where each stands.
+// Defines `Input`, which every analysis takes: the objects read from files or a cluster, their positions, and the
+// problems and assumptions recorded while reading them.
 
 import type { ClusterSnapshot, KubeObject, ObjectRef, Position, Problem } from '@kubewire/kube-model'
 
-/** What was read; the snapshot holds defaults and assumptions, the objects do not. */
+/**
+ * The objects to analyse. `objects` are as they were read, whereas `snapshot` also contains defaults and inferred
+ * objects. Create one with `readManifests` or `clusterInput`.
+ */
 export interface Input {
   readonly objects: readonly KubeObject[]
   readonly snapshot: ClusterSnapshot
@@ -14,34 +18,52 @@ export interface Input {
    * cluster.
    */
   readonly positionOf?: (ref: string, path: string) => Position | undefined
-  /** Read from a running cluster. */
+  /** True if the objects were read from a running cluster. */
   readonly isCluster?: boolean
-  /** For a cluster: the kinds that could not be listed everywhere, each with the namespaces in which it was. */
+  /**
+   * For a cluster: the kinds that could not be listed in all namespaces, each with the namespaces in which listing
+   * succeeded.
+   */
   readonly partial?: { readonly [kind: string]: readonly string[] }
-  /** For a cluster: whether it was asked for objects of this kind and namespace. Others may exist there. */
+  /**
+   * For a cluster: reports whether objects of this kind and namespace were listed. If not, the cluster may have some
+   * that the input lacks.
+   */
   readonly wasAskedFor?: (object: KubeObject) => boolean
   /** For a cluster: the namespace of the kubeconfig context. */
   readonly namespace?: string
   readonly skipped?: readonly Skipped[]
-  /** Each directory on its own. Present if several define one object, as the environments of a repository do. */
+  /**
+   * Returns a separate input for each directory. Present only if several directories define the same object, as the
+   * environments of a repository do.
+   */
   readonly directories?: () => readonly Input[]
-  /** For one of `directories`: its path. */
+  /** In an element of `directories`: the directory's path. */
   readonly directory?: string
-  /** For one of `directories`: the cluster that Flux or Argo CD deploys it to, if the repository has several. */
+  /**
+   * In an element of `directories`: the cluster that Flux or Argo CD deploys the directory to, if the repository has
+   * several.
+   */
   readonly cluster?: string
-  /** How each directory, file and release came to be read. A change of that is a change that no object shows. */
+  /**
+   * How each directory, file and release is deployed, by its ID. `diff` reports a change here, because no object would
+   * show it.
+   */
   readonly origins?: ReadonlyMap<string, string>
-  /** The values whose change a diff from this input does not count, such as `image.tag`. */
+  /** The paths of values, such as `image.tag`, whose changes `diff` ignores when this input is the old side. */
   readonly harmlessValues?: readonly string[]
-  /** The Pod networks, if they are declared. */
+  /** The Pod CIDRs, if they are declared. */
   readonly podCidrs?: readonly string[]
-  /** For an environment: the files and charts that it was rendered from, by their paths in the repository. */
+  /** For an environment: the repository paths of the files and charts that it was rendered from. */
   readonly readPaths?: readonly string[]
   /** For an environment: the Flux variables in its networking objects that have no value. */
   readonly unresolvedVariables?: readonly string[]
   /** The templates of the charts that were rendered. */
   readonly templates?: readonly { readonly id: string; readonly text: string; readonly hasOutput: boolean }[]
-  /** With `-n` or `-l`: what was read in whole, and whether an object is among those that were asked for. */
+  /**
+   * Set if `-n` or `-l` narrowed the input. `whole` is the full input, and `holds` reports whether an object was
+   * selected.
+   */
   readonly selected?: { readonly whole: Input; readonly holds: (ref: ObjectRef) => boolean }
 }
 
@@ -64,23 +86,26 @@ export type SkipReason =
 export interface Skipped {
   readonly name: string
   readonly reason: SkipReason
-  /** Why rendering failed or was not tried. */
+  /** Why rendering failed or was not attempted. */
   readonly why?: string
-  /** What identifies it in another copy of the files; default: `name`. */
+  /** Identifies the item across revisions of the files. Default: `name`. */
   readonly id?: string
-  /** Changes when its content does. Absent if its content has no effect on networking. */
+  /** A digest of the content. Absent if the content cannot affect networking. */
   readonly digest?: string
-  /** The same for each value in it, by its path. If present, a diff compares these, so comments and key order do not count. */
+  /**
+   * A digest of each value, by path. If present, `diff` compares these instead of `digest`, so comments and key order
+   * do not matter.
+   */
   readonly values?: { readonly [path: string]: string }
-  /** The namespace in which it may define NetworkPolicies, or `*` for any. */
+  /** The namespace in which the item may define NetworkPolicies, or `*` for any. */
   readonly policiesIn?: string
-  /** The host names that it mentions, and so may serve. */
+  /** The host names that the item mentions and therefore may serve. */
   readonly hosts?: readonly string[]
-  /** The namespaces of the objects that were rendered without it, and so may differ from what is deployed. */
+  /** The namespaces of objects that were rendered without this item, and so may differ from what is deployed. */
   readonly alters?: readonly string[]
 }
 
-/** Whether a problem means that part of the input could not be read. */
+/** Reports whether a problem means that part of the input could not be read. */
 export function isUnreadable({ code }: Problem): boolean {
   return (
     code.startsWith('MODEL_') || code.startsWith('IPT_SAVE_') || ['CLI_OBJECT_SHAPE', 'CLI_NOT_RENDERED'].includes(code)

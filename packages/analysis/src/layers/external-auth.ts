@@ -1,4 +1,5 @@
-// What `auth-url` and `auth-signin` lead to. `explain` and `lint` both read it here.
+// Checks the targets of the `auth-url` and `auth-signin` annotations: whether the auth Service can be reached, and
+// whether the sign-in page causes a redirect loop. Used by `explain` and `lint`.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -6,7 +7,7 @@ import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
 import { askIngresses } from '@kubewire/nginx-gen/internal'
 
-/** The Service that an `auth-url` names, and what keeps the auth subrequest from reaching it. */
+/** The Service that an `auth-url` names, and the error, if any, that prevents the auth subrequest from reaching it. */
 export interface AuthService {
   readonly ref: ObjectRef
   readonly port: number
@@ -14,7 +15,10 @@ export interface AuthService {
   readonly error?: 'absent' | 'port' | 'short name'
 }
 
-/** `undefined` if the URL does not name a Service. `NAME.NAMESPACE` does so only if that Service is in the snapshot. */
+/**
+ * Resolves an `auth-url` to a Service, or returns `undefined` if it does not name one. The form `NAME.NAMESPACE` counts
+ * as a Service only if that Service is in the snapshot.
+ */
 export function authServiceOf({ services }: ClusterSnapshot, url: string): AuthService | undefined {
   const [, scheme, name, namespace, suffix = '', written] =
     /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]+)?)?(?::(\d+))?(?:[/?]|$)/.exec(url.toLowerCase()) ??
@@ -25,14 +29,14 @@ export function authServiceOf({ services }: ClusterSnapshot, url: string): AuthS
   if (service === undefined)
     return /^\.svc(?:\.cluster\.local\.?)?$/.test(suffix) ? { ...target, error: 'absent' } : undefined
   const { type, clusterIP, ports = [] } = service.spec ?? {}
-  // These names resolve to other hosts or to Pods, on which any port may be open.
+  // ExternalName and headless Services resolve to other hosts or to Pods, on which any port may be open.
   const hasAnyPort = type === 'ExternalName' || clusterIP === 'None'
   if (!hasAnyPort && !ports.some(({ port, protocol = 'TCP' }) => port === target.port && protocol === 'TCP'))
     return { ...target, error: 'port' }
   return suffix === '' || suffix === '.svc' ? { ...target, error: 'short name' } : target
 }
 
-/** The error in words, and its remedy. */
+/** Returns a description of the error and a suggested fix. */
 export function describeAuthError({ ref, port, error }: AuthService): { readonly what: string; readonly fix: string } {
   if (error === 'absent')
     return { what: `${printRef(ref)} does not exist`, fix: 'create the Service, or correct the URL' }
@@ -44,7 +48,10 @@ export function describeAuthError({ ref, port, error }: AuthService): { readonly
   }
 }
 
-/** Whether the input runs ingress-nginx and not ingress-ts; `undefined` if it has neither. */
+/**
+ * Returns true if the input runs ingress-nginx, false if it runs ingress-ts (or both), and `undefined` if it runs
+ * neither.
+ */
 export function runsIngressNginx(objects: readonly KubeObject[]): boolean | undefined {
   const images = objects.flatMap((one) => podTemplateOf(one)?.spec?.containers ?? []).map(({ image = '' }) => image)
   if (images.some((image) => image.includes('ingress-ts'))) return false
@@ -52,10 +59,10 @@ export function runsIngressNginx(objects: readonly KubeObject[]): boolean | unde
 }
 
 /**
- * The sign-in URL of a request, if the same `auth-url` protects it too. A client without a session is then redirected
- * without end.
+ * Returns the sign-in URL for a request if the same `auth-url` also protects that URL. A client without a session is
+ * then redirected in a loop.
  *
- * @param model - one in which every backend has an endpoint
+ * @param model - a model in which every backend has an endpoint
  */
 export function protectedSignIn(model: Model, request: SimulatedRequest): string | undefined {
   const { host = '', scheme = 'http' } = request
@@ -77,7 +84,10 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
   return isServedHere && page?.url === own?.url && page?.signIn !== undefined ? written : undefined
 }
 
-/** `undefined` unless every client of the request needs a session. */
+/**
+ * Returns the external authentication settings that apply to a request, or `undefined` if not every client has to pass
+ * it.
+ */
 function externalAuthOf(
   model: Model,
   request: SimulatedRequest,

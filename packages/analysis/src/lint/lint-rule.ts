@@ -1,40 +1,50 @@
-// What a lint rule is: it looks at the effect of objects, not at their spelling, and says what will happen.
+// Defines the interface of the lint rules in rules/. A rule checks how objects will behave rather than how they are
+// written, and its message states the consequence.
 
 import type { ClusterSnapshot, KubeObject, ObjectRef } from '@kubewire/kube-model'
 import { refOf } from '@kubewire/kube-model'
 
-/** One thing worth looking at. */
+/** A problem that a rule found in one object. */
 export interface LintFinding {
   readonly object: ObjectRef
-  /** Where in the object, or empty. */
+  /** The path of the field, or an empty string for the whole object. */
   readonly path: string
-  /** What happens because of it, in one sentence without a full stop. */
+  /** The problem and its consequence, in one sentence without a full stop. */
   readonly message: string
-  /** Set if the finding rests on an absent object. Unless the input is complete, it becomes a note with this text. */
+  /**
+   * Set if the finding depends on an object being absent. Unless the input is known to be complete, the finding becomes
+   * a note with this text.
+   */
   readonly ifIncomplete?: string
   /** Like `ifIncomplete`, but the finding is dropped instead of becoming a note. */
   readonly needsComplete?: boolean
 }
 
-/** How bad it is: something does not work, something surprises, something could be better (never exit 1). */
+/**
+ * `error` means that something does not work, and `warning` that it behaves unexpectedly. A `note` is a suggestion and
+ * never fails a run.
+ */
 export type LintSeverity = 'error' | 'warning' | 'note'
 
-/** One rule: a file, its test and a line in the registry. */
+/** A lint rule. To add one, write a file and a test in rules/, and list the rule in registry.ts. */
 export interface LintRule {
-  /** Stable name, the same as the file's. */
+  /** The rule's stable name, which is also its file name. */
   readonly id: string
   readonly severity: LintSeverity
-  /** What it looks for, in one line. */
+  /** What the rule detects, in one line. */
   readonly summary: string
-  /** Why it matters and what to do about it: a paragraph of the reference page. */
+  /** Why the problem matters and how to fix it. This is the rule's paragraph in the reference. */
   readonly docs: string
-  /** The smallest manifest that the rule finds something in. */
+  /** A minimal manifest that triggers the rule. */
   readonly example: string
-  /** `objects` are those of the input as they were read, also of kinds that a snapshot does not hold. */
+  /**
+   * Returns the rule's findings. `objects` are the input's objects as they were read, including kinds that a snapshot
+   * does not contain.
+   */
   readonly check: (snapshot: ClusterSnapshot, objects?: readonly KubeObject[]) => readonly LintFinding[]
 }
 
-/** A finding about an object. */
+/** Creates a finding for a field of an object. */
 export function finding(object: KubeObject, path: string, message: string, ifIncomplete?: string): LintFinding {
   return { object: refOf(object), path, message, ...(ifIncomplete === undefined ? {} : { ifIncomplete }) }
 }

@@ -1,4 +1,4 @@
-// Every lint rule, in the order of their names.
+// The list of all lint rules. `lint` runs them in this order, and the SARIF and JUnit reports list them.
 
 import type { LintRule } from './lint-rule.ts'
 import { annotationRefused } from './rules/annotation-refused.ts'
@@ -54,7 +54,7 @@ import { tlsCertificateUnusable } from './rules/tls-certificate-unusable.ts'
 import { tlsSecretConflict } from './rules/tls-secret-conflict.ts'
 import { tlsSecretMissing } from './rules/tls-secret-missing.ts'
 
-/** The list. */
+/** All lint rules, sorted by name. */
 export const lintRules: readonly LintRule[] = [
   annotationRefused,
   annotationUnknown,

@@ -1,4 +1,5 @@
-// Runs rules over what was read: findings in the order of the rules, with places and suppressions.
+// Runs lint rules on one input for `lint`. It adds file positions, downgrades findings that depend on a missing object
+// to notes if the input may be incomplete, and applies suppressions.
 
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
@@ -8,7 +9,10 @@ import type { LintRule } from './lint-rule.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { suppressFindings } from './suppress-findings.ts'
 
-/** The kinds whose absence a rule reports. Where RBAC hides one, a cluster is as incomplete as files. */
+/**
+ * For each rule, the kinds whose absence it reports. The default is Service. If RBAC hides one of them, a cluster is
+ * treated as incomplete for that rule.
+ */
 const restsOn: { readonly [rule: string]: readonly string[] } = {
   'gateway-invalid': ['Secret'],
   'headless-without-ready': ['EndpointSlice'],
@@ -19,10 +23,10 @@ const restsOn: { readonly [rule: string]: readonly string[] } = {
   'tls-secret-missing': ['Secret'],
 }
 
-/** The rules whose absent object can be in another namespace. */
+/** The rules that report a missing object which may be in another namespace. */
 const acrossNamespaces = ['auth-service-unreachable', 'route-not-attached']
 
-/** Every finding of these rules; suppressed ones are marked. */
+/** Returns the findings in the order of the rules. Suppressed findings are included and marked. */
 export function runLint(
   input: Input,
   rules: readonly LintRule[],
@@ -54,7 +58,7 @@ export function runLint(
   return suppressFindings(findings, objects, today)
 }
 
-/** Whether anything is left that should fail a run: notes and what is set aside do not. */
+/** Reports whether a finding fails a run. Notes and suppressed findings do not. */
 export function isFailing({ severity, suppression }: RuleFinding): boolean {
   return severity !== 'note' && suppression === undefined
 }

@@ -1,4 +1,5 @@
-// The ingress model of a snapshot, made once for all rules; Ingresses without a class are taken too.
+// Gives lint rules the ingress controller's model of a snapshot (its translation), which is computed once and shared by
+// all rules.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
@@ -9,15 +10,21 @@ import { oncePer } from '../input/knows.ts'
 
 const translations = new WeakMap<ClusterSnapshot, Translation>()
 
-/** The snapshots whose Ingresses belong to other controllers, so that only the specification applies to them. */
+/**
+ * Marks the snapshots whose Ingresses belong to other controllers, so that rules apply only what the Ingress
+ * specification guarantees.
+ */
 export const ofOtherControllers: WeakSet<ClusterSnapshot> = new WeakSet()
 
-/** Gives the rules the translation of a particular controller. */
+/** Sets the translation that `translationOf` returns for a snapshot. */
 export function setTranslation(snapshot: ClusterSnapshot, translation: Translation): void {
   translations.set(snapshot, translation)
 }
 
-/** The translation that was set, else that of a controller with the usual flags. */
+/**
+ * Returns the translation that was set for the snapshot. Otherwise it translates the snapshot as a default
+ * ingress-nginx would, including Ingresses without a class.
+ */
 export function translationOf(snapshot: ClusterSnapshot): Translation {
   const known = translations.get(snapshot)
   if (known !== undefined) return known
@@ -31,13 +38,13 @@ export function translationOf(snapshot: ClusterSnapshot): Translation {
   return translation
 }
 
-/** What becomes of a request, supposed that every Service has an endpoint: missing ones are another rule's matter. */
+/** Simulates a request as if every Service had an endpoint. Missing endpoints are reported by other rules. */
 export function outcomeOf(snapshot: ClusterSnapshot, request: SimulatedRequest): RequestOutcome {
   const { value: model } = translationOf(snapshot)
   return askIngresses(withEndpoints(model), request).trace.outcome
 }
 
-/** The model with an endpoint for every backend. */
+/** Returns a copy of the model in which every backend has an endpoint. */
 export const withEndpoints: (model: Model) => Model = oncePer((model: Model): Model => {
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
   return { ...model, backends: model.backends.map((backend) => ({ ...backend, endpoints })) }

@@ -1,23 +1,28 @@
-// User text in JSON and Markdown.
+// Escapes text from manifests for JSON, Markdown and shell output, so that it cannot inject markup or control sequences
+// into a report.
 
 import { escapeLine } from '@kubewire/kube-model'
 
-/** Indented JSON with a final newline. A bigint becomes a decimal string; terminal controls become escapes. */
+/**
+ * Returns indented JSON with a final newline. A bigint becomes a decimal string. Terminal control characters and the
+ * `##[` of CI log commands are escaped.
+ */
 export function printJson(value: unknown): string {
   return `${JSON.stringify(value, jsonValue, 2)
     .replaceAll(/[\u007f-\u009f\u2028-\u202e]/g, escapeLine)
     .replaceAll('##[', '##\\u005b')}\n`
 }
 
-/** A replacer for `JSON.stringify` that handles what models hold beyond JSON. */
+/** A replacer for `JSON.stringify` that converts a Map or Set to an array, and a bigint to a string. */
 export function jsonValue(_key: string, value: unknown): unknown {
   if (value instanceof Map || value instanceof Set) return [...value]
   return typeof value === 'bigint' ? String(value) : value
 }
 
-/** Text as it must be written inside a Markdown line or table cell. */
+/** Escapes text for use in a Markdown line or table cell. */
 export function escapeMarkdown(text: string): string {
-  // Code hosts turn URLs, `@team` and `#12` into links and notifications, except in code spans.
+  // URLs, `@team` and `#12` are put in code spans, because code hosts would otherwise turn them into links and
+  // notifications.
   return escapeLine(text)
     .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]*[^\s`|\\<>").,;:])/i)
     .map((part, at) => (at % 2 === 1 ? `\`${part}\`` : escapePunctuation(part)))
@@ -32,23 +37,23 @@ function escapePunctuation(text: string): string {
     .replaceAll('>', '&gt;')
 }
 
-/** One code span, whatever backticks the text has. */
+/** Wraps text in a code span whose delimiter is longer than any run of backticks in the text. */
 export function markdownCode(text: string): string {
   const fence = '`'.repeat(1 + Math.max(0, ...(text.match(/`+/g) ?? []).map(({ length }) => length)))
   return [fence, escapeLine(text), fence].join(text.includes('`') ? ' ' : '')
 }
 
-/** A row of a Markdown table. */
+/** Returns a Markdown table row with escaped cells. */
 export function markdownRow(cells: readonly string[]): string {
   return `| ${cells.map(escapeMarkdown).join(' | ')} |`
 }
 
-/** A titled Markdown list after a blank line; nothing if it is empty. */
+/** Returns a blank line, a title and a Markdown list, or an empty string if there are no items. */
 export function markdownList(title: string, items: readonly string[]): string {
   return items.length === 0 ? '' : `\n${title}\n\n${items.map((item) => `- ${escapeMarkdown(item)}\n`).join('')}`
 }
 
-/** One word for a POSIX shell. */
+/** Quotes an argument for a POSIX shell, if necessary. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 }

@@ -1,11 +1,16 @@
-// Assumed addresses come from a hash of the name, so a new Pod or Service can displace another. That is not a change.
+// Keeps assumed addresses stable between the two sides of a diff. Pods and Services without an address get one from a
+// hash of their name, so adding an object can shift another's address. diff.ts uses this file so that such a shift is
+// not reported as a change.
 
 import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { assumedPods } from '@kubewire/kube-model/infer'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 
-/** The new side, in whose Services and EndpointSlices everything keeps the address that the old side assumed for it. */
+/**
+ * Returns the new input with the addresses in its Services and EndpointSlices remapped, so that each object keeps the
+ * address that was assumed for it on the old side.
+ */
 export const withOldAddresses: (before: Input) => (after: Input) => Input = oncePer((before: Input) =>
   oncePer((after: Input): Input => {
     const moves = movesBetween(assumedAddresses(before), assumedAddresses(after))
@@ -26,7 +31,7 @@ export const withOldAddresses: (before: Input) => (after: Input) => Input = once
   }),
 )
 
-/** The addresses by their owners, one map for each pool that they are taken from. */
+/** For each address pool, the assumed addresses by `namespace/name` of their Pod or Service. */
 type Pools = readonly ReadonlyMap<string, string | undefined>[]
 
 function assumedAddresses({ objects, snapshot }: Input): Pools {
@@ -46,7 +51,10 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
   ]
 }
 
-/** A permutation: each displaced owner gets its address back, and the newcomer gets one that became free. */
+/**
+ * Returns a permutation of addresses that gives each shifted object its old address back. The object that had taken
+ * that address gets one that became free.
+ */
 function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> {
   return new Map(
     after.flatMap((pool, at) => {

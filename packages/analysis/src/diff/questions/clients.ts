@@ -1,11 +1,15 @@
-// The clients that are worth asking about: one of each group that the protections of either side can tell apart.
+// Chooses the sample clients of a diff: one from each group of addresses and credentials that the protections of either
+// side treat differently.
 
 import { ipOf } from '@kubewire/kube-model'
 import { type Credential, type Demand, isListed, meets, outsideAddress, parsedRanges } from '../../engine/client.ts'
 
 const outsideIPv6Address = '2001:db8::99'
 
-/** One address for each combination of these lists that an address can be in. The first is `outsideAddress`. */
+/**
+ * Returns one address for each possible combination of membership in these CIDR lists. The candidates lie at the edges
+ * of the ranges. The first result is always `outsideAddress`.
+ */
 export function addressesAround(allLists: readonly (readonly string[])[]): readonly string[] {
   const lists = [...new Map(allLists.filter(({ length }) => length > 0).map((list) => [list.join(), list])).values()]
   if (lists.length === 0) return [outsideAddress]
@@ -21,7 +25,7 @@ export function addressesAround(allLists: readonly (readonly string[])[]): reado
   )
 }
 
-/** The first and last address of each range, and their neighbours outside it. */
+/** Returns the first and last address of each range, and the addresses just outside it. */
 export function boundaryAddresses(ranges: readonly string[]): readonly string[] {
   const addresses = parsedRanges(ranges).flatMap(({ family, first, last }) =>
     [first - 1n, first, last, last + 1n]
@@ -31,12 +35,12 @@ export function boundaryAddresses(ranges: readonly string[]): readonly string[] 
   return [...new Set(addresses)]
 }
 
-/** Every set of credentials that these demands can tell apart, the smallest first. */
+/** Returns every set of credentials that these auth requirements distinguish, smallest first. */
 export function credentialSets(demands: readonly Demand[]): readonly (readonly Credential[])[] {
   const accepted = demands.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))
   const distinct = firstOfEach(accepted, (credential) => demands.map((demand) => meets(credential, demand)))
   let sets: readonly (readonly Credential[])[] = [[]]
-  // A request carries one credential of each kind.
+  // A request carries at most one credential of each kind.
   for (const kind of new Set(distinct.map((one) => one.kind))) {
     const ofKind = distinct.filter((one) => one.kind === kind)
     sets = [...sets, ...sets.flatMap((set) => ofKind.map((credential) => [...set, credential]))]
@@ -44,7 +48,7 @@ export function credentialSets(demands: readonly Demand[]): readonly (readonly C
   return sets.toSorted((a, b) => a.length - b.length)
 }
 
-/** The first candidate of each group that has the same traits. */
+/** Removes duplicates: keeps the first of the candidates for which `traits` returns the same JSON. */
 export function firstOfEach<T>(candidates: readonly T[], traits: (candidate: T) => unknown): readonly T[] {
   const firsts = new Map<string, T>()
   for (const candidate of candidates) {

@@ -1,23 +1,28 @@
-// Effects: questions with their answers, before and after. Whatever changes no answer is no difference.
+// Compares and prints effects. An effect is one observable behaviour of a cluster, written as a question and its
+// answer, such as a DNS query and its records. The modules in diff/fields list the effects of each input, and a change
+// that alters no answer is not reported.
 
 import { compareText, escapeLine } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../../report/escape.ts'
 import { flattenValue } from './flatten-value.ts'
 
-/** One question about a cluster and what comes out. */
+/** One observable behaviour of a cluster: a query, packet, request or setting, and its result. */
 export interface Effect {
-  /** What it is about, for grouping: `Service shop/tea`, a host, a name. */
+  /** The name that changes are grouped under, such as `Service shop/tea`, a host or a DNS name. */
   readonly subject: string
-  /** Where of the subject, when the same may be asked of several: the path of a host. */
+  /** The part of the subject, if the same question applies to several parts: for example, one path of a host. */
   readonly place?: string
-  /** The question: `A`, `tcp to 10.96.4.4:80 from a pod`, `GET /coffee`. */
+  /** What is observed, such as `A`, `tcp to 10.96.4.4:80 from a pod` or `GET /coffee`. */
   readonly question: string
   readonly answer: string
-  /** What `question` is a part of: parts that all come or go with it are told in one line. */
+  /**
+   * The group of settings that `question` belongs to. Settings of one group that are added or removed together are
+   * reported in one line.
+   */
   readonly family?: string
-  /** Nobody asked for anything else: equal to every other such answer, and to there being no such question. */
+  /** The answer is a default value. It counts as equal to any other default answer, and to a missing effect. */
   readonly isDefault?: boolean
-  /** What of the objects makes it so; asked only where the answer differs. */
+  /** Returns the fields or annotations that cause the answer. Called only if the answer differs. */
   readonly because?: () => readonly string[]
 }
 
@@ -27,22 +32,25 @@ export interface EffectChange {
   readonly question: string
   readonly before?: string
   readonly after?: string
-  /** What of the objects makes the answers so, where it is known: `Ingress shop/front proxy-read-timeout`. */
+  /** The fields or annotations that cause the results, if known, such as `Ingress shop/front proxy-read-timeout`. */
   readonly because?: readonly string[]
-  /** With Gateway API objects: how a request differs, and a shell command that sends it. */
+  /**
+   * How the request's result differs. Set only if Gateway API objects are involved, together with `curl`, a command
+   * that sends the request.
+   */
   readonly verdict?: 'lost-protection' | 'different' | 'implementation-specific'
   readonly curl?: string
-  /** The environment of kubewire.yaml in which it differs. */
+  /** The environment of kubewire.yaml in which the change occurs. */
   readonly environment?: string
-  /** For a host and path that is exposed, closed or loses a protection: a URL that it matches. */
+  /** For a host and path that is exposed, is cut or loses a protection: a URL that matches it. */
   readonly url?: string
-  /** For a change of access: what proves it. */
+  /** For a change of access: an example request that demonstrates it. */
   readonly witness?: Witness
-  /** The file of accepted changes records it, so it does not fail. */
+  /** True if the change is recorded in the file of accepted changes, so that it does not fail a CI check. */
   readonly isAccepted?: boolean
 }
 
-/** One client and one request that the two sides answer differently. */
+/** An example that demonstrates a change of access: one client and one request, with the result before and after. */
 export interface Witness {
   /** Such as `192.0.2.99 without credentials` or `Deployment shop/web`. */
   readonly client: string
@@ -50,18 +58,24 @@ export interface Witness {
   readonly request: string
   readonly before: string
   readonly after: string
-  /** The first few changed fields of the objects that decide, such as `Ingress shop/web spec.tls[0].hosts[0]`. */
+  /** The first few changed fields of the objects involved, such as `Ingress shop/web spec.tls[0].hosts[0]`. */
   readonly fields: readonly string[]
-  /** The `kubewire explain` command that follows it, if there is one. It lacks the flags that name the input. */
+  /**
+   * A `kubewire explain` command that follows the request, if there is one. Add the flags that name the input before
+   * running it.
+   */
   readonly command?: string
 }
 
-/** One effect for each leaf of a value. */
+/** Returns one effect for each leaf of a nested value, with the leaf's path as the question. */
 export function leafEffects(subject: string, value: unknown): readonly Effect[] {
   return [...flattenValue(value)].map(([question, answer]) => ({ subject, question, answer }))
 }
 
-/** The differences, by subject and question; what differs alike in several places is one. */
+/**
+ * Returns the effects whose answers differ, sorted by subject and question. The same change in several parts of a
+ * subject is reported once.
+ */
 export function diffEffects(before: readonly Effect[], after: readonly Effect[]): readonly EffectChange[] {
   const old = new Map(before.map((effect) => [keyOf(effect), effect]))
   const now = new Map(after.map((effect) => [keyOf(effect), effect]))
@@ -83,7 +97,6 @@ export function diffEffects(before: readonly Effect[], after: readonly Effect[])
   )
 }
 
-/** By subject and question. */
 function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[] {
   return changes.toSorted((a, b) => compareText(a.subject, b.subject) || compareText(a.question, b.question))
 }
@@ -94,7 +107,7 @@ interface Group {
   readonly family?: string
 }
 
-/** Changes of one family that is switched on or off as a whole, as one change. */
+/** Merges the changes of a settings group that is enabled or disabled as a whole into one change. */
 function foldFamilies(groups: readonly Group[]): readonly Group[] {
   const folded = new Map<string, Group[]>()
   for (const group of groups) {
@@ -143,7 +156,10 @@ function keyOf({ subject, place = '', question }: Effect): string {
   return `${subject}\0${place}\0${question}`
 }
 
-/** Differences as text for a terminal, Markdown for a pull request, or JSON. */
+/**
+ * Formats changes as text for a terminal, as a Markdown table for a pull request, or as JSON. `notCompared` is listed
+ * only in Markdown. For the result of `diff`, use `printDiff`.
+ */
 export function printChanges(
   changes: readonly EffectChange[],
   format: 'text' | 'markdown' | 'json',
@@ -171,11 +187,11 @@ export function printChanges(
   return lines.map((line) => `${escapeLine(line)}\n`).join('')
 }
 
-/** Without what the entry itself says already. */
+/** Formats the example request of a change, omitting what the change itself already shows. */
 function witnessLines({ witness, question, before, after, environment }: EffectChange): readonly string[] {
   if (witness === undefined) return []
   const { client, request, fields, command } = witness
-  // One side may know the path that the backend gets, and the other not.
+  // Two answers count as the same if one only adds the path that the backend receives.
   const isOneAnswer = [witness.before, witness.after].some(
     (one, at, both) => one === both[1 - at] || one.startsWith(`${both[1 - at]} as `),
   )
@@ -190,7 +206,7 @@ function witnessLines({ witness, question, before, after, environment }: EffectC
 function headOf({ question, because = [] }: EffectChange): string {
   if (because.length === 0) return question
   const causes = because.join('; ')
-  // The rule of an Ingress ends with its path, which need not be repeated.
+  // The cause may already end with the path of the Ingress rule, which is then not repeated.
   const [, path, rest] = /^(\/\S*): (.*)/s.exec(question) ?? []
   return `${causes}: ${path !== undefined && causes.endsWith(` ${path}`) ? rest : question}`
 }

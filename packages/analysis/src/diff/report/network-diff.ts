@@ -1,4 +1,4 @@
-// The result of `diff`, and its sections.
+// Defines the result of `diff` and its sections, and determines which sections fail a CI check.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { EffectChange } from './effect.ts'
@@ -9,7 +9,10 @@ export interface NetworkDiff {
   readonly hasChanges: boolean
   /** Hosts, paths, ports and Services that clients outside the cluster reach for the first time. */
   readonly exposed: readonly EffectChange[]
-  /** Where a client that was refused gets in, or gets in with less proof, without TLS or past fewer guards. */
+  /**
+   * Cases where a client that was denied is now admitted, or is admitted with fewer credentials, without TLS or with
+   * fewer protections.
+   */
   readonly lostProtections: readonly EffectChange[]
   /** Connections that no longer work, from outside or inside. */
   readonly cut: readonly EffectChange[]
@@ -19,15 +22,24 @@ export interface NetworkDiff {
   readonly changes: readonly EffectChange[]
   /** Descriptions of input that could not be compared and may differ. */
   readonly notCompared: readonly string[]
-  /** Whether some of that does differ, or a connection may be cut and the input does not decide it. */
+  /**
+   * Whether some of the input in `notCompared` is known to differ, or a connection may be cut and the input does not
+   * show whether it is.
+   */
   readonly hasUncomparedChanges?: boolean
-  /** The entries of `notCompared` that say so. The others are the same on both sides, or harmless. */
+  /** The entries of `notCompared` that set `hasUncomparedChanges`. The other entries are unchanged or harmless. */
   readonly uncomparedChanges?: readonly string[]
-  /** The entries of `notCompared` that differ, and that the file of accepted changes records. They do not fail. */
+  /**
+   * The entries of `notCompared` that changed but are recorded in the file of accepted changes. They do not fail a CI
+   * check.
+   */
   readonly acceptedUncompared?: readonly string[]
-  /** The entries for `diff.harmlessValues` of kubewire.yaml that would cover the changed values among that. */
+  /**
+   * Suggested entries for `diff.harmlessValues` in kubewire.yaml that would accept the changed values in
+   * `uncomparedChanges`.
+   */
   readonly uncomparedValues?: readonly string[]
-  /** What could not be read, on either side. */
+  /** Errors for the documents that could not be read, on either side. */
   readonly problems: readonly Problem[]
 }
 
@@ -43,7 +55,7 @@ export const titles = {
 /** The sections that list changes, in the order in which they are printed. */
 export const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
 
-/** The sections in which something differs, of those that a gate names; by default of all. */
+/** Returns the sections that have changes and are listed in `failOn`. Without `failOn`, every section counts. */
 export function failingSections(result: NetworkDiff, failOn?: readonly string[]): readonly string[] {
   const differing = [
     ...sectionNames.filter((name) => result[name].some(({ isAccepted }) => !isAccepted)),

@@ -1,4 +1,5 @@
-// The result of `diff` as a pull request comment: the verdict, one sentence for each change of access, and the rest folded.
+// Formats the result of `diff` as a pull request comment: whether the check passes, one sentence for each change of
+// access, and everything else in a collapsed block. Called by `printDiff`.
 
 import { groupBy, printProblem } from '@kubewire/kube-model'
 import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
@@ -20,7 +21,10 @@ const mostCharacters = 250
 
 type Labelled = EffectChange & { readonly label: string }
 
-/** Markdown for GitHub and GitLab. */
+/**
+ * Returns the comment as Markdown for GitHub and GitLab. `failOn` lists the sections that fail the check; by default
+ * all do.
+ */
 export function printComment(result: NetworkDiff, failOn: readonly string[] | undefined): string {
   const {
     changes,
@@ -71,7 +75,10 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
   return `${verdict}\n\n${sentences.join('')}\n${folded(hidden.length > 0 ? `${hidden.length} more, and details` : 'Details')}`
 }
 
-/** One edit shows in several sections, and in each environment under its own host and namespace. */
+/**
+ * Returns one sentence for each edit. A single edit can produce entries in several sections, and in several
+ * environments with different hosts and namespaces, so these are merged.
+ */
 function sentencesOf(entries: readonly Labelled[]): readonly string[] {
   const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
     JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
@@ -92,7 +99,7 @@ function sentencesOf(entries: readonly Labelled[]): readonly string[] {
   })
 }
 
-/** One change in one sentence, without a full stop. */
+/** Describes a change in one sentence, without a full stop. */
 export function describeChange({
   subject,
   verdict,

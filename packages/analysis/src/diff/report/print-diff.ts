@@ -1,4 +1,4 @@
-// The result of `diff` as text.
+// Formats the result of `diff` for the command line and for programs.
 
 import { escapeLine } from '@kubewire/kube-model'
 import { printJson } from '../../report/escape.ts'
@@ -6,7 +6,10 @@ import { printChanges } from './effect.ts'
 import { type NetworkDiff, sectionNames, titles } from './network-diff.ts'
 import { printComment } from './print-comment.ts'
 
-/** Prints the result of `diff` for a terminal, for a pull request comment, or as JSON. The comment's verdict is that of `failOn`; by default any difference fails. */
+/**
+ * Formats the result of `diff` as text for a terminal, as Markdown for a pull request comment, or as JSON. The Markdown
+ * says that the check fails if a section in `options.failOn` has changes. By default, any difference fails.
+ */
 export function printDiff(
   result: NetworkDiff,
   format: 'text' | 'markdown' | 'json',
@@ -25,7 +28,7 @@ export function printDiff(
   return (sections.join('\n') || none) + printNotCompared(result)
 }
 
-/** What has changed comes first, because only that fails a gate. */
+/** Lists what was not compared. Entries that changed come first, because only they can fail a CI check. */
 function printNotCompared({ notCompared, uncomparedChanges = [], acceptedUncompared = [] }: NetworkDiff): string {
   const others = notCompared.filter((line) => !uncomparedChanges.includes(line) && !acceptedUncompared.includes(line))
   return [

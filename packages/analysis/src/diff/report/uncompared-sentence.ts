@@ -1,6 +1,7 @@
-// The lines of `notCompared` as sentences for a pull request comment. Programs read the lines, so these keep their form.
+// Rewrites the lines of `notCompared` as sentences for a pull request comment. Programs parse the lines, so their own
+// format cannot change.
 
-/** By the title of a list: why the effect of its items is not known. */
+/** For each title of a `notCompared` line, why the effect of its items is unknown. */
 const reasons = new Map([
   ['objects of other APIs that differ', 'Kubewire does not evaluate this API'],
   ['objects and files that were not rendered or read that differ', 'Kubewire could not render or read this'],
@@ -22,7 +23,10 @@ const reasons = new Map([
   ],
 ])
 
-/** For `TITLE: COUNT (ITEMS)`, with or without `in ENVIRONMENTS: ` before it. Any other line is only capitalized. */
+/**
+ * Converts a line of the form `TITLE: COUNT (ITEMS)`, optionally preceded by `in ENVIRONMENTS: `, into sentences. Any
+ * other line only gets a capital letter and a full stop.
+ */
 export function uncomparedSentence(line: string): string {
   const [, environments, rest = line] = /^in ([\w./, -]+): (.*)$/s.exec(line) ?? []
   const [, title, list] = /^([^:]+): \d+ \((.*)\)$/s.exec(rest) ?? []

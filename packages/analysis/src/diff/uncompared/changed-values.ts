@@ -1,28 +1,40 @@
-// What no model covers is compared value by value, so that a report can name the values and a team can excuse some.
+// Compares objects and files that Kubewire has no model for, value by value. This lets `diff` name the changed values,
+// and lets a team declare some of them harmless in `diff.harmlessValues`.
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { mayBeHarmless } from './may-be-harmless.ts'
 
-/** A name, and a digest of each of its values by path. No value of what decides access is proposed as harmless. */
+/**
+ * The name of an object or file, and a digest of each of its values by path. If `decidesAccess` is true, none of its
+ * values is suggested as harmless.
+ */
 export type Valued = readonly [name: string, values: { readonly [path: string]: string }, decidesAccess?: boolean]
 
-/** Each as `name (changed) [path, path]`. */
+/** The result of a comparison by values. Entries look like `name (changed) [path, path]`. */
 export interface ChangedValues {
   readonly differing: readonly string[]
-  /** Nothing that matters has changed in these. */
+  /** The entries in which only harmless values changed. */
   readonly harmless: readonly string[]
-  /** The patterns that would make the changed values of `differing` harmless, without those that look like access. */
+  /**
+   * Suggested `diff.harmlessValues` patterns for the changed values in `differing`, except those that appear to affect
+   * access.
+   */
   readonly paths: readonly string[]
 }
 
 const mostPaths = 10
 
-/** One line for all names, or none without any. */
+/** Returns one report line with the title, the count and all names, or no line if there are no names. */
 export function listed(title: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${title}: ${names.length} (${names.join(', ')})`]
 }
 
-/** @param harmless - ends of paths, in which `*` stands for any text: `image.tag`, `resources.limits.*` */
+/**
+ * Compares two lists by name, and returns which entries were added, removed or changed.
+ *
+ * @param harmless - path suffixes whose changes are harmless, in which `*` matches any text: `image.tag`,
+ * `resources.limits.*`
+ */
 export function changedValues(
   before: readonly Valued[],
   after: readonly Valued[],
@@ -38,7 +50,7 @@ export function changedValues(
     }
     const paths = changedPaths(was, is)
     const others = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
-    // One new item moves all later ones of its list.
+    // List indexes are replaced by `*`, because inserting one item shifts all later ones.
     const named = [
       ...new Set(
         (others.length > 0 ? others : paths).filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
@@ -54,7 +66,10 @@ export function changedValues(
   return result
 }
 
-/** A name may have several definitions. Those that both sides have are left out, and the others are compared in order. */
+/**
+ * Returns the changed paths for a name that may have several definitions. Identical definitions are ignored, and the
+ * rest are compared in order. Returns the empty path if the two sides have different numbers of them.
+ */
 function changedPaths(before: readonly Valued[], after: readonly Valued[]): readonly string[] {
   const is = after.map(([, values]) => values)
   const was = before
@@ -68,7 +83,10 @@ function changedPaths(before: readonly Valued[], after: readonly Valued[]): read
   return [...new Set(was.flatMap((values, at) => differingPaths(values, is[at] ?? {})))].sort()
 }
 
-/** The paths whose digests differ. `resources: {}` that gets a key has changed in that key. */
+/**
+ * Returns the paths whose digests differ. If an empty mapping such as `resources: {}` gains a key, only that key's path
+ * is returned.
+ */
 export function differingPaths(old: Valued[1], now: Valued[1]): readonly string[] {
   const paths = Object.keys({ ...old, ...now }).filter((path) => old[path] !== now[path])
   const isFilled = (path: string): boolean =>
@@ -79,7 +97,7 @@ export function differingPaths(old: Valued[1], now: Valued[1]): readonly string[
 
 const emptyMapping = digestOf({})
 
-/** Whether a path ends with a pattern of `diff.harmlessValues`. */
+/** Reports whether `path` ends with a pattern of `diff.harmlessValues`, in which `*` matches any text. */
 export function endsLike(path: string, pattern: string): boolean {
   const pieces = `.${pattern}`.split('*')
   const last = pieces.pop() ?? ''

@@ -1,4 +1,5 @@
-// An `auth-url` whose Service cannot answer: nginx returns 500 for every request.
+// Lint rule `auth-service-unreachable`: reports an `auth-url` annotation, or the ConfigMap's `global-auth-url`, whose
+// Service cannot be reached. nginx then returns 500 for every request.
 
 import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/kube-model'
 import { authServiceOf, describeAuthError, runsIngressNginx } from '../../layers/external-auth.ts'
@@ -6,7 +7,6 @@ import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.t
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
-/** Checks the `auth-url` annotations, and `global-auth-url` of the controller's ConfigMap. */
 export const authServiceUnreachable: LintRule = {
   id: 'auth-service-unreachable',
   severity: 'warning',

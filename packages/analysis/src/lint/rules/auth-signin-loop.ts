@@ -1,4 +1,5 @@
-// A sign-in page behind the authentication that it signs in to: clients without a session are redirected without end.
+// Lint rule `auth-signin-loop`: reports a sign-in page that requires the authentication that it provides, so that
+// clients without a session are redirected in a loop. It simulates a request to each path, and then to its sign-in URL.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { protectedSignIn } from '../../layers/external-auth.ts'
@@ -6,7 +7,6 @@ import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf, withEndpoints } from '../translation-of.ts'
 
-/** Simulates a request to each path, and then to its sign-in URL. */
 export const authSigninLoop: LintRule = {
   id: 'auth-signin-loop',
   severity: 'warning',
