@@ -1,4 +1,5 @@
-// What nginx decides before it proxies a request to an Ingress: source ranges, authentication and its own answers.
+// Reports what stops a request in nginx before it is proxied to an Ingress backend: source ranges, authentication,
+// invalid configuration, or a response from nginx itself. The results are hops (steps of the connection) for `explain`.
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
@@ -11,7 +12,7 @@ import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginx } from './ingress-rules.ts'
 import { missing, type Scene } from './scene.ts'
 
-/** Empty if the request goes on to the backends of its rule. */
+/** Returns the hops at which nginx denies the request or might. Empty if the request continues to its backends. */
 export function accessHops(
   scene: Scene,
   model: Model,
@@ -30,7 +31,7 @@ export function accessHops(
   if (decision.kind === 'proxied' && decision.isPassthrough) return []
   const access = accessOf(model, request, branch)
   noteReplacedAddress(scene, model, access)
-  // Another location may take the request, so the login of this one proves nothing.
+  // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
   const placeOf = placesIn(model, ingress)
   const hops = isUncertain ? [] : clientHops(access, decision, request, placeOf)
@@ -85,7 +86,10 @@ const credentialKinds = {
   certificate: 'client certificate',
 } as const
 
-/** The annotations that set each protection, and the keys of the ConfigMap that apply without them. */
+/**
+ * For each access control, the annotations that configure it (`names`) and the ConfigMap keys that apply without them
+ * (`keys`).
+ */
 const sources = {
   'basic authentication': { names: ['auth-secret'], keys: [] },
   'external authentication': { names: ['auth-url'], keys: ['global-auth-url'] },
@@ -94,7 +98,10 @@ const sources = {
   'deny list': { names: ['denylist-source-range'], keys: ['denylist-source-range', 'block-cidrs'] },
 } as const
 
-/** The hop for a problem that denies requests or rejects an Ingress. It is certain unless other files could cure it. */
+/**
+ * Returns the hop for a configuration problem that denies requests or rejects an Ingress. The verdict is `unknown` if
+ * objects that are not in the input could resolve the problem, and `fails` otherwise.
+ */
 export function problemHop(scene: Scene, model: Model, problem: Problem, what: string): Hop {
   const { object, path: field, message } = problem
   if (problem.missing !== undefined)
@@ -107,7 +114,7 @@ export function problemHop(scene: Scene, model: Model, problem: Problem, what: s
       message,
       fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
     })
-  // Files often hold a stand-in for credentials, or for the address of what checks them.
+  // Manifest files often contain placeholders for credentials or for the URL of the auth service.
   const mayBeStandIn =
     problem.effect === 'denies' &&
     !scene.knows('Secret', object.namespace) &&
@@ -115,7 +122,7 @@ export function problemHop(scene: Scene, model: Model, problem: Problem, what: s
   return (mayBeStandIn ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }
 
-/** A snippet needs a second setting, which the controller reports only once the first is set. */
+/** Names the settings that the annotation needs. A snippet needs two, but the controller reports only one at a time. */
 function settingsFor({ path, needsSetting }: Problem): string {
   return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
 }

@@ -1,5 +1,5 @@
-// Every rule by which an Ingress or route leads to a Service, each with a request that it probably takes. Only following
-// that request says what happens to it.
+// Lists every Ingress or route rule that exposes a Service, each with a sample request that probably matches the rule.
+// Callers such as `explain` and `diff` must follow that request to learn whether it really reaches the Service.
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import {
   routesOf,
@@ -22,29 +22,35 @@ import { next } from './plan.ts'
 import { type Question, readTarget } from './read-question.ts'
 import type { Scene } from './scene.ts'
 
-/** One rule and one of its backends. */
+/** One backend of an Ingress or route rule, with a sample request (`question`) for it. */
 export interface Publication {
   readonly owner: ObjectRef
   readonly service: ObjectRef
   readonly port: string | number | undefined
   readonly question: Question
-  /** A controller serves an Ingress under both schemes; this is not the one that it is written for. */
+  /**
+   * An Ingress is served over both HTTP and HTTPS. True for the secondary scheme: HTTP if the Ingress uses TLS, and
+   * HTTPS otherwise.
+   */
   readonly isOtherScheme?: boolean
 }
 
-/** The hops of a connection, and where it may end. */
+/** The hops of a connection, and the backends that may receive it. */
 export interface Followed {
   readonly hops: readonly Hop[]
   readonly arrivals: readonly Arrival[]
 }
 
-/** As they are written: also those that are rejected, or that another rule hides. */
+/**
+ * Returns the backends of all rules as they are declared, including rules that the controller rejects or that another
+ * rule shadows.
+ */
 export const publicationsOf: (input: Input) => readonly Publication[] = oncePer((input: Input) => [
   ...[...input.snapshot.ingresses].flatMap(ofIngress),
   ...ofRoutes(input),
 ])
 
-/** Follows a connection to a public name, without the client's DNS. */
+/** Follows a connection to a public name, skipping the client's DNS lookup. */
 export function followPublished(scene: Scene, from: Peer, question: Question): Followed {
   const target = readTarget(question)
   const own: Scene = { ...scene, arrivals: [] }
@@ -54,14 +60,19 @@ export function followPublished(scene: Scene, from: Peer, question: Question): F
   return { hops, arrivals: own.arrivals }
 }
 
-/** A URL for the host and path of a rule, which may be patterns. */
+/**
+ * Builds a URL that matches the host and path of a rule. The host may be a wildcard, and the path a regular expression.
+ */
 export function sampleUrl(scheme: string, host: string, path: string, port?: number): string {
   const example = /[\^$*+?([|\\]/.test(path) ? regexExample(path) : path
   const isUsual = portNumber(port) === undefined || port === (scheme === 'https' ? 443 : 80)
   return `${scheme}://${sampleHost(host)}${isUsual ? '' : `:${port}`}/${example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)}`
 }
 
-/** Also for a host that is no valid name, such as one with a variable. */
+/**
+ * Returns a host name that matches a rule's host. An invalid host, such as one with an unexpanded variable, gives
+ * `any.invalid`.
+ */
 function sampleHost(host: string): string {
   const name = host.replace(/^\*\./, 'any.')
   return name.length < 254 && /^(?:[\w-]{1,63}\.)*[a-z][\w-]{0,62}$/.test(name) ? name : 'any.invalid'
@@ -118,7 +129,10 @@ function ofRoutes({ snapshot }: Input): readonly Publication[] {
   ])
 }
 
-/** Of a Gateway that is not in the input, only the port and the section name that a route gives are known. */
+/**
+ * Guesses the protocol and port of a listener whose Gateway is not in the input, from the port and section name in the
+ * routes' parentRefs.
+ */
 function assumedListener({ object, routes }: ServedRule['listener']): { protocol: string; port: number | undefined } {
   const isNamed = routes.some((route) => route.object.spec?.parentRefs?.some(({ port }) => port === object.port))
   const port = isNamed ? object.port : undefined
@@ -141,7 +155,7 @@ function questionFor({ listener: resolved, hostname, match }: ServedRule, isAssu
   }
 }
 
-// An invalid object must not make the question invalid.
+// Drops malformed headers, so that an invalid object cannot make the sample request invalid.
 const wellFormed = (headers: readonly string[]): readonly string[] =>
   headers.filter((line) => /^[^:\s]+: .*$/.test(line))
 const portNumber = (port = 0): number | undefined =>
