@@ -19,4 +19,4 @@ console.log(Object.keys(ruleset.tables).length > 0, model.servers.length > 0)
 const names = ['dns-core', 'iptables-gen', 'nginx-gen', 'informer', 'testing'].map((name) => `@kubewire/${name}`)
 const isOneCopy = async (name) =>
   Object.entries(await import(name)).every(([key, value]) => require(name)[key] === value)
-Promise.all(names.map(isOneCopy)).then((results) => console.log(results.every(Boolean) ? 'one copy' : results))
+void Promise.all(names.map(isOneCopy)).then((results) => console.log(results.every(Boolean) ? 'one copy' : results))

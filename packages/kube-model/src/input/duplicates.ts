@@ -4,10 +4,15 @@
 import { printFieldPath } from '../decode/field-path.ts'
 import { deepEqual } from '../deep-equal.ts'
 import type { ManifestObject } from '../manifest.ts'
-import { refOf } from '../objects/meta.ts'
+import { type KubeObject, refOf } from '../objects/meta.ts'
 import { withDefaultNamespace } from '../objects/scope.ts'
 import { type Position, type Problem, quoteFound } from '../problem.ts'
-import type { Reading } from './read-item.ts'
+
+/** The part of a `Reading` that is compared. */
+interface Definition {
+  readonly object?: KubeObject
+  readonly item: { readonly positionOf?: ManifestObject['positionOf'] | undefined }
+}
 
 /** Returns a warning for each key that the object's document repeats with a different value. */
 export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObject): readonly Problem[] {
@@ -29,7 +34,11 @@ export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObj
  * Returns a warning if two objects with the same kind, namespace and name differ. An unreadable object gets none,
  * because it already has an error.
  */
-export function duplicateObjectProblem(earlier: Reading, later: Reading, isLaterUsed: boolean): Problem | undefined {
+export function duplicateObjectProblem(
+  earlier: Definition,
+  later: Definition,
+  isLaterUsed: boolean,
+): Problem | undefined {
   if (earlier.object === undefined || !later.object?.metadata?.name) return undefined
   // Ignore `apiVersion`, which the items of client-node's lists lack.
   if (deepEqual({ ...earlier.object, apiVersion: '' }, { ...later.object, apiVersion: '' })) return undefined
