@@ -10,6 +10,7 @@ import type { DnsCase, DnsCaseQuery, DnsCaseStep } from './dns-case.ts'
 
 /** A server that was started for one test case. */
 export interface CaseServer {
+  /** Sends a query and returns the reply, or `undefined` if there is no well-formed one. */
   ask(query: DnsCaseQuery): Promise<SeenReply | undefined>
   /** Applies the changes of a step to the cluster. */
   change(step: DnsCaseStep): Promise<void>
@@ -36,6 +37,7 @@ function optionsOf(texts: readonly string[] = []): EdnsOption[] {
 }
 
 /** Encodes the query of a test case in wire format. RD is the only header flag that is set. */
+/** - */
 export function questionBytes(query: DnsCaseQuery, id: number): Uint8Array {
   const [name = '.', typeText = 'A', classText = 'IN'] = query.q.split(/\s+/)
   const type = typeNumber(typeText)
