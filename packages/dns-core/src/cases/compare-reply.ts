@@ -1,6 +1,6 @@
 // Compares a received reply with the one that a test case expects, for `runDnsCase` and the `toAnswer` matcher.
-// Sections are compared as sets of records. Names are case-sensitive, addresses are compared by value, and `*` matches
-// any SOA serial.
+// Sections are compared as sets of records, unless the case sets `ordered` for the answer section. Names are
+// case-sensitive, addresses are compared by value, and `*` matches any SOA serial.
 
 import type { Edns } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -30,6 +30,7 @@ export function readReply(messages: readonly Uint8Array[]): SeenReply | undefine
   const decoded = messages.map(decodeMessage)
   const [first] = decoded
   if (first === undefined || decoded.includes(undefined)) return undefined
+  // The response code has its low 4 bits in the header and its high bits in the OPT record (RFC 6891).
   const code = (first.flags & 15) | ((first.edns?.extendedRcode ?? 0) << 4)
   const all = decoded.flatMap((message) => (message === undefined ? [] : [message]))
   return {
@@ -84,6 +85,7 @@ function compareSection(
   isOrdered: boolean,
 ): string[] {
   const expected = wanted.map(canonicalText)
+  // If an expected SOA has `*` as its serial, print the received serials as `*` too: set them to 0, then replace the 0.
   const anySerial = expected.some((text) => text.includes(' SOA ') && text.includes(' * '))
   const got = seen.map((record) => printRecord(anySerial ? withoutSerial(record) : record))
   const printed = got.map((text) => (anySerial ? text.replace(/( SOA \S+ \S+) 0 /, '$1 * ') : text))
@@ -103,6 +105,7 @@ function compareSection(
 /** Normalizes the text of a record by parsing and printing it, so that equivalent spellings compare equal. */
 function canonicalText(text: string): string {
   const hasAnySerial = / SOA \S+ \S+ \* /.test(text)
+  // `*` is not a valid serial, so it is parsed as 0 and restored afterwards.
   const parsed = parseRecord(hasAnySerial ? text.replace(/( SOA \S+ \S+) \* /, '$1 0 ') : text)
   if ('error' in parsed) throw new Error(`expected a record, got ${JSON.stringify(text)}: ${parsed.error}`)
   const printed = printRecord(parsed.record)

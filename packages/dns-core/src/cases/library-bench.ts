@@ -20,9 +20,10 @@ import { type CaseServer, type CaseServerBench, questionBytes } from './case-ser
 import { readReply, type SeenReply } from './compare-reply.ts'
 import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from './dns-case.ts'
 
+/** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
 const ports = { port: 53, port2: 5353 }
 
-/** Creates a bench for `runDnsCase` whose servers run in this process, with a simulated clock. */
+/** Creates the server factory ("bench") for `runDnsCase` whose servers run in this process, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
   return { start: async (scenario) => startLibrary(scenario), close: async () => {} }
 }
@@ -34,6 +35,7 @@ interface Watching {
 
 function startLibrary(scenario: DnsCase): CaseServer {
   const objects = new Map<string, KubeObject>(scenario.cluster.map((object) => [idOf(object), object]))
+  // The kubernetes plugin receives objects through an index (`watches`), and other plugins through a sink (`sinks`).
   const watches: Watching[] = []
   const sinks = new Map<ObjectSink, WatchedResource>()
   const clock = { nowMs: 1_700_000_000_000 }
@@ -70,6 +72,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
   return {
     ask: (query) => queryListener(listenerAt(ports.port), hot, query),
     async change(step) {
+      // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
       clock.nowMs += 3000
       for (const { kind, namespace, object, name } of changesOf(step, objects)) {
         for (const [sink, resource] of sinks)
@@ -103,6 +106,7 @@ interface ObjectChange {
   readonly object?: KubeObject
 }
 
+/** Applies a step to `objects`, and yields each change. A change without `object` is a deletion. */
 function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
   for (const { kind, namespace = '', name } of step.delete ?? []) {
     objects.delete(`${kind} ${namespace === '' ? name : `${namespace}/${name}`}`)
@@ -116,6 +120,7 @@ function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterab
 }
 
 function watchedKindsOf(kind: string): readonly WatchedKind[] {
+  // A slice can belong to a local Service or to a ServiceImport. `isWatched` later decides by its labels.
   if (kind === 'EndpointSlice') return ['EndpointSlice', 'ImportedSlice']
   const known: readonly string[] = ['Service', 'Namespace', 'Pod', 'ServiceImport']
   return known.includes(kind) ? [kind as WatchedKind] : []
@@ -130,6 +135,7 @@ async function queryListener(
   hot: HotAnswers,
   query: DnsCaseQuery,
 ): Promise<SeenReply | undefined> {
+  // The message ID and the client's port are arbitrary.
   const bytes = questionBytes(query, 4711)
   const client = { address: query.client ?? '127.0.0.1', port: 40000 }
   const local = { address: '127.0.0.1', port: ports.port }

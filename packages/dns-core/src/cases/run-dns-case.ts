@@ -26,6 +26,7 @@ export async function runDnsCase(
     }))
   }
   try {
+    // The SOA serial in the last reply to each `q`, for `expect.serial`.
     const serials = new Map<string, number | undefined>()
     for (const [i, query] of scenario.queries.entries()) {
       probes.push(await probe(server, query, `queries[${i}]`, serials))
@@ -42,11 +43,12 @@ export async function runDnsCase(
 }
 
 /**
- * Timing for a real server: the delay from a change to its first query, the time until which wrong answers are retried,
- * and the pause before each change.
+ * Timing for a real server. `firstMs` is the delay from a change to its first query. Wrong answers are retried until
+ * `untilMs` after the change. `pauseMs` precedes each change, and exceeds one second because SOA serials count seconds.
  */
 const stepTimes = { firstMs: 1000, untilMs: 2000, pauseMs: 1100 }
 
+/** Sends the queries of a step. On a real server, all of them are retried until they pass or the time is up. */
 async function probeStep(
   bench: CaseServerBench,
   server: CaseServer,
@@ -65,6 +67,7 @@ async function probeStep(
   const beginMs = live?.nowMs() ?? 0
   await live?.pause(stepTimes.firstMs)
   for (;;) {
+    // Each attempt works on a copy, so that a retry still compares with the serials from before the change.
     const known = new Map(serials)
     const results = await queryAll(known)
     const isRight = results.every((result) => result.outcome === 'passed')

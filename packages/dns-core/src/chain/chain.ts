@@ -34,6 +34,7 @@ export function composeChain(plugins: readonly NamedPlugin[]): Chain {
     if (step === undefined)
       return failed(rcode.SERVFAIL, `plugin/${steps.at(-1)?.name ?? 'server'}: no next plugin found`)
     context.observe?.enter(step.name, query)
+    // Implements `context.next`. Later plugins may return records in wire format only if this plugin can handle them.
     const asNext = (changed: Query): Eventually<Outcome> =>
       run(index + 1, changed, step.plugin.acceptsEncoded ? context : withoutEncoded(context))
     const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
@@ -48,16 +49,19 @@ export function composeChain(plugins: readonly NamedPlugin[]): Chain {
       answeredBy,
     }
     const outcome = step.plugin.handle?.(query, inner) ?? failed(rcode.SERVFAIL)
-    // Every promise costs memory while a forwarded query waits. A wrapper's outcome needs no further work unless it is
-    // observed, so no `then` is added to it.
+    // Avoid `then` where possible, because every promise costs memory while a forwarded query waits. A wrapper plugin
+    // (`isWrapper`) only returns the outcome of later plugins, for which `leave` has already run. Its promise therefore
+    // needs no `then` unless an observer must be notified.
     if (!(outcome instanceof Promise)) return leave(index, query, context, outcome)
     if (step.plugin.isWrapper && context.observe === undefined) return outcome
     return outcome.then((value) => leave(index, query, context, value))
   }
+  // Handles the outcome of a plugin. The outcome `next` continues with the following plugin.
   const leave = (index: number, query: Query, context: ChainContext, outcome: Outcome): Eventually<Outcome> => {
     const { name } = steps[index] as NamedPlugin
     context.observe?.leave(name, outcome)
     if (outcome.kind === 'next') return run(index + 1, query, context)
+    // The innermost plugin returns first, so it is the one recorded as having answered.
     if (context.answeredBy.plugin === '') context.answeredBy.plugin = name
     return outcome
   }

@@ -1,6 +1,6 @@
 // Detects cluster names below an ancestor that does not exist, such as those that a Pod's search list produces. The
-// cache plugin does not store their NXDOMAIN responses, because one pre-encoded response for the ancestor covers them
-// all.
+// server's fast path (hot/) stores one pre-encoded NXDOMAIN response for the ancestor, which covers all names below it.
+// The cache plugin therefore does not store a response for each name.
 
 import { labelsInZone } from '../kube/subjects.ts'
 import { isExposed, isMulticlusterZone } from '../kube/zone-options.ts'
@@ -8,6 +8,7 @@ import { longestZone, type Name } from '../message/name.ts'
 import { rrType } from '../message/record-types.ts'
 import type { ServerFacts } from './plugin.ts'
 
+/** The index and options of a kubernetes plugin whose responses may be pre-encoded. */
 type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
@@ -18,6 +19,7 @@ type ClusterSource = NonNullable<ServerFacts['hot']>
 export function coveringAncestorOf(name: Name, type: number, source: ClusterSource): Name | undefined {
   if ((type !== rrType.A && type !== rrType.AAAA) || !source.index.hasSynced()) return undefined
   const ancestor = absentAncestorOf(name, source)
+  // The fast path bypasses the `skipped` plugins, so they must not treat any name below the ancestor specially.
   return ancestor !== undefined && ancestor !== name && source.skipped?.treatsAlike(ancestor) ? ancestor : undefined
 }
 
@@ -32,8 +34,9 @@ function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const { options, index } = source
   const zone = preEncodedZoneOf(name, source)
   if (zone === undefined || zone === '.' || name.endsWith('.arpa.')) return undefined
+  // The labels are listed from right to left: `web.prod.svc.ZONE` gives `svc`, `prod`, `web`.
   const [tree, namespace, service] = labelsInZone(name, zone)
-  // `ns.dns` is the zone's name server.
+  // `ns.dns.ZONE` is the zone's name server, and names under `pod` are derived from IP addresses, so either may exist.
   if (tree === undefined || tree === 'dns' || tree === 'pod') return undefined
   if (tree !== 'svc') return `${tree}.${zone}`
   if (namespace === undefined) return undefined

@@ -11,6 +11,7 @@ export interface MetricDefinition {
 }
 
 const requestBuckets = powers(0.00025, 2, 16)
+// The buckets of CoreDNS, including its 8291 (not 8191).
 const sizeBuckets = [0, 100, 200, 300, 400, 511, 1023, 2047, 4095, 8291, 16e3, 32e3, 48e3, 64e3]
 const zone = ['server', 'zone', 'view'] as const
 const cache = ['server', 'zones', 'view'] as const

@@ -26,7 +26,10 @@ export interface Arity {
 export interface PropertySpec extends Arity {
   readonly syntax: string
   readonly summary: string
-  /** COMPAT: extra arguments are parsed as the next property, and so are rejected as an unknown property. */
+  /**
+   * COMPAT: set where CoreDNS reads an extra argument as the name of the next property. The error is then "unknown
+   * property" instead of "wrong argument count".
+   */
   readonly readsOn?: boolean
 }
 
@@ -97,7 +100,7 @@ export interface Plugin {
   join?(plugins: readonly { readonly name: string; readonly plugin: Plugin }[]): void
   /**
    * Whether the plugin leaves the answers of later plugins unchanged apart from their order, so that pre-encoded
-   * responses may bypass it. A function decides this for each zone of the kubernetes plugin.
+   * responses may bypass it. If this is a function, it is called for each zone of the kubernetes plugin.
    */
   readonly isTransparent?: boolean | ((zone: Name) => boolean)
   /** Whether `handle` always calls `context.next` and returns its outcome, possibly edited. */
@@ -113,8 +116,8 @@ export interface Plugin {
    */
   ignores?(query: Query): boolean
   /**
-   * Reports whether A and AAAA queries are handled alike for all names at or below the lower-case `suffix`. The default
-   * is false.
+   * Reports whether A and AAAA queries are handled alike for all names at or below the lower-case `suffix`, so that one
+   * pre-encoded NXDOMAIN may answer them all. The default is false.
    */
   treatsAlike?(suffix: Name): boolean
   /** Registers a listener to call whenever `ignores` or `treatsAlike` may give other results than before. */
@@ -182,6 +185,7 @@ export interface Context {
   readonly answeredBy: {
     plugin: string
     repeat?: Repeat
+    /** Set by `autopath` if the reply may be resent only to certain clients. */
     condition?: RepeatCondition
     rewritten?: Query
     error?: string
@@ -230,11 +234,13 @@ export interface ServerFacts {
   readonly hot?: {
     readonly index: ZoneIndex
     readonly options: ZoneOptions
+    /** Whether `loadbalance` shuffles the address records. */
     readonly isShuffled: boolean
     /** The clock by which pre-encoded responses expire. */
     readonly nowMs?: () => number
     /** The plugin's zones whose responses may be pre-encoded. */
     readonly zones: readonly Name[]
+    /** The plugins that a pre-encoded response bypasses. */
     readonly skipped?: SkippedPlugins
   }
   /** In a block with `autopath`, the equivalent of `hot` for the queries that `autopath` passes down the chain. */
@@ -253,9 +259,13 @@ export type ExchangeResult =
   | {
       readonly kind: 'reply'
       readonly reply: Reply
+      /** The question section of the response, if it has one. */
       readonly question?: { name: Name; type: number; class: number }
       readonly bytes?: Uint8Array
     }
+  /**
+   * `wasCached` means that the exchange failed on a reused connection, which the upstream may have closed meanwhile.
+   */
   | { readonly kind: 'error'; readonly error: string; readonly isTimeout: boolean; readonly wasCached: boolean }
 
 /** One upstream of the forward plugin. */
@@ -274,9 +284,11 @@ export interface ExchangeOptions {
   readonly timeoutMs: number
   /** The timeout for the TLS handshake, which runs before `timeoutMs` starts. The default is `timeoutMs`. */
   readonly handshakeTimeoutMs?: number
+  /** How long an idle connection is kept for reuse. */
   readonly expireMs: number
   /** The maximum age at which a connection is reused. 0 or absent means no limit. */
   readonly maxAgeMs?: number
+  /** The maximum number of idle connections. */
   readonly maxIdle: number
   readonly tls?: { readonly cert?: string; readonly key?: string; readonly ca?: string }
   readonly sourceAddress?: string
@@ -332,8 +344,9 @@ export interface Ports {
   /** Feeds the objects of a cluster into an index until closed. */
   watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
   /**
-   * Replaces `watchCluster` if present. Returns an index that the daemon keeps up to date, and that may predate the
-   * plugin. `close` removes the listeners that this caller registered.
+   * Is used instead of `watchCluster` if present. Returns an index that the daemon keeps up to date, and that may
+   * predate the plugin. `keepsZones` says whether the index must store the topology zones of endpoints. `close` removes
+   * the listeners that this caller registered.
    */
   sharedIndex?(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void }
   /** Feeds objects to the plugin of this name in a server block, until closed. */
@@ -360,7 +373,7 @@ export interface Ports {
   /** Returns the addresses of the server's interfaces, except loopback. */
   localAddresses(): readonly string[]
   hostName(): string
-  /** Called after each internal lookup, so that it can be counted in metrics. */
+  /** Called after each internal lookup (`Context.lookup`), so that it can be counted in metrics. */
   askedItself?(
     query: Query,
     facts: ServerFacts,

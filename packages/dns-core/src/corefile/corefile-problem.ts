@@ -37,6 +37,7 @@ function parseErrorMessage(text: string): string {
 /** Makes text from the file safe to print: escapes control characters, and truncates quoted values to 80 characters. */
 function sanitize(text: string): string {
   const escaped = text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
+  // `JSON.stringify` does not escape DEL and the C1 control characters.
   const visible = escaped.replaceAll(/[\u007f-\u009f]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return visible.replaceAll(/(['"`])([^'"`]{80})[^'"`]+\1/g, '$1$2…$1')
 }

@@ -17,6 +17,7 @@ const maxFiles = 100_000
 /** Bounds the total number of tokens. Within the limits above, repeating a large snippet could still exhaust memory. */
 const maxTokens = 5_000_000
 
+/** The state of one call of `expandImports`. */
 interface Expansion {
   readonly files: ImportFiles
   readonly problems: Problem[]
@@ -59,6 +60,7 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
       open.pop()
       continue
     }
+    // The last source on the stack is read first, so push the files in reverse order.
     for (const imported of importOne(target, expansion).toReversed()) {
       tokenCount += imported.tokens.length
       open.push(imported)
@@ -85,6 +87,7 @@ function copyUntilImport(source: Source, out: Token[], expansion: Expansion): To
     if (token === undefined) break
     const isFirst = token.startsLine || tokens[i - 1]?.text === '{'
     const snippet = /^\((.+)\)$/.exec(token.text)?.[1]
+    // `(name) {` at the top level defines a snippet.
     if (source.depth === 0 && isFirst && snippet !== undefined && tokens[i + 1]?.text === '{') {
       i = defineSnippet(tokens, i, snippet, expansion)
       continue
@@ -116,6 +119,7 @@ function defineSnippet(tokens: readonly Token[], at: number, name: string, expan
     expansion.problems.push(corefileProblem(`redeclaration of previously declared snippet ${name}`, head))
   }
   const body = tokens.slice(at + 2, end)
+  // The body may start on the line of its `{`, but must begin a new directive where it is imported.
   expansion.snippets.set(
     name,
     body.map((token, i) => (i === 0 ? { ...token, startsLine: true } : token)),
@@ -123,6 +127,7 @@ function defineSnippet(tokens: readonly Token[], at: number, name: string, expan
   return end
 }
 
+/** Returns the snippet or the files that one `import` names. A snippet takes precedence over a file of that name. */
 function importOne(target: Token, expansion: Expansion): readonly Source[] {
   const { within, lexed } = expansion
   const snippet = expansion.snippets.get(target.text)

@@ -15,6 +15,7 @@ export function lexCorefile(text: string, file: string): Token[] {
   let state: 'space' | 'word' | 'quoted' | 'comment' = 'space'
   let line = 1
   let start = 1
+  // The line on which the previous token ended. A quoted token can span several lines.
   let lastLine = 0
   const push = (): void => {
     tokens.push({ text: value, file, line: start, startsLine: start !== lastLine })

@@ -72,18 +72,21 @@ class TokenReader {
   }
 }
 
+/** Reads a server block: its addresses (keys), and then its directives. */
 function readBlock(reader: TokenReader): CorefileBlock {
   const keys: DirectiveToken[] = []
   let isExpectingKey = true
   while (!reader.isAtEnd()) {
     const token = reader.peek()
     if (token === undefined || token.text === '{') break
+    // The addresses continue on the next line only after a trailing comma.
     if (!isExpectingKey && token.startsLine && keys.length > 0) break
     reader.take()
     const hasComma = token.text.endsWith(',')
     for (const key of token.text.split(',')) if (key !== '') keys.push({ ...token, text: key })
     isExpectingKey = hasComma
   }
+  // A Corefile with a single server block may omit the braces.
   if (reader.peek()?.text !== '{') return { keys, directives: readLines(reader, 'file') }
   if (isExpectingKey && keys.length > 0) {
     reader.fail(`Expected another address but had '{' - check for extra comma`, reader.peek())
@@ -117,6 +120,7 @@ function readLines(reader: TokenReader, until: 'server block' | 'braces' | 'file
   }
 }
 
+/** Bounds the recursion, so that deeply nested braces cannot overflow the stack. */
 const maxDepth = 2500
 
 function readLine(reader: TokenReader, depth: number): Directive {

@@ -58,6 +58,7 @@ function splitPort(text: string): { readonly host: string; readonly port?: numbe
 
 function zonesOfHost(host: string): readonly Name[] | undefined {
   if (host.includes('/')) {
+    // As in CoreDNS, reject an IPv6 CIDR that starts with `:` or `0`, such as `::/0`.
     if (host.startsWith(':') || (host.startsWith('0') && host.includes(':'))) return undefined
     const cidr = parseCidr(host)
     if (cidr !== undefined) return reverseZones(cidr)

@@ -4,7 +4,10 @@
 
 import { foldName, labelsOf, type Name } from '../message/name.ts'
 
-/** Calls are counted by the last `labels` labels of the query name. Each such group may use `share` of the limit. */
+/**
+ * Calls are counted in four groups, by the last `labels` labels of the query name: the whole name, its last two labels,
+ * its top-level domain, and all names together. Each group may use `share` of the limit.
+ */
 const groups = [
   { labels: Number.POSITIVE_INFINITY, share: 1 / 8 },
   { labels: 2, share: 1 / 4 },

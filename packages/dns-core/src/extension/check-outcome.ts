@@ -70,6 +70,7 @@ function checkRecord(given: DnsRecord): DnsRecord {
 function checkData({ type, data }: DnsRecord): void {
   if (data.kind === 'address') {
     // An upstream's AAAA record may hold an IPv4-mapped address.
+    // `recordFamily` returns `name` for text that is not an IP address.
     const family = typeof data.address === 'string' ? recordFamily(data.address) : 'name'
     const fits = family !== 'name' && type === (data.address.includes(':') ? rrType.AAAA : rrType.A)
     check(fits, 'an IP address that fits the record type', data.address)
@@ -103,6 +104,7 @@ function checkData({ type, data }: DnsRecord): void {
     default:
       check(data.kind === 'name', 'a known kind of record data', data.kind)
   }
+  // The kinds that reach this line (SRV, MX, NAPTR and `name`) all have a target name.
   checkName(data.target)
 }
 
@@ -142,6 +144,7 @@ function checkNumbers(bits: number, what: string, ...values: readonly unknown[])
 function checkStrings(strings: readonly unknown[]): void {
   check(Array.isArray(strings), 'a list of strings', strings)
   for (const text of strings) {
+    // Each character represents one byte, so none may be above U+00FF.
     const fits = typeof text === 'string' && text.length <= 255 && !/[\u0100-\uffff]/.test(text)
     check(fits, 'strings of at most 255 bytes, as textRecord() makes them', text)
   }

@@ -93,6 +93,7 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
     configure(input) {
       try {
         const config = spec.configure?.(input) as C
+        // Called only to validate `watch`, so that a mistake in it is reported as a Corefile problem.
         resourcesFor(spec, config)
         return config
       } catch (cause) {
@@ -159,6 +160,7 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
   if (typeof handler?.handle !== 'function')
     throw new Error('expected create to return an object with a handle function')
   const onError = (cause: unknown): Outcome => {
+    // Reading objects before their initial list has arrived is expected at startup, and only fails the query.
     if (cause instanceof NotSyncedError) return failed(rcode.SERVFAIL, `plugin/${name}: ${cause.message}`)
     throw new Error(`plugin/${name}: ${messageOf(cause)}`, { cause })
   }
@@ -185,6 +187,7 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
       ignores && safePredicate(ignores),
     ),
     ...(isReady && { isReady: safePredicate(isReady) }),
+    // `close` has no result. It is wrapped only so that its exceptions are logged.
     ...(close && { close: safePredicate(close) }),
     ...(ignores && { ignores: safePredicate(ignores) }),
     ...(treatsAlike && { treatsAlike: safePredicate(treatsAlike) }),

@@ -17,9 +17,13 @@ type Handle = (query: Query, context: Context) => Eventually<Outcome>
 const deadlineMs = 5000
 /** The number of times that the deadline may be extended while later plugins are still working. */
 const maxRenewals = 5
+/** The estimated memory of one waiting query, which is reserved in the budget. */
 const waitingQueryBytes = 8192
 
-/** Returns the guarded version of `handle`. `onError` converts an exception into an outcome, or throws. */
+/**
+ * Returns the guarded version of `handle`. `onError` converts an exception into an outcome, or throws. `ignores` is the
+ * plugin's own test for queries that it would pass on unchanged.
+ */
 export function guardHandle(
   handle: Handle,
   ports: Ports,
@@ -29,7 +33,8 @@ export function guardHandle(
   const memory = ports.pendingQueries?.holder()
   const abandoned = new AbandonedCalls((ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY) / waitingQueryBytes)
   return (query, context) => {
-    // The plugin may enforce access control, so a query bypasses it only if its `ignores` allows that.
+    // Too many calls for this name hang, so the plugin is not called. It may enforce access control, so the query is
+    // answered with REFUSED unless the plugin declares that it ignores the query.
     if (!abandoned.admits(query.name)) return ignores?.(query) ? next : refusal(ports)
     const call = new Call(query.name, ports, memory, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayed)
@@ -75,9 +80,12 @@ class Call {
   private readonly memory: FairHolder | undefined
   private readonly name: Name
   private readonly abandoned: AbandonedCalls
+  /** The number of pending calls of `context.next` and `context.lookup`. */
   private delegated = 0
+  /** The reservation in the memory budget. */
   private claim: Claim | undefined
   private cancelDeadline: (() => void) | undefined
+  /** Completes the query. It is `undefined` before `waitFor` and after the query has ended. */
   private resolve: ((outcome: Eventually<Outcome>) => void) | undefined
 
   constructor(name: Name, ports: Ports, memory: FairHolder | undefined, abandoned: AbandonedCalls) {
@@ -87,6 +95,7 @@ class Call {
     this.memory = memory
   }
 
+  /** Returns a promise for the plugin's outcome, which settles earlier if the deadline passes or memory runs out. */
   waitFor(outcome: Promise<Outcome>): Promise<Outcome> {
     const result = new Promise<Outcome>((resolve) => {
       this.resolve = resolve
@@ -111,6 +120,9 @@ class Call {
     })
   }
 
+  /**
+   * Ends the call when the plugin's promise settles, or stops counting it as abandoned if the query has already ended.
+   */
   private follow(outcome: Promise<Outcome>): void {
     const settle = (): void => {
       if (this.memory !== undefined && this.resolve !== undefined) this.memory.isFailing = false
@@ -120,6 +132,7 @@ class Call {
     outcome.then(settle, settle)
   }
 
+  /** Reserves memory if the query is waiting for this plugin itself, and releases it otherwise. */
   private account(): void {
     this.claim?.release()
     if (this.memory === undefined || this.resolve === undefined || this.delegated > 0) return
@@ -128,6 +141,7 @@ class Call {
     else this.claim.onEvicted = () => this.shed()
   }
 
+  /** Answers with REFUSED, because the memory budget has no room for this query. */
   private shed(): void {
     this.abandon(refusal(this.ports))
   }
@@ -140,6 +154,7 @@ class Call {
   private startDeadline(renewals: number): void {
     this.cancelDeadline = this.ports.schedule(deadlineMs, () => {
       if (this.delegated > 0 && renewals > 0) return this.startDeadline(renewals - 1)
+      // When memory is short, the budget evicts the reservations of a failing holder first.
       if (this.memory !== undefined) this.memory.isFailing = true
       this.abandon(Promise.reject(new Error(`handle returned no result within ${deadlineMs / 1000}s`)))
     })

@@ -32,6 +32,7 @@ export interface PluginClusterReader extends ClusterInputs {
   close(): void
 }
 
+/** The objects and indexes of one watched kind. */
 interface Kind {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
@@ -50,6 +51,7 @@ interface Index {
   readonly keysOf: (object: KubeObject) => readonly string[]
   readonly keysByObject: Map<string, readonly string[]>
   readonly objectsByKey: Map<string, Map<string, KubeObject>>
+  /** Whether the plugin has queried this index. If so, a change to an indexed object may affect its answers. */
   wasRead: boolean
 }
 
@@ -80,6 +82,7 @@ export function createClusterReader(
     if (kind === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(name)}`)
     return kind
   }
+  // Checks that a kind can be read, and marks the kind or index as read, so that its changes notify the listeners.
   const read = (kind: Kind, through: Kind | Index = kind): Kind => {
     if (startWatch === undefined) throw new Error('objects cannot be read in create; read them in handle')
     through.wasRead = true
@@ -89,6 +92,7 @@ export function createClusterReader(
   const notify = (): void => {
     for (const listener of listeners) listener()
   }
+  // Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it.
   const updateOnDemandWatch = (kind: Kind): void => {
     const isNeeded = kind.neededBy.size > 0
     if (isNeeded === (kind.watch !== undefined)) return
@@ -106,6 +110,7 @@ export function createClusterReader(
       const report = (cause: unknown): void => onError(`${kind.resource.kind} ${id}`, cause)
       const touched = kind.indexes.filter((index) => updateIndex(index, id, object, report))
       if (kind.wasRead || touched.some(({ wasRead }) => wasRead)) notify()
+      // This object may start or stop requiring a kind that is watched on demand.
       for (const other of kinds) {
         if (other.resource.onlyFor?.kind !== kind.resource.kind) continue
         if (isNeededBy(other, object, report)) other.neededBy.add(id)
@@ -174,6 +179,7 @@ function updateIndex(
   const wasThere = keysByObject.delete(id)
   if (object === undefined) return wasThere
   try {
+    // A plugin in plain JavaScript may return a single key, or nothing.
     const keys = [index.keysOf(object) ?? []].flat()
     if (keys.length > 0) keysByObject.set(id, keys)
     for (const key of keys) objectsByKey.set(key, (objectsByKey.get(key) ?? new Map()).set(id, object))

@@ -16,6 +16,7 @@ export type ReplyParts = Partial<Omit<Reply, 'answer' | 'authority' | 'additiona
     | undefined
 }
 
+/** Lists every field of `Reply`, to recognize unknown keys. The values are not used. */
 const replyFields: { readonly [field in keyof Reply]-?: unknown } = {
   ...emptyReply,
   recursionDesired: undefined,

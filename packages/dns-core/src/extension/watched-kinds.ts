@@ -90,6 +90,7 @@ function resourceOf(watch: PluginWatch): WatchedResource {
   if (namespace !== '' && clusterScoped.includes(kind)) throw new Error(`a ${kind} has no namespace`)
   const scope = { kind, namespace, labelSelector, ...(trim && { trim }), ...(onlyFor && { onlyFor }) }
   if (apiVersion !== undefined && plural !== undefined) {
+    // Reversed because the group is optional: `v1` has only a version.
     const [version = '', group = ''] = apiVersion.split('/').reverse()
     return { ...scope, group, versions: [version], plural }
   }
@@ -98,6 +99,7 @@ function resourceOf(watch: PluginWatch): WatchedResource {
     const known = Object.keys(groups).join(', ')
     throw new Error(`expected one of ${known}, or { apiVersion, kind, plural }, got ${JSON.stringify(kind)}`)
   }
+  // For the built-in kinds, the snapshot's field name in lower case is also the plural in API paths.
   const name = collectionNameOf({ kind, group }) ?? ''
   return { ...scope, group, versions: ['v1', ...(olderVersions[kind] ?? [])], plural: name.toLowerCase() }
 }

@@ -21,21 +21,24 @@ export interface HotEntryOptions
 /**
  * Creates an entry and stores its bytes in `table`.
  *
- * A reply of the kubernetes plugin is compressed, so its names point into the question and take on the client's letter
- * case. A cached reply is encoded as it would normally be sent. So is a reply that covers a subtree, because the length
- * of its question varies.
+ * A reply of the kubernetes plugin is normally compressed, so its names point into the question and take on the
+ * client's letter case. Two kinds of replies are not forced to be compressed. A cached reply is encoded as the plugin
+ * chain would send it. An NXDOMAIN that covers a whole subtree cannot point into the question, whose length varies.
  */
 export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntryOptions, table: HotTable): HotEntry {
   const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
+  // The subject is a string for a reply of the kubernetes plugin, and a `Repeat` for a reply of the cache plugin.
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
   const canonicalQuery = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
   const spelled = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
   const bytes = borrowEncodedReply(canonicalQuery, spelled, isCached || coversSubtree ? 'original' : 'compressed')
+  // The question follows the 12-byte header, and ends with 4 bytes of type and class.
   const questionEnd = skipName(bytes, 12) + 4
   const questionLength = questionEnd - 12
   const tailLength = bytes.length - questionEnd
+  // An entry stores the question, the head (flags and record counts) and the tail (the records).
   const { memory, at } = table.allocate(questionLength + headBytes + tailLength)
   memory.set(bytes.subarray(12, questionEnd), at)
   writeHead(bytes, memory, at + questionLength)
@@ -62,6 +65,7 @@ export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntr
     expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     repeat,
+    // A record's TTL starts 6 bytes before its data.
     ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
     patched: -1,
   }
@@ -89,11 +93,13 @@ function minTtlSeconds({ answer, authority }: Reply): number {
 
 /** Stores the flags and record counts of an encoded reply. The bits that depend on the query are cleared. */
 function writeHead(bytes: Uint8Array, memory: Uint8Array, at: number): void {
+  // Keep QR, AA and TC in the first byte, and all but Z and CD in the second. RD and CD are copied from each query.
   memory[at] = (bytes[2] as number) & 0x86
   memory[at + 1] = (bytes[3] as number) & 0xaf
   for (let i = 2; i < headBytes; i++) memory[at + i] = bytes[4 + i] as number
 }
 
+/** Packs the DO, AD and CD bits of a query, as `HotQuestion.variant` does. */
 function variantOf({ edns, checkingDisabled, authenticData }: Query): number {
   return (edns?.dnssecOk === true ? 4 : 0) | (authenticData ? 2 : 0) | (checkingDisabled ? 1 : 0)
 }
@@ -101,8 +107,9 @@ function variantOf({ edns, checkingDisabled, authenticData }: Query): number {
 /** Reports whether the encoded reply is valid only for a question in the same letter case. */
 function dependsOnLetterCase({ name }: Query, reply: Reply): boolean {
   if (reply.answer.length > 0) return !reply.answer.every(({ data }) => data.kind === 'address')
-  // Compression would make more than the zone part of the SOA's names point into the question, and so take on its
-  // letter case.
+  // The SOA contains the names `ns.dns.ZONE` and `hostmaster.ZONE`. If the question is under `dns.ZONE` or
+  // `hostmaster.ZONE`, compression makes those labels point into the question too, and they would take on its letter
+  // case.
   const zone = foldName(reply.authority[0]?.name ?? '.')
   return ['dns', 'hostmaster'].some((label) => isUnder(joinName(label, zone), foldName(name)))
 }
@@ -136,6 +143,7 @@ function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOff
   const records: RecordOffsets[] = []
   let start = questionEnd
   while (start < bytes.length) {
+    // Type, class, TTL and data length take 10 bytes.
     const data = skipName(bytes, start) + 10
     const end = data + readUint16(bytes, data - 2)
     records.push({ start, data, end })
@@ -144,6 +152,7 @@ function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOff
   return records
 }
 
+/** Locates the run of address records in the tail. Returns `undefined` if there is nothing to rotate. */
 function rotationOf({ answer }: Reply, records: readonly RecordOffsets[], questionEnd: number): Rotation | undefined {
   const isAddress = ({ type }: DnsRecord): boolean => type === rrType.A || type === rrType.AAAA
   const first = records[answer.findIndex(isAddress)]

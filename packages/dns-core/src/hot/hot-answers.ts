@@ -61,6 +61,7 @@ export class HotAnswers {
   isDnssecOk = false
   /** Set if the `log` plugin applies to the last response. The caller must then invoke it with the query. */
   logger: QueryLogger | undefined
+  /** The parsed question of the current query. The object is reused to avoid allocations. */
   private readonly asked: HotQuestion = {
     hash: 0,
     end: 0,
@@ -73,6 +74,7 @@ export class HotAnswers {
   private readonly options: HotOptions
   private readonly seen: SeenNames | undefined
   private readonly groups = new Map<ServerFacts, Map<string, HotGroup>>()
+  /** The indexes and plugins on which a change listener has been registered. */
   private readonly followed = new Set<ZoneIndex | SkippedPlugins>()
   private table = new HotTable()
   private groupCount = 0
@@ -104,6 +106,7 @@ export class HotAnswers {
   ): number {
     const { asked } = this
     if (!readHotQuestion(bytes, length, asked)) return 0
+    // The question starts at offset 12, after the header.
     const entry = this.find(bytes, asked.hash, 12) ?? this.findAncestor(bytes)
     if (entry === undefined) return 0
     const { condition } = entry
@@ -114,6 +117,7 @@ export class HotAnswers {
     // compresses it.
     if (isDatagram && entry.repeat !== undefined) limit = Math.min(limit, fragmentBytes[family])
     const written = writeHotEntry(entry, bytes, asked, limit, out)
+    // A negative length means that the entry has expired.
     if (written < 0) this.table.delete(entry)
     if (written <= 0) return 0
     condition?.count()
@@ -127,6 +131,8 @@ export class HotAnswers {
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
     const { hot, cached } = answer.facts
+    // `hot` is set if the block's kubernetes plugin allows pre-encoding, and `cached` if its cache does. `skipped`
+    // describes the plugins that a pre-encoded response bypasses.
     if (!isPlainReply(query, answer.reply, (hot ?? cached)?.skipped?.maxUdpBytes)) return
     if (answer.repeat !== undefined) this.learnCached(query, answer)
     else if (answer.plugin === 'kubernetes' && answer.hasOtherInputs !== true) this.learnCluster(query, answer)
@@ -140,13 +146,16 @@ export class HotAnswers {
     this.subtreeDepths = []
   }
 
+  /** Finds the entry for the name that starts at offset `start` of the message. */
   private find(bytes: Uint8Array, hash: number, start: number): HotEntry | undefined {
     for (let entry = this.table.first(hash); entry !== undefined; entry = entry.next) {
+      // An offset above 12 denotes an ancestor of the queried name, which only a subtree entry may match.
       if (entry.coversSubtree === start > 12 && isSameQuestion(entry, bytes, this.asked, start)) return entry
     }
     return undefined
   }
 
+  /** Finds an NXDOMAIN entry that covers the subtree of an ancestor of the queried name. */
   private findAncestor(bytes: Uint8Array): HotEntry | undefined {
     let start = 12
     for (let depth = this.asked.labelCount - 1; depth > 0; depth--) {
@@ -188,10 +197,12 @@ export class HotAnswers {
     this.keep(query, answer, repeat, false)
   }
 
+  /** Stores a response. `subject` is its eviction key: a string for the kubernetes plugin, or the cache's `Repeat`. */
   private keep(query: Query, answer: Replied, subject: HotEntry['subject'], coversSubtree: boolean): void {
     const { reply, facts, condition } = answer
     const isCluster = typeof subject === 'string'
     const source = isCluster ? facts.hot : facts.cached
+    // A response must not bypass a plugin that acts on this query.
     if (source === undefined || source.skipped?.ignores(query) === false) return
     const logger = source.skipped?.loggerFor(query, reply)
     if (logger !== undefined && !this.options.callsLogger) return
@@ -218,6 +229,7 @@ export class HotAnswers {
     return group
   }
 
+  /** Subscribes, once for each source, to the changes that invalidate stored responses. */
   private follow(index: ZoneIndex | undefined, skipped: SkippedPlugins | undefined): void {
     if (index !== undefined && !this.followed.has(index)) {
       this.followed.add(index)

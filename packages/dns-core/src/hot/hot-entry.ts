@@ -26,7 +26,9 @@ export interface HotEntry {
   readonly subject: string | Repeat
   /** Whether this is an NXDOMAIN that applies to every name below the entry's name (RFC 8020). */
   readonly coversSubtree: boolean
+  /** Writes the query log line, if the `log` plugin applies. */
   readonly logger: QueryLogger | undefined
+  /** Set if the response is valid only for certain clients. */
   readonly condition: RepeatCondition | undefined
   /** The next entry with the same hash. */
   next: HotEntry | undefined
@@ -41,6 +43,7 @@ export interface HotEntry {
   readonly variant: number
   /** The address records to rotate in each response, in place of the shuffling of `loadbalance`. */
   readonly rotation: Rotation | undefined
+  /** The number of responses sent so far, which selects the rotation. */
   turn: number
   /** The `bufsize` plugin's limit on the size that a client advertises. */
   readonly maxUdpBytes: number
@@ -82,6 +85,7 @@ export function isSameQuestion(entry: HotEntry, bytes: Uint8Array, hotQuestion: 
   const { memory, at, questionLength, isExactCase } = entry
   if (questionLength !== hotQuestion.end - start || (entry.variant >= 0 && entry.variant !== hotQuestion.variant))
     return false
+  // The last 4 bytes are the type and class, which must not be case-folded.
   const nameLength = questionLength - 4
   for (let i = 0; i < nameLength; i++) {
     const code = bytes[start + i] as number
@@ -105,9 +109,11 @@ export function writeHotEntry(
   const { end, hasOpt } = hotQuestion
   const { memory } = entry
   const tailEnd = end + entry.tailLength
+  // An OPT record without options has 11 bytes.
   const length = hasOpt ? tailEnd + 11 : tailEnd
   if (length > limit || length > out.length) return 0
   if (!renew(entry)) return -1
+  // Copy the query's header and question, then overwrite the flags and counts. RD (0x01) and CD (0x10) are echoed.
   for (let i = 0; i < end; i++) out[i] = bytes[i] as number
   const head = entry.at + entry.questionLength
   out[2] = (memory[head] as number) | ((bytes[2] as number) & 1)
@@ -115,6 +121,7 @@ export function writeHotEntry(
   for (let i = 2; i < headBytes; i++) out[4 + i] = memory[head + i] as number
   writeTail(entry, out, end)
   if (hasOpt) {
+    // Count the OPT record in ARCOUNT, then write its root name, type, UDP size, RCODE and version, flags, and length.
     writeUint16(out, 10, readUint16(out, 10) + 1)
     out[tailEnd] = 0
     writeUint16(out, tailEnd + 1, rrType.OPT)

@@ -29,6 +29,7 @@ export const foldedByte: Uint8Array = Uint8Array.from({ length: 256 }, (_, code)
  */
 export function readHotQuestion(bytes: Uint8Array, length: number, into: HotQuestion): boolean {
   // QR, the opcode and TC must be zero. There must be one question, and at most one record, in the additional section.
+  // The shortest query has 17 bytes: the 12-byte header, the root name, the type and the class.
   if (length < 17 || ((bytes[2] as number) & 0xfa) !== 0 || readUint16(bytes, 4) !== 1) return false
   if (readUint16(bytes, 6) !== 0 || readUint16(bytes, 8) !== 0 || readUint16(bytes, 10) > 1) return false
   let at = 12

@@ -32,6 +32,7 @@ export const builtins: { readonly [name: string]: (...args: readonly ExpressionV
     text(value)
       .split(text(separator))
       .map((part, i, all) => (i + 1 < all.length ? part + text(separator) : part)),
+  // The callback keeps JavaScript from interpreting `$` patterns in the replacement.
   replace: (value, from, to) => text(value).replaceAll(text(from), () => text(to)),
   repeat: (value, count) => text(value).repeat(number(count)),
   join: (values = null, separator = '') => list(values).map(text).join(text(separator)),
@@ -106,6 +107,9 @@ function floatOf(digits: string): number {
   return value
 }
 
+/**
+ * Splits like Go's `strings.SplitN`: the last of `limit` parts contains the remainder. A limit below 1 means no limit.
+ */
 function splitText(value: string, separator: string, limit: number): string[] {
   const parts = value.split(separator)
   return limit < 1 || parts.length <= limit

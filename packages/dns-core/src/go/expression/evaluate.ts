@@ -111,6 +111,7 @@ function signed(operator: string, value: ExpressionValue): number {
   return operator === '-' ? -value : value
 }
 
+/** Applies a binary operator. The operands are functions, so that `||`, `&&` and `??` can skip the right one. */
 function binary(operator: string, left: () => ExpressionValue, right: () => ExpressionValue): ExpressionValue {
   switch (operator) {
     case '||':

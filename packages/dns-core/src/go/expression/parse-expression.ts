@@ -36,11 +36,13 @@ export function parseExpression(text: string): ParsedExpression {
 class ExpressionError extends Error {}
 
 interface Token {
+  /** `word` is an identifier or keyword, and `sign` is an operator or bracket. */
   readonly kind: 'string' | 'number' | 'word' | 'sign' | 'end'
   readonly text: string
   readonly at: number
 }
 
+/** Matches one token, or else white space or a `//` comment, which have no named group and are skipped. */
 const pattern =
   /\s+|\/\/.*|(?<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)|(?<number>0x[0-9a-fA-F_]+|[0-9][0-9_]*(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)|(?<word>[A-Za-z_$][A-Za-z0-9_]*)|(?<sign>\?\?|\?\.|==|!=|<=|>=|&&|\|\||\*\*|\.\.|[-+*/%^!<>?:.,|#(){}[\]])/y
 
@@ -112,6 +114,7 @@ function readPipe(reader: TokenReader): Expression {
   return left
 }
 
+/** Reads `test ? yes : no`, or its short form `test ?: no`. */
 function readChoice(reader: TokenReader): Expression {
   const test = readBinary(reader, 0)
   if (reader.takeIf('?') === undefined) return test
@@ -171,6 +174,7 @@ function readPostfix(reader: TokenReader, start: Expression): Expression {
   }
 }
 
+/** Reads an index `[i]` or a slice `[from:to]`, after the opening bracket. */
 function readIndex(reader: TokenReader, object: Expression): Expression {
   const from = reader.peek().text === ':' ? undefined : readPipe(reader)
   if (reader.takeIf(':') === undefined) {

@@ -43,6 +43,7 @@ function typeOf(expression: Expression, scope: Scope): ValueType {
     case 'list':
       return `list ${common(expression.items.map((item) => typeOf(item, scope)))}`
     case 'map':
+      // The values are visited only to find type errors in them.
       for (const [, value] of expression.entries) typeOf(value, scope)
       return 'map'
     case 'unary':
@@ -102,6 +103,7 @@ function binaryType(operator: string, left: ValueType, right: ValueType): ValueT
   )
 }
 
+/** Returns the result type of a binary operator, or `undefined` if it does not accept these operand types. */
 function resultOf(
   operator: string,
   left: ValueType,
@@ -215,6 +217,7 @@ const closureNames: ReadonlySet<string> = new Set([
 function callType(name: string, args: readonly Expression[], scope: Scope): ValueType {
   const [first, ...others] = args
   const over = first === undefined ? 'any' : typeOf(first, scope)
+  // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
   const inner = closureNames.has(name) ? { ...scope, element: elementOf(over) } : scope
   const types = first === undefined ? [] : [over, ...others.map((arg) => typeOf(arg, inner))]
   const { takes, gives }: Signature = signatures.get(name) ?? { gives: 'any' }
@@ -222,6 +225,7 @@ function callType(name: string, args: readonly Expression[], scope: Scope): Valu
     throw new TypeProblem(`${types.length < takes.length ? 'not enough' : 'too many'} arguments to call ${name}`)
   const wrong = types.findIndex((type, at) => !isAssignable(type, takes?.[at] ?? type))
   if (wrong >= 0)
+    // The trailing space is part of expr-lang's message.
     throw new TypeProblem(
       `cannot use ${goTypeName(types[wrong] ?? 'any')} as argument (type ${takes?.[wrong]}) to call ${name} `,
     )

@@ -65,6 +65,7 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
     const digits = String(text)
     const radix = Number(base)
     const value = Number.parseInt(digits, radix)
+    // `Number.parseInt` ignores trailing garbage, so check that the value prints as the same digits.
     if (digits === '' || value.toString(radix) !== digits.toLowerCase().replace(/^0+(?=.)/, '')) {
       throw new Error(`strconv.ParseUint: parsing ${JSON.stringify(digits)}: invalid syntax`)
     }
@@ -77,6 +78,7 @@ function isTrue(value: TemplateValue): boolean {
   return value !== undefined && value !== '' && value !== 0 && value !== false
 }
 
+/** Returns the element of a list, string or map at a key, for the `index` function. */
 function indexOf(at: TemplateValue, key: TemplateValue): TemplateValue {
   if (Array.isArray(at)) {
     if (typeof key !== 'number' || key < 0 || key >= at.length)

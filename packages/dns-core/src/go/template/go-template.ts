@@ -14,7 +14,9 @@ interface Scope {
   readonly variables: Map<string, TemplateValue>
 }
 
+/** A compiled pipeline or operand. `piped` is the result of the previous command in the pipeline. */
 type Expression = (currentScope: Scope, piped?: TemplateValue) => TemplateValue
+/** A compiled piece of the template, which returns its output. */
 type Part = (currentScope: Scope) => string
 
 /** Compiles a template, or returns its syntax error. */
@@ -34,6 +36,7 @@ function render(parts: readonly Part[], currentScope: Scope): string {
   return parts.map((part) => part(currentScope)).join('')
 }
 
+/** Literal text, or an action (the text between `{{` and `}}`). */
 interface Piece {
   readonly isAction: boolean
   readonly text: string
@@ -46,6 +49,9 @@ interface Reader {
   variables: Set<string>
 }
 
+/**
+ * Splits a template into literal text and actions. It drops comments, and applies the trim markers `{{- ` and ` -}}`.
+ */
 function splitActions(text: string): Piece[] {
   const pieces: Piece[] = []
   let rest = text
@@ -58,6 +64,7 @@ function splitActions(text: string): Piece[] {
     const left = trimsNext ? literal.trimStart() : literal
     pieces.push({ isAction: false, text: trimsBefore ? left.trimEnd() : left })
     if (open < 0) return pieces
+    // Match up to the first `}}` that is not inside a string.
     const close = /(?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?\}\}/s.exec(action)?.[0]
     if (close === undefined) throw new Error('unclosed action')
     trimsNext = /\s-\}\}$/.test(close)
@@ -116,8 +123,10 @@ function readAssignment(
 type Keyword = 'if' | 'range' | 'with'
 
 function readControl(reader: Reader, keyword: Keyword): Part {
+  // `readElse` also calls this function, for `else if` and `else with`.
   const text = (reader.pieces[reader.at]?.text ?? '').replace(/^(?:else\s+)?(?:if|range|with)\b\s*/, '')
   if (text === '') throw new Error(`missing value for ${keyword}`)
+  // Variables that are declared inside the structure go out of scope at its `end`.
   const outer = reader.variables
   reader.variables = new Set(outer)
   const head = readAssignment(text, reader)
@@ -161,6 +170,7 @@ function renderRange(
   return entries
     .map(([key, item]) => {
       const variables = new Map(scope.variables)
+      // One variable receives the element. Two receive the key and the element.
       const [first, second] = names
       if (second !== undefined) variables.set(second, item)
       if (first !== undefined) variables.set(first, second === undefined ? item : key)
@@ -246,10 +256,12 @@ function readOperand(reader: TokenReader): Expression {
     return () => value
   }
   if (token.startsWith('`')) return () => token.slice(1, -1)
+  // A character constant such as `'a'` evaluates to its code point.
   if (/^'(?:[^\\]|\\.)'$/s.test(token)) return () => token.replace(/^'\\?|'$/g, '').codePointAt(0) ?? 0
   if (/^[+-]?(?:[0-9]+(?:\.[0-9]+)?|0x[0-9a-fA-F]+)$/.test(token)) return () => Number(token)
   if (token === 'true' || token === 'false') return () => token === 'true'
   if (token === 'nil') return () => undefined
+  // A variable, a field path, or both: `$x`, `.Name`, `$x.Name`.
   const named = /^(\$\w*)?(\.[\w.]*)?$/.exec(token)
   if (token !== '' && named !== null) {
     const variable = named[1]
@@ -285,6 +297,7 @@ function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
   return object[name]
 }
 
+/** Calls the function at a field path such as `.Meta` or `$x.Meta`. */
 function callField(path: string, currentScope: Scope, args: readonly TemplateValue[]): TemplateValue {
   const names = pathOf(path)
   const last = names.pop()
