@@ -41,6 +41,7 @@ async function main(argv: readonly string[]): Promise<void> {
   }
   if (flags.workers < 1) fail(`invalid value "${flags.workers}" for flag -workers: expected 1 or more`)
   const log = createDaemonLog(flags.isJsonLog)
+  // The primary process of `-workers` sets this variable in its children. 0 means that this process is not a worker.
   const number = Number(process.env[workerNumberVariable] ?? 0)
   if (number > 0) await runAsWorker(number, flags, log)
   else {
@@ -111,6 +112,7 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
   const workers = await runWorkers(count, (number, exitCode) => {
     log.error(`worker ${number} exited with status ${exitCode}; shutting down the other workers`)
     log.flush()
+    // `runWorkers` resolves to a handle on the workers, or to an exit code if one of them failed to start.
     if (typeof workers === 'object') void workers.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
   })
   if (typeof workers === 'number') process.exit(workers)

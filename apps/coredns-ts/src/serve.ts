@@ -38,7 +38,8 @@ const reloadFailedPrefix = 'plugin/reload: Corefile changed but reload failed'
  */
 export async function serve(options: DnsServeOptions): Promise<Serving> {
   const { defaultPort, group, log } = options
-  // Fix the path now. Otherwise a reload would fall back to the default configuration if the Corefile disappeared.
+  // Pin the path to `./Corefile` if that file exists now. With an empty path, a reload would fall back to the default
+  // configuration if the file disappeared.
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
   // Watch the Corefile, and the Kubernetes objects that its plugins need.
@@ -63,6 +64,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
     running: frontend.running,
     prepare: generate,
     async switchTo(next) {
+      // Fail the reload if a file that is being served, such as a zone file, has become unreadable.
       next.files.requireFilesOf(frontend.running().files)
       await frontend.switchTo(next)
       corefileWatch.enter(next)

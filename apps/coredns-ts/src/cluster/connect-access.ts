@@ -39,6 +39,7 @@ export function chooseClientOptions(
     const server = endpoint.includes('://') ? endpoint : `${tls === undefined ? 'http' : 'https'}://${endpoint}`
     return { server, tlsFiles: tls ?? {} }
   }
+  // Empty options select the Pod's service account.
   if (env['KUBERNETES_SERVICE_HOST'] && env['KUBERNETES_SERVICE_PORT']) return {}
   const wanted = 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined'
   throw new Error(`unable to load in-cluster configuration, ${wanted}`)

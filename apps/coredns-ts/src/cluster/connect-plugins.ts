@@ -6,7 +6,8 @@ import type { ServerPlan } from '@kubewire/dns-core/corefile'
 import type { ClusterLease } from './shared-clusters.ts'
 
 /**
- * The access settings when the Corefile gives none: the Pod's service account, with client-go's default rate limits.
+ * The access settings when the Corefile gives none: the Pod's service account. The zeros select client-go's default
+ * rate limits and no limit on concurrent requests.
  */
 const defaultAccess: ClusterAccess = { qps: 0, burst: 0, maxInflight: 0 }
 
@@ -19,11 +20,13 @@ export async function connectPlugins(
   plans: readonly ServerPlan[],
   clusters: ClusterLease,
 ): Promise<Required<Pick<Ports, 'sharedIndex' | 'watchObjects'>>> {
+  // Each plugin that reads the cluster, with its server block and its API server settings.
   const users = plans.flatMap((plan) =>
     plan.plugins.flatMap(({ definition, config }) => {
       const user = { name: definition.name, block: plan.facts }
       if (user.name === 'kubernetes') return [{ ...user, access: (config as KubernetesConfig).watch.access }]
       const own = definition.connection?.(config)
+      // This plugin does not read the cluster.
       if (own === undefined) return []
       const inherited = own.kubeconfig === undefined ? kubernetesAccess([plan, ...plans]) : undefined
       return [{ ...user, access: inherited ?? { ...own, ...defaultAccess } }]

@@ -45,6 +45,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
   const waiting: (() => void)[] = []
   let inFlight = 0
   const enter = async (): Promise<void> => {
+    // `when` takes a token and returns how long to wait for it. All requests share the bucket, so the key is unused.
     const delayMs = bucket.when('')
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
     if (limits.maxInflight === 0 || inFlight < limits.maxInflight) inFlight++

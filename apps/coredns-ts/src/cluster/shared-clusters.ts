@@ -49,8 +49,10 @@ interface Connection<C> {
 export function shareClusters<C extends { close(): Promise<void> }>(
   factories: ClusterFactories<C>,
 ): () => ClusterLease {
+  // All open connections, keyed by access settings and credentials.
   const connections = new Map<string, Connection<C>>()
   return () => {
+    // The connections of this lease, keyed by access settings only.
     const held = new Map<string, Connection<C>>()
     const connectionOf = (access: ClusterAccess): Connection<C> => {
       const connection = held.get(JSON.stringify(access))
@@ -84,7 +86,10 @@ export function shareClusters<C extends { close(): Promise<void> }>(
   }
 }
 
-/** Returns the connection's zone index for this request, and starts its watch if no other plugin uses the index yet. */
+/**
+ * Returns the connection's zone index for this request, and starts its watch if no other plugin uses the index yet.
+ * `keepsZones` says whether the index stores the topology zones of endpoints.
+ */
 function useIndex<C>(
   { cluster, indexes }: Connection<C>,
   request: WatchRequest,
@@ -105,6 +110,7 @@ function useIndex<C>(
   indexes.set(key, shared)
   shared.users.add(listeners)
   return {
+    // Collect this plugin's listeners separately, so that `close` can remove them from the shared index.
     index: { ...shared.index, onChange: (listener) => void listeners.push(listener) },
     close() {
       if (!shared.users.delete(listeners) || shared.users.size > 0) return
@@ -130,6 +136,7 @@ function useObjects<C>(
   return {
     close() {
       unsubscribe()
+      // The second condition makes a repeated `close` harmless.
       if (watch.sinks.size > 0 || objectWatches.get(key) !== watch) return
       objectWatches.delete(key)
       watch.close()
@@ -144,6 +151,7 @@ function useObjects<C>(
 function credentialsOf({ kubeconfig, tls }: ClusterAccess): readonly string[] {
   if (kubeconfig === undefined) return Object.values(tls ?? {}).map(textOf)
   const text = textOf(kubeconfig.file)
+  // Find the certificate and key paths that the kubeconfig refers to, in YAML or JSON.
   const files = text.match(/(?<=(?:certificate-authority|client-certificate|client-key)"?: *["']?)[^\s"',}]+/g) ?? []
   return [text, ...files.map((file) => textOf(resolve(dirname(kubeconfig.file), file)))]
 }

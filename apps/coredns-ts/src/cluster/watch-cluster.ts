@@ -23,6 +23,7 @@ const resources: { readonly [kind in WatchedKind]: Resource<never> } = {
   Namespace: Namespaces as Resource<never>,
   Pod: Pods as Resource<never>,
   ServiceImport: ServiceImports as Resource<never>,
+  // The EndpointSlices that multicluster Services import from other clusters.
   ImportedSlice: EndpointSlices as Resource<never>,
 }
 
@@ -74,7 +75,9 @@ function watchKind(
     ...(labelSelector === '' ? {} : { labelSelector }),
     ...(fieldSelector === '' ? {} : { fieldSelector }),
   })
+  // The objects that are in the index, by `namespace/name`.
   const known = new Map<string, { readonly namespace: string; readonly name: string }>()
+  // The keys received since the latest list began. When the list ends, every other object has been deleted.
   let seen = new Set<string>()
   const apply = (object: KubeObject): string => {
     const { namespace = '', name = '' } = object.metadata ?? {}

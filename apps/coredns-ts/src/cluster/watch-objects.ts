@@ -27,9 +27,11 @@ export interface ObjectWatch {
 export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pick<Log, 'info' | 'warn'>): ObjectWatch {
   const objects = new Map<string, KubeObject>()
   const sinks = new Set<PluginObjectSink>()
+  // The keys of the list in progress. When the list ends, every other cached object has been deleted.
   let listed = new Set<string>()
   let hasSynced = false
   let hasFailed = false
+  // Stores an object, or deletes it if `object` is omitted, and notifies the sinks. Returns `key`.
   const apply = (key: string, object?: KubeObject): string => {
     if (object === undefined) objects.delete(key)
     else objects.set(key, object)

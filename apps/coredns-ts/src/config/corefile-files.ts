@@ -16,8 +16,9 @@ export interface CorefileText {
 }
 
 /**
- * Reads the file that `-conf` names. An empty path means `./Corefile`, or the default configuration if that file does
- * not exist. Throws with CoreDNS's error message if the file cannot be read.
+ * Reads the file that `-conf` names, or standard input for `stdin`. An empty path means `./Corefile`, or the default
+ * configuration if that file does not exist. A `CorefileText` is returned unchanged. Throws with CoreDNS's error
+ * message if the file cannot be read.
  */
 export function readCorefile(path: string | CorefileText, defaultPort: number): CorefileText {
   if (typeof path !== 'string') return path

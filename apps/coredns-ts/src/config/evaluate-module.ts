@@ -47,6 +47,7 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
  * syntax error that `import()` reports better.
  */
 function compileBody(file: string, text: string, timers: Timers): Body | undefined {
+  // Matches `export default`, except before a named function or class, whose name the rest of the module may use.
   const exportDefault = /^[ \t]*export[ \t]+default\b(?!\s+(?:async\s+)?(?:function\s*\*?|class)\s*[\w$])/m
   if (text.match(/\bexport\s+default\b/g)?.length !== 1 || !exportDefault.test(text) || /\bimport\s*\(/.test(text))
     return undefined
@@ -85,6 +86,7 @@ function createTimers(): { readonly timers: Timers; close(): void } {
         callback(...args)
       }, delayMs)
       pending.add(timer)
+      // Code of a closed module may still run, but must not start new timers.
       if (isClosed) clear(timer)
       return timer
     }

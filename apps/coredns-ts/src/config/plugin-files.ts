@@ -9,6 +9,7 @@ import { type FileError, fileErrorOf } from './file-error.ts'
 /** The file functions that plugins receive (`ports`), and the results of their reads. */
 export interface PluginFiles {
   readonly ports: Pick<Ports, 'readFile' | 'readBytes' | 'fileStamp' | 'listDirectory' | 'fileError'>
+  /** Reports whether a plugin has read this path successfully, and has not found it missing since. */
   hasRead(path: string): boolean
   /** Throws if these plugins failed to read a file that still exists and that the running configuration has read. */
   requireFilesOf(running: PluginFiles): void
@@ -17,6 +18,7 @@ export interface PluginFiles {
 export function createPluginFiles(): PluginFiles {
   const read = new Set<string>()
   const errors = new Map<string, FileError>()
+  // Runs a read and records its outcome. Returns `undefined` if the read fails.
   const attempt = <T>(path: string, reader: () => T): T | undefined => {
     try {
       const content = reader()
@@ -41,6 +43,7 @@ export function createPluginFiles(): PluginFiles {
       readBytes: (path) => attempt(path, () => readFileSync(path)),
       fileError(path) {
         const error = errors.get(path)
+        // Forget a missing file once it is reported, because `requireFilesOf` needs only the other errors.
         if (error?.isAbsent) errors.delete(path)
         return error
       },

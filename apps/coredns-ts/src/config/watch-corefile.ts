@@ -43,10 +43,14 @@ export function createCorefileWatch(
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
   let everyMs: number | undefined
+  // The hash of the Corefile and the extension at the previous poll.
   let seen = ''
   let loaded: LoadedExtension | undefined
+  // The same hash for the running configuration.
   let served = ''
+  // The time since the last failed reload, or `undefined` if the last load succeeded.
   let sinceFailureMs: number | undefined
+  // A process without `-workers` counts as the first worker.
   const isFirst = group?.isFirst !== false
   const isDue = (): boolean => {
     const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loaded)
@@ -56,6 +60,7 @@ export function createCorefileWatch(
     seen = hash
     // A changed extension may define the plugin whose absence makes the Corefile invalid.
     const mayBeValid = problems.length === 0 || currentExtensionHash !== (loaded?.hash ?? '')
+    // Reload for a new change, which only the first worker reports, or to retry a reload that failed.
     return (isNew && isFirst) || (mayBeValid && hash !== served && (sinceFailureMs ?? 0) >= retryMs)
   }
   const poll = (): void => {

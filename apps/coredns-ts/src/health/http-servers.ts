@@ -1,5 +1,6 @@
-// Runs the HTTP servers of the `health`, `ready` and `prometheus` plugins for `createFrontend`. A server whose address
-// is unchanged stays open across reloads.
+// Runs the HTTP servers of the `health`, `ready` and `prometheus` plugins for `createFrontend`. A "site" is one
+// listening socket with the plugins that are served on it. A socket whose address is unchanged stays open across
+// reloads.
 
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
@@ -52,6 +53,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
       if (!open.has(key)) open.set(key, await openSite(site, routes, log))
     }
   }
+  // Completes a switch: closes the unused sockets, updates the routes of the others, and restarts the health metrics.
   const settleOn = async (sites: ReadonlyMap<string, HttpSite>): Promise<void> => {
     await closeWhere((_site, key) => !sites.has(key))
     for (const [key, site] of sites) open.get(key)?.update(site)
@@ -62,6 +64,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
   return {
     async switchTo(server, rest) {
       const wanted = await httpSitesOf(server)
+      // `readWebConfig` throws for an unusable file, so the switch fails before any socket changes.
       for (const { tlsConfig } of wanted.values()) if (tlsConfig !== undefined) readWebConfig(tlsConfig)
       const before = new Map([...open].map(([key, { site }]) => [key, site]))
       try {
@@ -82,6 +85,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
 function conflictsWith(open: HttpSite, wanted: HttpSite): boolean {
   if (open.port !== wanted.port) return false
   if (open.address === wanted.address) return open.tlsConfig !== wanted.tlsConfig
+  // An empty address is the wildcard, which overlaps every address on its port.
   return open.address === '' || wanted.address === ''
 }
 

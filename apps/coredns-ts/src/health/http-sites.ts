@@ -29,6 +29,7 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
   for (const { definition, config } of blocks.flatMap(({ plan }) => plan.plugins)) {
     const plugin = definition.name
     if (plugin !== 'health' && plugin !== 'ready' && plugin !== 'prometheus') continue
+    // All three plugins have `address`. Only `prometheus` has `tlsConfig`.
     const { address: text, tlsConfig } = config as PrometheusConfig
     wanted.push({
       plugin,
@@ -43,6 +44,7 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
     // COMPAT: if several server blocks give a plugin the same address string, the first block's TLS setting applies.
     if (seen.has(`${plugin} ${text}`)) continue
     seen.add(`${plugin} ${text}`)
+    // If any plugin listens on the wildcard of this port, that socket serves this plugin too.
     const bound = wanted.some((other) => other.port === port && other.address === '') ? '' : address
     const key = joinHostPort(bound, port)
     const site = sites.get(key) ?? { address: bound, port, tlsConfig, routes: [] }

@@ -47,6 +47,7 @@ function passwordCheck(hash: string, nowMs: () => number, compare: Compare): (pa
     if (digest !== latest?.digest) {
       const startMs = nowMs()
       if (startMs < notBeforeMs) return 'busy'
+      // Allow no other bcrypt check for this user until this one has finished.
       notBeforeMs = Number.POSITIVE_INFINITY
       const isRight = compare(password, hash).finally(() => {
         notBeforeMs = nowMs() + pauseFactor * (nowMs() - startMs)

@@ -17,8 +17,10 @@ import { addObservation, type MetricSlot, type MetricStore } from './metric-stor
 /** A query that went through the plugin chain, and its result. */
 export interface FinishedRequest {
   readonly query: Query
+  /** The `server`, `zone` and `view` labels of the server block, and whether the block has the `prometheus` plugin. */
   readonly facts: ServerFacts
   readonly rcode: number
+  /** The plugin that wrote the response, or an empty string if none did. */
   readonly plugin: string
   readonly replyBytes: number
   readonly seconds: number
@@ -64,6 +66,8 @@ const queryTransports: readonly QueryTransport[] = [
 /** Creates a counter that writes to `store`. It skips queries to server blocks without the `prometheus` plugin. */
 export function createRequestCounter(store: MetricStore): CountRequest {
   const slotOf = store.slot
+  // A `HotGroup` is one combination of label values, with its cached time series. Queries that ran the plugin chain use
+  // the same structure, keyed by server block, plugin, and response code with query type.
   const groups = new WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>()
   const groupOf = ({ query, facts, rcode, plugin }: FinishedRequest): HotGroup => {
     let byPlugin = groups.get(facts)
@@ -71,6 +75,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
       byPlugin = new Map()
       groups.set(facts, byPlugin)
     }
+    // All query types with the label `other` share one group.
     const type = monitoredName(query.type) === 'other' ? 0 : query.type
     const key = (rcode << 16) | type
     let group = byPlugin.get(plugin)?.get(key)
@@ -124,6 +129,7 @@ function hotSlots(
 ): HotSlots {
   const { server, zone, view } = facts
   const protocol = transport === 'udp' ? 'udp' : 'tcp'
+  // The `family` label is 1 for IPv4 and 2 for IPv6, as in CoreDNS.
   const labels = [server, zone, view, protocol, family === 4 ? '1' : '2', monitoredName(type)]
   return {
     requests: slotOf('coredns_dns_requests_total', labels),

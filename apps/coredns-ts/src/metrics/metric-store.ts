@@ -10,6 +10,7 @@ import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
  */
 export interface MetricSlot {
   value: number
+  /** The number of observations of a histogram. */
   count: number
   readonly counts: number[]
   /** The upper bounds of a histogram's buckets. Empty for counters and gauges. */
@@ -32,6 +33,7 @@ interface PrintableSlot {
   readonly heads: readonly string[]
 }
 
+/** One metric, with all of its time series. */
 interface Series {
   readonly definition: MetricDefinition
   readonly slots: PrintableSlot[]
@@ -122,6 +124,7 @@ function printSeries({ definition, slots }: Series): string {
       sum += count
       text += `${heads[line++]}${sum}\n`
     }
+    // A histogram ends with the `+Inf` bucket, `_sum` and `_count`.
     for (const value of kind === 'histogram' ? [slot.count, slot.value, slot.count] : [slot.value]) {
       text += `${heads[line++]}${value}\n`
     }

@@ -21,6 +21,7 @@ const withoutHandler: ReadonlySet<string> = new Set([
 /** Sets the metrics for a configuration, and removes the time series of the previous one. */
 export function recordInstance(metrics: MetricStore, { server, hash }: Instance): void {
   metrics.forget(['coredns_plugin_enabled', 'coredns_reload_version_info', 'coredns_build_info'])
+  // The version label is the CoreDNS release that coredns-ts is compatible with, as in version.ts.
   metrics.set('coredns_build_info', ['1.15.0', '', process.version], 1)
   metrics.set('coredns_reload_version_info', ['sha512', hash], 1)
   for (const { blocks, scheme, port, bind } of server.listeners) {

@@ -7,6 +7,7 @@ const summedGauges =
 
 /** Merges texts in the Prometheus exposition format. Metrics and series keep the order of their first appearance. */
 export function sumExpositions(texts: readonly string[]): string {
+  // `head` is a metric's HELP and TYPE lines. `series` maps a name with its labels to the merged value.
   const metrics = new Map<string, { readonly head: readonly string[]; readonly series: Map<string, number> }>()
   for (const text of texts) {
     let head: string[] = []

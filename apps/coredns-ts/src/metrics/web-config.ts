@@ -47,6 +47,7 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
   }
   let tls = pair && { ...pair, ...settings.handshake }
   let isDenied = settings.unsupported.length > 0
+  // The messages of the previous refresh, which are not logged again.
   const logged = { warn: '', error: '' }
   const takeToken = createTokenBucket(nowMs)
   let authenticate = createBasicAuth(settings.users, nowMs)
@@ -111,6 +112,7 @@ function readKeyPair({ keyPair }: WebSettings, path: string, checked?: KeyPair):
 }
 
 function createTokenBucket(nowMs: () => number): (limit: NonNullable<WebSettings['rateLimit']>) => boolean {
+  // The first call caps this at `burst`, so the bucket starts full.
   let tokens = Number.POSITIVE_INFINITY
   let filledMs = nowMs()
   return ({ intervalMs, burst }) => {

@@ -38,6 +38,7 @@ const curves = new Map<unknown, string>([
   ['CurveP521', 'P-521'],
   ['X25519', 'X25519'],
 ])
+/** Maps the Go names of the supported TLS 1.2 cipher suites to their OpenSSL names. */
 const ciphers = new Map<unknown, string>(
   ['RSA', 'ECDSA'].flatMap((signature) =>
     Object.entries({

@@ -11,6 +11,7 @@ type ReadText = (path: string) => string
  */
 export function cpuLimitMillicores(readText: ReadText): number | undefined {
   const read = (name: string): string => readCpuFile(readText, name).trim()
+  // cgroup v2 has "QUOTA PERIOD" in one file, and v1 has a file for each.
   const bandwidth = read('cpu.max') || `${read('cpu.cfs_quota_us')} ${read('cpu.cfs_period_us')}`
   // Without a limit, the quota is `max` or -1.
   const [, quota, period] = /^(\d+) (\d+)$/.exec(bandwidth) ?? []
@@ -23,6 +24,7 @@ export function throttledPeriods(readText: ReadText): number | undefined {
   return count === undefined ? undefined : Number(count)
 }
 
+/** Reads a file of this process's CPU cgroup: that of the v1 `cpu` controller if there is one, and otherwise v2. */
 function readCpuFile(readText: ReadText, name: string): string {
   const membership = readText('/proc/self/cgroup')
   const v1Path = /^\d+:(?:[^:\n]*,)?cpu(?:,[^:\n]*)?:(.*)$/m.exec(membership)?.[1]

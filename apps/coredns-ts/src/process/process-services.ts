@@ -32,6 +32,7 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
   for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
   log.onDrop = () => metrics.add('kubewire_dns_shed_total', ['log'])
 
+  // The error boundary catches, logs and counts exceptions, so that one failing callback does not end the process.
   const boundary = createErrorBoundary({ metrics, nowMs: monotonicMs, log: (_level, message) => log.error(message) })
   const runTimer = boundary.guard('timer', (callback: () => void) => callback())
   let backend: UdpBackend | undefined
@@ -58,6 +59,10 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
   }
 }
 
+/**
+ * Returns the function with which each loaded configuration gets its reference ("lease") to the shared API server
+ * connections and watches.
+ */
 function watchClusters(
   { log, cluster: defaultAccess }: DnsServeOptions,
   metrics: MetricStore,
@@ -66,6 +71,7 @@ function watchClusters(
 ): InstanceOptions['leaseClusters'] {
   return shareClusters({
     connect(access) {
+      // `defaultAccess`, the `cluster` option of `startDnsServer`, applies only if the Corefile names no API server.
       const namesServer = access.kubeconfig !== undefined || access.endpoint !== undefined
       return connectAccess(namesServer ? access : { ...access, ...defaultAccess }, metrics, log).then(trackContact)
     },

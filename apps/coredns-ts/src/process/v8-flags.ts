@@ -19,7 +19,7 @@ const smallLimitMillicores = 250
 export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, ownFlags }: Runtime): string[] {
   // By default the heap may grow to four times its live size, which can exceed a small memory limit.
   const flags = ['--heap-growing-percent=40']
-  // Earlier versions lack Maglev, the cheaper of the two optimizing compilers, or have it turned off.
+  // Node versions before 24 lack Maglev, the cheaper of the two optimizing compilers, or have it turned off.
   if (nodeMajor >= 24) {
     // With the default thresholds of 400 and 3,000 calls, optimizing startup code or a mostly idle server costs more
     // than it saves.

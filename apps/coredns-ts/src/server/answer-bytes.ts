@@ -21,6 +21,7 @@ import type { InFlight } from './in-flight.ts'
 /** The state needed to answer the queries of one listener. Each reload creates a new one. */
 export interface QueryHandler {
   readonly listener: Listener
+  /** The cache of pre-encoded responses, from which the fast path answers. */
   readonly hot: HotAnswers
   readonly count: CountRequest
   readonly boundary: ErrorBoundary
@@ -36,6 +37,7 @@ export interface ReplyTarget {
   send(reply: Uint8Array): void
   /** Awaited between the messages of a zone transfer. Resolves to false if the client has disconnected. */
   whenWritable?(): Promise<boolean>
+  /** Called once when the query is finished, whether or not a reply was sent. */
   done?(): void
 }
 
@@ -46,6 +48,7 @@ export interface ReplyTarget {
 export function answerBytes(answering: QueryHandler, bytes: Uint8Array, arrival: Arrival, target: ReplyTarget): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind !== 'query') {
+    // The message is not a usable query. It either gets a prepared error response, such as FORMERR, or is ignored.
     if (decoded.kind === 'refuse') target.send(decoded.bytes)
     target.done?.()
     return
@@ -86,6 +89,7 @@ function finish(request: Request, answer: Answer): void {
   }
   try {
     const sentBytes = answer.kind === 'reply' ? send(request, answer.reply) : 0
+    // Offer the answer to the cache of pre-encoded responses.
     request.answering.hot.learn(request.query, answer)
     countAnswer(request, answer, sentBytes)
   } catch (cause) {
@@ -123,6 +127,7 @@ function send({ query, target }: Request, reply: Reply): number {
 async function sendTransfer(request: Request, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
   const { inFlight } = request.answering
   const { replies, facts } = answer
+  // A transfer that fits into one message needs no memory reservation.
   const records = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
   if (records > 0 && !inFlight.startTransfer(records)) {
     countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, send(request, serverFailure))
@@ -142,8 +147,9 @@ async function sendTransfer(request: Request, answer: Answer & { readonly kind: 
 
 function countAnswer({ answering: { count }, query, startMs }: Request, answer: Answer, sentBytes: number): void {
   const seconds = (performance.now() - startMs) / 1000
-  // COMPAT: CoreDNS counts an error that no plugin wrote before it builds the reply, so the response size is 0. Queries
-  // that are refused because they match no server block are the exception (CoreDNS plugin/metrics).
+  // COMPAT: if no plugin wrote the response, CoreDNS records the metrics before it builds the error reply, so the
+  // recorded size is 0 (CoreDNS plugin/metrics). A query that matches no server block has the zone label `dropped`, and
+  // its REFUSED reply is recorded with the real size.
   const isUnwritten = answer.kind === 'reply' && answer.plugin === '' && answer.facts.zone !== 'dropped'
   const code = answer.kind === 'reply' ? answer.reply.rcode : 0
   const plugin = answer.kind === 'reply' ? answer.plugin : ''

@@ -31,6 +31,7 @@ export function answerHot(
   // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   lastMs = performance.now()
   if (replyBytes > 0)
+    // `hot.answered` and `hot.isDnssecOk` describe the query that `hot.answer` has just answered.
     count.hot(hot.answered, hot.isDnssecOk, queryTransport, requestBytes, replyBytes, lastMs - startMs)
   return replyBytes
 }

@@ -58,6 +58,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     ...options.files,
     ...options.watches,
     watchCluster() {
+      // Plugins call `watchCluster` only if `sharedIndex` is absent, and `options.watches` provides `sharedIndex`.
       throw new Error('the daemon feeds only shared indexes')
     },
     hostAddresses: (host) => options.hosts.get(host) ?? [],
@@ -67,6 +68,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     probeLoop: (...args) => probeSelf(options, ...args),
     localAddresses,
     hostName: hostname,
+    // Records the metrics of a query that a plugin sent to this server internally, without a socket.
     askedItself(query, facts, { reply, plugin }, durationMs) {
       const replyBytes = reply === undefined || plugin === '' ? 0 : encodeReply(query, reply).length
       count.finished({ query, facts, rcode: reply?.rcode ?? 0, plugin, replyBytes, seconds: durationMs / 1000 })

@@ -28,6 +28,10 @@ export interface ListenEndpoint {
   readonly port: number
   /** The sites by their `bind` address. The empty string is the key of the wildcard. */
   readonly sites: Map<string, Site>
+  /**
+   * Returns the site that is bound to a local address, or else the endpoint's first site, which is the wildcard's if
+   * there is one.
+   */
   siteAt(localAddress: string): Site
 }
 
@@ -51,6 +55,7 @@ export function endpointsOf(all: readonly Site[]): Map<string, ListenEndpoint> {
     for (const network of scheme === 'dns' ? (['udp', 'tcp'] as const) : (['tcp'] as const)) {
       for (const address of addresses) {
         const key = `${network} ${port} ${address}`
+        // The first key has an empty address: an existing wildcard endpoint on this port takes over the site.
         const existing = endpoints.get(`${network} ${port} `) ?? endpoints.get(key)
         if (existing?.sites.has(address))
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)

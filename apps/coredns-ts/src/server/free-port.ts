@@ -1,5 +1,5 @@
 // Finds free ports and detects used ones for `startDnsServer`, which embeds the server in another program. The server's
-// own sockets use SO_REUSEPORT, so binding them would not reveal that another such server has the port.
+// own sockets use SO_REUSEPORT, so binding them succeeds even if another DNS server already shares the port that way.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'

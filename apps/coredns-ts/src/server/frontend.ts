@@ -43,10 +43,12 @@ export function createFrontend(
     server: first.server,
     isListening: false,
     isShuttingDown: false,
+    // With `-workers`, `/metrics` and `/ready` cover all workers, whichever of them receives the request.
     metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
     ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
   }
   const socketOptions = { backend: services.udpBackend(), checksPorts: group === undefined || group.isFirst }
+  // The callback counts each zone transfer that is rejected for lack of memory.
   const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
     ...services,
@@ -56,6 +58,7 @@ export function createFrontend(
   })
   const http = createHttpServers(state, log, metrics)
 
+  // Switches the DNS sockets to `next`, and makes it the running configuration.
   const answerWith = async (next: Instance): Promise<void> => {
     await listeners.switchTo(next.server)
     if (!next.hasSynced()) log.warn('plugin/kubernetes: starting server with unsynced Kubernetes API')

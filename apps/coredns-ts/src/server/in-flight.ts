@@ -13,6 +13,7 @@ export class InFlight {
   queries = 0
   private transferBytes = 0
   private readonly maxTransferBytes: number
+  /** Called for each zone transfer that is rejected for lack of memory. */
   private readonly onShed: () => void
 
   constructor(maxTransferBytes: number, onShed: () => void) {

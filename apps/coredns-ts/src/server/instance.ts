@@ -53,6 +53,7 @@ export interface InstanceOptions extends UpstreamOptions {
   readonly defaultPort: number
   readonly extension: string
   readonly plugins: LoadedExtension['plugins']
+  /** Returns a new reference to the API server connections and watches, which are shared across reloads. */
   leaseClusters(): ClusterLease
   fatal(message: string): void
 }
@@ -97,7 +98,9 @@ async function startPlans(
   const upstreams = createUpstreamClient(options, metrics)
   for (const config of forwardConfigs(plans)) upstreams.loadTls(config)
   const watches = await connectPlugins(plans, clusters)
+  // A second client, without metrics, for the probes of the `loop` plugin.
   const uncounted = createUpstreamClient(options)
+  // The memory for caching is divided equally among the server blocks that have the `cache` plugin.
   const caches = plans.filter(({ facts }) => facts.directives.includes('cache')).length
   let onListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
@@ -149,6 +152,10 @@ export function configsOf<C>(instance: Instance, name: string): C[] {
   return plugins.filter(({ definition }) => definition.name === name).map(({ config }) => config as C)
 }
 
+/**
+ * Returns the errors that prevent startup. Reports only the first kind found: missing TLS files, invalid `bind`
+ * arguments, or errors of the plugins.
+ */
 function startErrorsOf({ blocks }: DnsServer): string[] {
   const files = blocks.flatMap(({ plan }) => plan.plugins).flatMap(missingFile)
   if (files.length > 0) return files
@@ -221,6 +228,7 @@ function watchersOf({ blocks }: DnsServer): { name: string; timeoutMs: number; h
     .flatMap(({ name, plugin }) => {
       if (isKubernetes(plugin))
         return [{ name, timeoutMs: plugin.config.watch.startupTimeoutMs, hasSynced: () => plugin.index.hasSynced() }]
+      // Other plugins have `inputs` only if they watch cluster objects.
       return plugin.inputs === undefined
         ? []
         : [{ name, timeoutMs: startupTimeoutMs, hasSynced: plugin.inputs.hasSynced }]

@@ -38,20 +38,25 @@ function ipv4AddressesOf(name: string): string[] {
   }
   const fd = openSocket(libc, 4, linux.SOCK_DGRAM)
   // Without a buffer, the kernel reports the size that it needs.
+  // This is a `struct ifconf`: the buffer's length, and a pointer to the buffer.
   const list = new BigUint64Array(2)
   libc.ioctl(fd, linux.SIOCGIFCONF, list)
   const memory = new ArrayBuffer(Number(list[0]) + requestBytes)
   list[1] = libc.addressOf(memory)
   const count = libc.ioctl(fd, linux.SIOCGIFCONF, list) < 0 ? 0 : Number(list[0]) / requestBytes
   libc.close(fd)
-  return Array.from({ length: count }, (_, i) => Buffer.from(memory, i * requestBytes, requestBytes))
-    .filter((entry) => entry.toString('latin1', 0, 16).split(/[\0:]/)[0] === name)
-    .map((entry) => decodeSocketAddress(entry, 16).address)
+  return (
+    Array.from({ length: count }, (_, i) => Buffer.from(memory, i * requestBytes, requestBytes))
+      // Compare the interface name without the `:N` suffix of an alias.
+      .filter((entry) => entry.toString('latin1', 0, 16).split(/[\0:]/)[0] === name)
+      .map((entry) => decodeSocketAddress(entry, 16).address)
+  )
 }
 
 /** Returns all addresses except link-local IPv6 ones. The addresses of interfaces that are down come last. */
 export function machineAddresses(): string[] {
   const up = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
+  // `fib_trie` lists each local address on a `|-- ADDRESS` line, followed by a `/32 host LOCAL` line.
   const ipv4 = kernelTable('fib_trie').match(/(?<=-- )[0-9.]+(?=\n(?: +\/.*\n)*? +\/32 host LOCAL)/g) ?? []
   const ipv6 = (kernelTable('if_inet6').match(/^[0-9a-f]{32}/gm) ?? []).map((hex) => ipOf(6, BigInt(`0x${hex}`)).text)
   return [...new Set([...up, ...ipv4, ...ipv6])].filter((address) => !address.startsWith('fe80:'))

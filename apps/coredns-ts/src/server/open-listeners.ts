@@ -1,5 +1,6 @@
 // Opens and closes the DNS listening sockets for `createFrontend`. A socket that a reloaded Corefile still needs stays
-// open, and is only switched to the new plugin chains.
+// open, and is only switched to the new plugin chains. A "site" is one listener of the Corefile with its handlers, and
+// an "endpoint" is one protocol, address and port.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -38,6 +39,7 @@ export interface OpenListeners {
 
 /** The process-wide services that all listeners share. */
 interface ListenerServices {
+  /** The UDP backend, and whether to check that a port is unused. */
   readonly ways: ListenSocketOptions
   readonly count: CountRequest
   readonly metrics: MetricStore
@@ -86,6 +88,7 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
     (active.get(`tcp ${port} `) ?? active.get(`tcp ${port} ${address}`))?.siteAt(address).answering
   return {
     async switchTo({ listeners }) {
+      // Each listener gets an equal share of the memory for pre-encoded ("hot") responses to repeated queries.
       const hotOptions = { maxBytes: shared.limits.hotBytes / listeners.length, onlyRepeated: true, callsLogger: true }
       const { count, boundary, inFlight } = shared
       const wanted = endpointsOf(
@@ -120,6 +123,10 @@ export async function checkAddresses({ listeners }: DnsServer): Promise<void> {
     }
 }
 
+/**
+ * Reports whether two endpoints overlap: they have the same protocol and port, and one is the wildcard (an empty
+ * address).
+ */
 function conflicts(a: ListenEndpoint, b: ListenEndpoint): boolean {
   return a.network === b.network && a.port === b.port && (a.address === '' || b.address === '')
 }
@@ -181,6 +188,7 @@ async function listenStreams(
   )
   return {
     update(next) {
+      // Close the connections that were admitted under a different scheme or different TLS client authentication.
       for (const socket of server.connections()) {
         if (siteFor(socket, next).admission !== siteFor(socket, endpoint).admission) socket.destroy()
       }

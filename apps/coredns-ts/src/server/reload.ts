@@ -47,9 +47,11 @@ export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: s
     clearInterval(syncCheck)
     const superseded = waiting
     waiting = undefined
+    // Close the previous attempt only after this one has started, so that the watches that both share keep running.
     const next = await steps.prepare().finally(() => superseded?.close())
     const before = steps.running()
     await next.waitForClusters()
+    // Do not replace a configuration that has cluster data with one that has none yet.
     if (before.hasSynced() && !next.hasSynced()) {
       retryWhenSynced(next)
       throw new Error(
@@ -75,6 +77,7 @@ export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: s
       steps.onFailure()
       const reason = error instanceof Error ? error.message : String(error)
       log.error(`Restart failed: ${reason}`)
+      // The wording is that of CoreDNS.
       log.error(`${cause}: starting with listener file descriptors: ${reason}`)
       return false
     }

@@ -8,6 +8,7 @@ import { type Libc, linux } from './libc.ts'
 import type { PollSet } from './poll-set.ts'
 import type { StreamEvent, StreamSocket } from './stream-socket.ts'
 
+/** The read buffer that all connections share. */
 const input = new Uint8Array(65_536)
 
 type Listener = (chunk: Buffer) => void
@@ -42,8 +43,10 @@ export class DescriptorSocket implements StreamSocket {
     close: undefined,
   }
   private isPaused = true
+  /** The epoll events that the descriptor is currently registered for. */
   private watched = 0
   private idleTimer: NodeJS.Timeout | undefined
+  /** The `net.Socket` that owns the descriptor after `toNodeSocket`. */
   private successor: Socket | undefined
 
   constructor(libc: Libc, polls: PollSet, fd: number, remote: PeerAddress, local: PeerAddress) {
@@ -75,6 +78,7 @@ export class DescriptorSocket implements StreamSocket {
   write(bytes: Buffer): void {
     if (!this.writable) return
     this.writableLength += bytes.length
+    // If earlier data is still queued, this data is sent after it, once the socket is writable.
     if (this.unsent.push(bytes) === 1) this.sendUnsent()
   }
 
@@ -110,6 +114,7 @@ export class DescriptorSocket implements StreamSocket {
     return this.successor.on('error', () => this.destroy()).on('close', () => this.destroy())
   }
 
+  /** Updates the epoll registration: readable unless paused or ended, and writable while data is unsent. */
   private watch(): void {
     const events =
       (this.isPaused || this.readableEnded ? 0 : linux.EPOLLIN) | (this.unsent.length === 0 ? 0 : linux.EPOLLOUT)

@@ -50,6 +50,7 @@ export async function listenDescriptor(
       events.onConnection(new DescriptorSocket(libc, polls, socket, remote, localOf(socket)))
     } else if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED) {
       const error = systemError(libc, 'accept', where)
+      // Pause accepting. During the pause, `stop` cancels the timer instead of the poll.
       stop()
       const timer = setTimeout(() => {
         stop = libc.onReadable(fd, accept)

@@ -5,6 +5,7 @@ import { type Libc, linux } from './libc.ts'
 
 /** The size of `struct epoll_event` in 32-bit words. The struct is packed only on x64. */
 const eventWords = process.arch === 'x64' ? 3 : 4
+/** The index of the struct's 64-bit `data` field, in which the descriptor is stored. */
 const dataWord = eventWords - 2
 const maxEvents = 64
 
@@ -12,7 +13,9 @@ const maxEvents = 64
 export class PollSet {
   private readonly libc: Libc
   private readonly epoll: number
+  /** The handlers, indexed by descriptor. */
   private readonly handlers: (((events: number) => void) | undefined)[] = []
+  /** The `struct epoll_event` that is passed to `epoll_ctl`. */
   private readonly wanted = new Int32Array(4)
 
   constructor(libc: Libc) {

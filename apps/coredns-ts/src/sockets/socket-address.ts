@@ -19,6 +19,8 @@ export function encodeSocketAddress({ address, port }: PeerAddress): Uint8Array 
   if (ip === undefined) throw new Error(`expected an IP address, got "${address}"`)
   const bytes = new Uint8Array(ip.family === 6 ? socketAddressBytes : 16)
   const view = new DataView(bytes.buffer)
+  // The layout is the family at byte 0 and the port at byte 2. An IPv4 address follows at byte 4. An IPv6 address is at
+  // byte 8, and its scope ID at byte 24.
   view.setUint16(0, ip.family === 6 ? linux.AF_INET6 : linux.AF_INET, true)
   view.setUint16(2, port)
   if (ip.family === 4) view.setUint32(4, Number(ip.value))

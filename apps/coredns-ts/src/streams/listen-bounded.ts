@@ -97,6 +97,7 @@ export async function listenBounded(
       { address, port: where.port },
       { onConnection, onError: (error) => events.onError?.(error) },
     )
+  // For the wildcard, fall back to IPv4 if the machine has no IPv6.
   const listener = await listen(where.address || '::').catch((error: { readonly code?: string }) => {
     if (where.address !== '' || (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL')) throw error
     return listen('0.0.0.0')

@@ -95,6 +95,7 @@ async function answerRequest(
   }
   const sendError = (status: number, text: string): void =>
     write(status, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' }, `${text}\n`)
+  // Only the path and query are used, so the base URL is a placeholder.
   const url = new URL(request.url ?? '/', 'https://localhost')
   if (url.pathname !== '/dns-query') return sendError(404, '')
   const message = await readMessage(request, url, options)
@@ -104,6 +105,7 @@ async function answerRequest(
   const client = { address: plainAddress(remoteAddress), port: remotePort }
   const local = { address: plainAddress(localAddress), port: localPort }
   let reply: Uint8Array | undefined
+  // An HTTP response carries one DNS message, so further messages of a zone transfer are dropped.
   const keepFirst = (bytes: Uint8Array): void => {
     reply ??= Buffer.from(bytes)
   }

@@ -72,15 +72,20 @@ class ClientConnection implements ReplyTarget {
   private readonly socket: StreamSocket
   private readonly options: StreamOptions
   private readonly arrival: Arrival
+  /** The transport and IP family, which select the time series that queries are counted in. */
   private readonly way: QueryTransport
   /** Processes the buffered input. If that throws, the exception is reported and the connection is destroyed. */
   private readonly advance: () => void
   private readonly waitingWriters: (() => void)[] = []
   private input: Buffer = emptyBuffer
+  /** How many more queries this connection may send before it is closed. */
   private queriesLeft: number
+  /** The number of queries that the plugin chain has not finished yet. */
   private pending = 0
   private reservedBytes = 0
+  /** The number of bytes that this connection has in the shared `gathered` buffer. */
   private gatheredBytes = 0
+  /** True while `answerInput` runs. Replies are then collected instead of written one by one. */
   private isGathering = false
   private readTimer: NodeJS.Timeout | undefined
 
@@ -105,6 +110,7 @@ class ClientConnection implements ReplyTarget {
     // A client that has closed its sending side still gets its replies.
     socket.allowHalfOpen = true
     socket.setTimeout(idleMs)
+    // A connection that is only waiting for plugins is not idle. One whose client does not read its replies is closed.
     socket.on('timeout', () =>
       this.pending > 0 && socket.writableLength === 0 ? socket.setTimeout(idleMs) : socket.destroy(),
     )
@@ -162,6 +168,7 @@ class ClientConnection implements ReplyTarget {
     if (this.isGathering || socket.destroyed) return
     const answering = this.options.answeringAt(this.arrival.local) ?? this.options.answering
     let at = 0
+    // Whether the previous query got a pre-encoded response, which saves `answerHot` a clock read.
     let isFollowing = false
     this.isGathering = true
     while (input.length - at >= 2 && this.queriesLeft > 0 && !this.isBlocked()) {
@@ -182,6 +189,7 @@ class ClientConnection implements ReplyTarget {
     return this.pending >= maxPipelined || this.socket.writableLength > maxBacklogBytes
   }
 
+  /** Applies backpressure, the read timeout and the memory budget, and ends the connection when it has no more work. */
   private applyLimits(hasProgressed: boolean): void {
     const { socket, input } = this
     const isBlocked = this.isBlocked()
@@ -206,6 +214,7 @@ class ClientConnection implements ReplyTarget {
     }
   }
 
+  /** Replaces this connection's reservation in the shared memory budget. Returns false if `bytes` does not fit. */
   private reserve(bytes: number): boolean {
     this.options.buffers.release(this.reservedBytes)
     const fits = this.options.buffers.take(bytes)

@@ -11,6 +11,7 @@ const longSeconds = 3600
 /** Returns the value for `Cache-Control: max-age`: the smallest TTL in the response, capped at one hour. */
 export function maxAgeSeconds(reply: Uint8Array): number {
   const message = decodeMessage(reply)
+  // The response code is the low four bits of the header flags.
   const code = (message?.flags ?? 0) & 15
   if (message === undefined || (code !== rcode.NOERROR && code !== rcode.NXDOMAIN)) return shortSeconds
   const records = [...message.answer, ...message.authority, ...message.additional]

@@ -55,6 +55,7 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, ends: Datag
   for (let slot = 0; slot < count; slot++) {
     try {
       const length = batch.select(slot)
+      // Try the fast path, which writes a pre-encoded response and returns 0 if there is none.
       const written = receiver.answerNow(batch.message, length, batch.out, isFollowing, ends)
       isFollowing = written > 0
       if (isFollowing) batch.queue(written)
@@ -74,6 +75,7 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, ends: Datag
 class DatagramTarget implements ReplyTarget {
   private readonly socket: OpenSocket
   private isSent = false
+  /** The saved addresses of the datagram. It is `undefined` while the datagram's batch is still being processed. */
   private path: ReturnPath | undefined
 
   constructor(socket: OpenSocket) {

@@ -12,6 +12,7 @@ const enabled = Int32Array.of(1)
 
 /** Returns the backend's `dial` function. One `epoll_wait` finds all of its sockets that have a response. */
 export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dial'] {
+  // Caches the `sockaddr` of each upstream.
   const encoded = new WeakMap<PeerAddress, Uint8Array>()
   const input = new Uint8Array(65_536)
   const name = new Uint8Array(socketAddressBytes)
@@ -46,6 +47,7 @@ export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dia
     const family = to.address.includes(':') ? 6 : 4
     const fd = openSocket(libc, family, linux.SOCK_DGRAM)
     if (fd < 0) throw systemError(libc, 'socket', to)
+    // Without RECVERR, Linux does not report "host unreachable" or "network unreachable" to a UDP socket.
     if (family === 6) libc.setsockopt(fd, linux.IPPROTO_IPV6, linux.IPV6_RECVERR, enabled, 4)
     else libc.setsockopt(fd, linux.IPPROTO_IP, linux.IP_RECVERR, enabled, 4)
     const isConnected =

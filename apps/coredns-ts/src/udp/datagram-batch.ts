@@ -56,6 +56,7 @@ export class DatagramBatch {
   /** Reads the waiting datagrams without blocking, and returns their number. */
   receive(fd: number): number {
     const { headers, headersAt } = this.incoming
+    // The previous `recvmmsg` overwrote these lengths in the slots that it filled, so restore the buffer sizes.
     for (let at = 0; at < this.received * header.words; at += header.words) {
       headers[at + header.nameLength] = socketAddressBytes
       headers[at + header.controlLength] = controlBytes
@@ -83,6 +84,7 @@ export class DatagramBatch {
     const { paths, pathBytes } = this.incoming
     const at = this.selected * path.words
     if (this.controlLength() === 0) return undefined
+    // The destination address is the third word of `in_pktinfo`, and the first field of `in6_pktinfo`.
     return isIpv4(paths, at)
       ? decodeIpAddress(pathBytes, 4 * (at + path.data + 2), 4)
       : decodeIpAddress(pathBytes, 4 * (at + path.data), 6)
@@ -107,8 +109,8 @@ export class DatagramBatch {
       const from = this.selected * path.words
       for (let i = 0; i < path.words; i++) paths[to + i] = this.incoming.paths[from + i] as number
     } else for (let i = 0; i < path.words; i++) paths[to + i] = earlier[i] as number
-    // Clear the interface index so that routing chooses the interface, unless the source address is link-local
-    // (fe80::/10).
+    // Clear the interface index so that routing chooses the interface. An IPv6 link-local source address (fe80::/10,
+    // here in little-endian order) keeps its index.
     if (isIpv4(paths, to)) paths[to + path.data] = 0
     else if (((paths[to + path.data] as number) & 0xc0ff) !== 0x80fe) paths[to + path.data + 4] = 0
     headers[slot * header.words + header.controlLength] = earlier?.[path.words] ?? this.controlLength()
@@ -126,6 +128,7 @@ export class DatagramBatch {
     this.out = outgoing.buffers[0] as Buffer
     for (let at = 0; at < queued; ) {
       const headers = at === 0 ? outgoing.headersAt : outgoing.headersAt + BigInt(4 * at * header.words)
+      // `sendmmsg` returns -1 if the first message fails. Skip that message and continue with the rest.
       at += Math.max(1, this.libc.sendmmsg(fd, headers, queued - at, linux.MSG_DONTWAIT))
     }
   }

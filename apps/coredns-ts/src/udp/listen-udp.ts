@@ -34,10 +34,13 @@ export async function listenUdp(
 ): Promise<OpenEndpoint> {
   let endpoint = first
   const { port } = first
+  // An empty address is the wildcard, which is served by several sockets on one port.
   const isShared = first.address === ''
   const sockets = new Map<string, DatagramSocket>()
   const wildcards = machineAddresses().some((address) => address.includes(':')) ? ['0.0.0.0', '::'] : ['0.0.0.0']
+  // Whether this endpoint needs a socket for each address of the machine, as the file header explains.
   const isScanning = isShared && !backend.knowsLocalAddress
+  // The addresses that must be bound. Wildcard sockets suffice if the backend knows each datagram's local address.
   const required = (): string[] =>
     isShared && !isScanning
       ? wildcards
@@ -64,7 +67,8 @@ export async function listenUdp(
     } catch (cause) {
       endpoint.siteAt('').answering.boundary.report('listing network addresses', cause)
     }
-    // Scan less often when the routing table is large, so that scans use at most 1% of a core in system time.
+    // Scan less often when the routing table is large, so that scans use at most 1% of a core in system time. `system`
+    // is in microseconds, so a tenth of it in milliseconds is 100 times the scan's cost.
     const delayMs = Math.max(scanIntervalMs, process.cpuUsage(before).system / 10)
     timer = setTimeout(() => {
       scanning = scan()

@@ -37,6 +37,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
     agents.set(upstream, agent)
     return agent
   }
+  // A promise that resolves to `undefined` records that the upstream supports only HTTP/1.1.
   const sessions = new Map<Upstream, Promise<ClientHttp2Session | undefined>>()
   const pending = new Set<{ readonly upstream: Upstream; readonly query: Query; readonly cancel: AbortController }>()
   return {
@@ -66,6 +67,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
             : await requestHttp2(session, authorityOf(upstream), body, options, signal)
         return readResponse(reply, false, options.acceptsEncoded)
       } catch (cause) {
+        // The connection may be dead, so let the next query open a new one.
         if (cause instanceof TimeoutError) forget()
         return failure(cause)
       } finally {

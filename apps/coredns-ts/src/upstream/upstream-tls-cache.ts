@@ -53,6 +53,7 @@ export class UpstreamTlsCache {
     // socket.
     socket.once('end', () => socket.destroy())
     socket.on('error', () => {
+      // The handshake did not succeed, so do not offer the cached session again.
       if (!socket.authorized) this.sessions.delete(upstream)
     })
     return socket

@@ -34,8 +34,8 @@ export interface UpstreamOptions extends Pick<Ports, 'schedule'> {
 }
 
 /**
- * The limit on concurrent TLS handshakes per upstream. Under a small CPU limit, a larger burst would finish all at
- * once, after its queries had timed out.
+ * The limit on concurrent TLS handshakes per upstream. Under a small CPU limit, more handshakes would slow each other
+ * down so much that none finished before its query timed out.
  */
 const maxHandshakes = 8
 

@@ -19,6 +19,7 @@ export interface Group {
 
 /** Handles the requests that the primary process sends to this worker. */
 export interface GroupMember {
+  /** Returns this worker's metrics text, or the names of its plugins that are not ready. */
   tell(fact: WorkerReportKind): WorkerReports[WorkerReportKind] | Promise<WorkerReports[WorkerReportKind]>
   /** Reloads the Corefile, and resolves to whether the new one is being served. */
   reload(): Promise<boolean>
@@ -29,6 +30,7 @@ export interface GroupMember {
  * shut down.
  */
 export function joinGroup(isFirst: boolean, end: () => void): Group {
+  // The callbacks of the `gather` calls that await a reply, by request ID.
   const waiting = new Map<number, (values: readonly unknown[]) => void>()
   let member: GroupMember | undefined
   let nextId = 1

@@ -55,6 +55,7 @@ class WorkerGroup implements Workers {
   private readonly lost: (number: number, exitCode: number) => void
   private readonly workers = new Map<number, Worker>()
   private readonly serving = new Set<Worker>()
+  /** The callbacks of the requests that await a worker's reply, by request ID. */
   private readonly waiting = new Map<number, (value: unknown) => void>()
   private nextId = 1
   private isEnding = false
@@ -84,6 +85,8 @@ class WorkerGroup implements Workers {
     void ended.then((code) => {
       this.workers.delete(number)
       this.exitCode = Math.max(this.exitCode, code)
+      // `exitCode` is `undefined` if the worker had started. A failed start is reported through the return value
+      // instead.
       if (!this.isEnding && exitCode === undefined) this.lost(number, code)
     })
     return exitCode
@@ -132,6 +135,7 @@ class WorkerGroup implements Workers {
     return (await Promise.all(parts)).filter((value) => value !== undefined)
   }
 
+  /** Sends a request to a worker, and resolves to its reply, or to `undefined` if the worker exits or times out. */
   private ask(worker: Worker, buildMessage: (id: number) => ToWorker, limitMs: number): Promise<unknown> {
     const id = this.nextId++
     return new Promise((resolve) => {
