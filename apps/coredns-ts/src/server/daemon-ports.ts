@@ -12,9 +12,9 @@ import { createRequestCounter } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
 import { monotonicMs } from '../process/clock.ts'
 import type { DaemonLog } from '../process/daemon-log.ts'
+import { interfaceAddresses } from '../sockets/machine-addresses.ts'
 import { createHostResolver } from '../upstream/resolve-hosts.ts'
 import type { UpstreamClient, UpstreamOptions } from '../upstream/upstream.ts'
-import { interfaceAddresses } from './machine-addresses.ts'
 
 /** The dependencies of `daemonPorts`. */
 export interface PortsOptions extends UpstreamOptions {

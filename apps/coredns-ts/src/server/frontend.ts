@@ -5,14 +5,14 @@ import type { HealthConfig } from '@kubewire/dns-core'
 import type { HttpState } from '../health/http-routes.ts'
 import { createHttpServers } from '../health/http-servers.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'
-import { recordInstance } from '../metrics/record-instance.ts'
 import { sumExpositions } from '../metrics/sum-expositions.ts'
-import type { ProcessServices } from '../process/process-services.ts'
+import { InFlight } from '../query/in-flight.ts'
 import type { DnsServeOptions } from '../serve-options.ts'
 import { onUnusedPorts } from './free-port.ts'
-import { InFlight } from './in-flight.ts'
 import { configsOf, type Instance } from './instance.ts'
 import { checkAddresses, createOpenListeners } from './open-listeners.ts'
+import type { ProcessServices } from './process-services.ts'
+import { recordInstance } from './record-instance.ts'
 
 /** How long shutdown waits for queries in flight (CoreDNS core/dnsserver, graceTimeout). */
 const drainMs = 5000

@@ -24,10 +24,10 @@ import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
 import { monotonicMs } from '../process/clock.ts'
 import type { DaemonLog } from '../process/daemon-log.ts'
+import { interfaceAddresses } from '../sockets/machine-addresses.ts'
 import { resolveHosts } from '../upstream/resolve-hosts.ts'
 import { createUpstreamClient, type UpstreamOptions } from '../upstream/upstream.ts'
 import { daemonPorts } from './daemon-ports.ts'
-import { interfaceAddresses } from './machine-addresses.ts'
 
 /** One loaded Corefile with its running plugins. The listening sockets belong to the `Frontend`. */
 export interface Instance {

@@ -24,8 +24,8 @@ import {
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import { createMetricStore } from '../metrics/metric-store.ts'
+import { InFlight } from '../query/in-flight.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
-import { InFlight } from './in-flight.ts'
 import { planCorefile } from './instance.ts'
 import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 

@@ -17,15 +17,15 @@ import {
 } from '@kubewire/dns-core'
 import type { CountRequest } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
+import type { QueryHandler } from '../query/answer-bytes.ts'
+import { endpointsOf, type ListenEndpoint, type OpenEndpoint, type Site } from '../query/endpoint.ts'
+import type { InFlight } from '../query/in-flight.ts'
 import type { StreamSocket } from '../sockets/stream-socket.ts'
 import { boundsOf, listenBounded, plainAddress } from '../streams/listen-bounded.ts'
 import { acceptHttps } from '../streams/listen-https.ts'
 import { acceptTcp, type StreamOptions } from '../streams/listen-tcp.ts'
 import { admissionOf } from '../streams/server-tls.ts'
 import { type ListenSocketOptions, listenUdp } from '../udp/listen-udp.ts'
-import type { QueryHandler } from './answer-bytes.ts'
-import { endpointsOf, type ListenEndpoint, type OpenEndpoint, type Site } from './endpoint.ts'
-import type { InFlight } from './in-flight.ts'
 
 /** The set of open DNS sockets. */
 export interface OpenListeners {

@@ -5,15 +5,9 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
+import type { ConnectionBounds } from '../query/endpoint.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import { backlog, type ListenStreams, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
-
-/** Limits on concurrent connections. */
-export interface ConnectionBounds {
-  readonly maxConnections: number
-  /** The limit for one client IP address. */
-  readonly maxPerClient: number
-}
 
 /** The limit that a rejected connection exceeded: the listener's total, or the one per client address. */
 export type RefusalReason = 'listener' | 'client'

@@ -8,7 +8,7 @@ import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse }
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { decodeMessage } from '@kubewire/dns-core'
-import { answerBytes } from '../server/answer-bytes.ts'
+import { answerBytes } from '../query/answer-bytes.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
 import type { StreamOptions } from './listen-tcp.ts'

@@ -3,7 +3,7 @@
 import { EventEmitter } from 'node:events'
 import { ByteBudget, emptyReply, encodeQuery, pluginKit, queryOf, rcode, rrType } from '@kubewire/dns-core'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { InFlight } from '../server/in-flight.ts'
+import { InFlight } from '../query/in-flight.ts'
 import { acceptTcp } from './listen-tcp.ts'
 
 beforeEach(() => {

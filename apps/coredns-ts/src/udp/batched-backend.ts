@@ -2,7 +2,7 @@
 // event loop reports a socket readable, `recvmmsg` reads a batch of queries, and `sendmmsg` sends the replies that are
 // available synchronously. `chooseUdpBackend` selects it.
 
-import type { ReplyTarget } from '../server/answer-bytes.ts'
+import type { ReplyTarget } from '../query/answer-bytes.ts'
 import { bindDatagrams } from '../sockets/bind-descriptor.ts'
 import type { Libc } from '../sockets/libc.ts'
 import { listenDescriptor } from '../sockets/listen-descriptor.ts'

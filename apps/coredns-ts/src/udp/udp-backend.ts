@@ -2,7 +2,7 @@
 // implement it.
 
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
-import type { ReplyTarget } from '../server/answer-bytes.ts'
+import type { ReplyTarget } from '../query/answer-bytes.ts'
 import type { ListenStreams } from '../sockets/stream-socket.ts'
 
 /** Reads and writes datagrams: one at a time (`dgram`) or many at once (`batched`). */

@@ -2,7 +2,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, stat
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { StartError } from '../startup/start-checks.ts'
+import { StartError } from '../start-error.ts'
 import { createNginxFiles } from './nginx-files.ts'
 import { userIds } from './user-ids.ts'
 

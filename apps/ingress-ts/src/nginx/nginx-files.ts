@@ -27,7 +27,7 @@ import {
 import { join, resolve } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import type { NamedFile } from '@kubewire/nginx-gen/quarantine'
-import { StartError } from '../startup/start-checks.ts'
+import { StartError } from '../start-error.ts'
 import { inaccessibleDirectory } from './inaccessible-directory.ts'
 import { userIds } from './user-ids.ts'
 

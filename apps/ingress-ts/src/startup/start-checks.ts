@@ -8,11 +8,7 @@ import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { Namespaces, Nodes, Pods, Services } from '@kubewire/informer/resources'
 import type { Node, Pod } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-
-/** A failure that prevents startup. `serve` logs its message and exits with status 1. */
-export class StartError extends Error {
-  override readonly name = 'StartError'
-}
+import { StartError } from '../start-error.ts'
 
 /** Tries to listen on a TCP port on all addresses. Returns the error code, or `undefined` on success. */
 export type PortProbe = (port: number) => Promise<string | undefined>

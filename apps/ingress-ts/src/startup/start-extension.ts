@@ -5,8 +5,8 @@ import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
 import type { DaemonContext } from '../base.ts'
 import { followExtension, loadExtension } from '../config/extension-file.ts'
+import { StartError } from '../start-error.ts'
 import type { SyncController } from '../sync/controller.ts'
-import { StartError } from './start-checks.ts'
 
 /** Loads the extension at startup, and throws `StartError` if that fails. */
 export async function loadInitialExtension(file: string): Promise<NamedExtension> {

@@ -12,8 +12,15 @@ import {
 import { EndpointSlices, ServiceCidrs } from '@kubewire/informer/resources'
 import type { EndpointSlice, KubeObject, Service, ServiceCidr } from '@kubewire/kube-model'
 import type { ProxyServeOptions } from '../shared.ts'
-import type { WatchedObjects } from '../startup/start-family.ts'
 import { serviceSource } from './service-source.ts'
+
+/** The informers from which the rules are generated. */
+export interface WatchedObjects {
+  readonly services: Informer<Service>
+  readonly slices: Informer<EndpointSlice>
+  /** Only set in nftables mode. */
+  readonly serviceCidrs: Informer<ServiceCidr> | undefined
+}
 
 /**
  * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.

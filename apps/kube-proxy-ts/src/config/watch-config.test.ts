@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { loadConfiguration } from '@kubewire/iptables-gen/config'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { readFlags } from '../flags.ts'
-import { restartObstacles } from './restart-obstacles.ts'
+import { restartObstacles } from '../startup/restart-obstacles.ts'
 import { readConfigFile, watchConfig } from './watch-config.ts'
 
 async function watched() {

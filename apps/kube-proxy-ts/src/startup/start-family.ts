@@ -3,17 +3,10 @@
 
 import { hash } from 'node:crypto'
 import { wallMs } from '@kubewire/daemon-kit/internal'
-import type { Informer } from '@kubewire/informer'
 import { familyOptions } from '@kubewire/iptables-gen/config'
 import { createUdpFlowTracker } from '@kubewire/iptables-gen/internal'
-import {
-  deepEqual,
-  type EndpointSlice,
-  type IpFamily,
-  objectKey,
-  type Service,
-  type ServiceCidr,
-} from '@kubewire/kube-model'
+import { deepEqual, type IpFamily, objectKey } from '@kubewire/kube-model'
+import type { WatchedObjects } from '../cluster/watch-objects.ts'
 import { healthQueued, healthUpdated } from '../health/proxy-health.ts'
 import { chooseConntrack } from '../kernel/choose-conntrack.ts'
 import { interfaceAddresses } from '../kernel/interface-addresses.ts'
@@ -28,14 +21,6 @@ import { startHealthPorts } from './start-health-ports.ts'
 
 const fullIntervalMs = 3_600_000
 const digest = (text: string): string => hash('sha256', text, 'binary')
-
-/** The informers from which the rules are generated. */
-export interface WatchedObjects {
-  readonly services: Informer<Service>
-  readonly slices: Informer<EndpointSlice>
-  /** Only set in nftables mode. */
-  readonly serviceCidrs: Informer<ServiceCidr> | undefined
-}
 
 /** The informers, plus the kernel features that affect the rules. */
 export interface FamilyInputs extends WatchedObjects {

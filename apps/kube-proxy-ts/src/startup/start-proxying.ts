@@ -2,6 +2,7 @@
 // ready, and subscribes to the events that trigger later syncs.
 
 import { zoneOf } from '../cluster/node.ts'
+import type { WatchedObjects } from '../cluster/watch-objects.ts'
 import { cleanUpNftables } from '../kernel/cleanup.ts'
 import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
 import { createNfacct } from '../kernel/nfacct.ts'
@@ -10,8 +11,8 @@ import { collectCounters } from '../metrics/metrics.ts'
 import { recordEvent } from '../report/events.ts'
 import type { ProxyContext } from '../shared.ts'
 import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
-import { watchKernel } from '../sync/watch-kernel.ts'
-import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
+import { type RunningFamily, startFamily } from './start-family.ts'
+import { watchKernel } from './watch-kernel.ts'
 
 /**
  * Starts syncing. No rule is written until both Services and EndpointSlices are fully listed. Resolves after the first

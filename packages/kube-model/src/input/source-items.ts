@@ -4,7 +4,7 @@
 import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
-import { duplicateKeyProblems } from './duplicates.ts'
+import { duplicateKeyProblems } from './duplicate-keys.ts'
 import type { ObjectSource } from './object-source.ts'
 
 /** One input object, before any validation. */

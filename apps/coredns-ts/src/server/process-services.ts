@@ -9,12 +9,12 @@ import { shareClusters } from '../cluster/shared-clusters.ts'
 import { watchCluster } from '../cluster/watch-cluster.ts'
 import { watchObjects } from '../cluster/watch-objects.ts'
 import { createMetricStore, type MetricStore } from '../metrics/metric-store.ts'
+import { monotonicMs } from '../process/clock.ts'
+import { memoryLimitBytes } from '../process/process-memory.ts'
 import type { DnsServeOptions } from '../serve-options.ts'
-import type { InstanceOptions } from '../server/instance.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
-import { monotonicMs } from './clock.ts'
-import { memoryLimitBytes } from './process-memory.ts'
+import type { InstanceOptions } from './instance.ts'
 
 /** The process-wide services that every loaded configuration is started with. */
 export interface ProcessServices extends InstanceOptions {

@@ -3,9 +3,9 @@
 
 import { type NodeBaseline, nodeRestartMessages, nodeRestartReason } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
+import { watchConfig } from '../config/watch-config.ts'
 import type { ProxyContext } from '../shared.ts'
 import { restartObstacles } from './restart-obstacles.ts'
-import { watchConfig } from './watch-config.ts'
 
 /**
  * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `basis`, the values at

@@ -4,10 +4,10 @@
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
-import { configsOf, hashPlans, type Instance, planCorefile } from '../server/instance.ts'
+import { type CorefileText, readCorefile } from '../config/corefile-files.ts'
+import { extensionHash, type LoadedExtension } from '../config/extension-file.ts'
 import type { Group } from '../workers/join-group.ts'
-import { type CorefileText, readCorefile } from './corefile-files.ts'
-import { extensionHash, type LoadedExtension } from './extension-file.ts'
+import { configsOf, hashPlans, type Instance, planCorefile } from './instance.ts'
 
 export interface CorefileWatchOptions {
   readonly conf: string | CorefileText

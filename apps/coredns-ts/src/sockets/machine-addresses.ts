@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { ipOf } from '@kubewire/kube-model'
-import { type Libc, linux, loadLibc, openSocket } from '../sockets/libc.ts'
-import { decodeSocketAddress } from '../sockets/socket-address.ts'
+import { type Libc, linux, loadLibc, openSocket } from './libc.ts'
+import { decodeSocketAddress } from './socket-address.ts'
 
 /**
  * Returns the addresses of an interface, with a `%NAME` scope on link-local ones. Returns `undefined` if the interface

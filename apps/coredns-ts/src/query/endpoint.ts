@@ -5,8 +5,14 @@
 // endpoint serves both, and selects the site by the address that the client contacted.
 
 import type { StreamSocket } from '../sockets/stream-socket.ts'
-import type { ConnectionBounds } from '../streams/listen-bounded.ts'
 import type { QueryHandler } from './answer-bytes.ts'
+
+/** Limits on concurrent connections. */
+export interface ConnectionBounds {
+  readonly maxConnections: number
+  /** The limit for one client IP address. */
+  readonly maxPerClient: number
+}
 
 /** One listener of the Corefile, with its query handler, connection limits and connection handler. */
 export interface Site {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createLog } from '@kubewire/daemon-kit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { hashPlans, type Instance, planCorefile } from '../server/instance.ts'
+import { hashPlans, type Instance, planCorefile } from './instance.ts'
 import { createCorefileWatch } from './watch-corefile.ts'
 
 const block = (lines: string): string => `.:53 {\n${lines}\nwhoami\n}`

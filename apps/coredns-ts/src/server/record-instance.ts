@@ -1,8 +1,8 @@
 // Sets the metrics that describe the running configuration: `coredns_build_info`, `coredns_reload_version_info` and
 // `coredns_plugin_enabled`. `createFrontend` calls this at startup and after each reload.
 
-import type { Instance } from '../server/instance.ts'
-import type { MetricStore } from './metric-store.ts'
+import type { MetricStore } from '../metrics/metric-store.ts'
+import type { Instance } from './instance.ts'
 
 /** Plugins that do not handle queries. CoreDNS omits them from `coredns_plugin_enabled`. */
 const withoutHandler: ReadonlySet<string> = new Set([

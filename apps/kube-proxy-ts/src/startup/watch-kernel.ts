@@ -6,7 +6,7 @@ import { watchCanary } from '../kernel/canary.ts'
 import { watchForeignChanges } from '../kernel/foreign-changes.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { ProxyContext } from '../shared.ts'
-import type { RunningFamily } from '../startup/start-family.ts'
+import type { RunningFamily } from './start-family.ts'
 
 /** Starts the polling loops of every IP family. They run until shutdown. */
 export function watchKernel(

@@ -1,33 +1,15 @@
-// Builds warnings about input that overrides other input: a duplicate mapping key, or a second object with the same
-// name. Used when reading manifests and a generator's input.
+// Warns about a second, different object with the same name. Used when reading manifests and a generator's input.
 
-import { printFieldPath } from '../decode/field-path.ts'
 import { deepEqual } from '../deep-equal.ts'
 import type { ManifestObject } from '../manifest.ts'
 import { type KubeObject, refOf } from '../objects/meta.ts'
-import { withDefaultNamespace } from '../objects/scope.ts'
-import { type Position, type Problem, quoteFound } from '../problem.ts'
+import type { Problem } from '../problem.ts'
+import { printLine } from './duplicate-keys.ts'
 
 /** The part of a `Reading` that is compared. */
 interface Definition {
   readonly object?: KubeObject
   readonly item: { readonly positionOf?: ManifestObject['positionOf'] | undefined }
-}
-
-/** Returns a warning for each key that the object's document repeats with a different value. */
-export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObject): readonly Problem[] {
-  return duplicateKeys.map(({ path, position, earlier }) => {
-    const hint = path.length === 1 && ['kind', 'metadata'].includes(String(path[0])) ? ' (is a --- missing?)' : ''
-    return {
-      code: 'MODEL_DUPLICATE_KEY',
-      severity: 'warning',
-      object: refOf(withDefaultNamespace(object)),
-      path: printFieldPath(path),
-      message: `duplicate key ${quoteFound(path.at(-1))}, with another value at ${printLine(earlier)}${hint}`,
-      fallback: 'the last value is used',
-      position,
-    }
-  })
 }
 
 /**
@@ -54,8 +36,4 @@ export function duplicateObjectProblem(
       : 'the earlier definition is used, because an API server would reject this one',
     ...(position && { position }),
   }
-}
-
-function printLine({ file, line }: Position): string {
-  return `${file}:${line}`
 }

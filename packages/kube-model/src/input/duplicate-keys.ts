@@ -1,0 +1,27 @@
+// Warns about a mapping key that a YAML or JSON document repeats. Used when reading manifests and a generator's input.
+
+import { printFieldPath } from '../decode/field-path.ts'
+import type { ManifestObject } from '../manifest.ts'
+import { refOf } from '../objects/meta.ts'
+import { withDefaultNamespace } from '../objects/scope.ts'
+import { type Position, type Problem, quoteFound } from '../problem.ts'
+
+/** Returns a warning for each key that the object's document repeats with a different value. */
+export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObject): readonly Problem[] {
+  return duplicateKeys.map(({ path, position, earlier }) => {
+    const hint = path.length === 1 && ['kind', 'metadata'].includes(String(path[0])) ? ' (is a --- missing?)' : ''
+    return {
+      code: 'MODEL_DUPLICATE_KEY',
+      severity: 'warning',
+      object: refOf(withDefaultNamespace(object)),
+      path: printFieldPath(path),
+      message: `duplicate key ${quoteFound(path.at(-1))}, with another value at ${printLine(earlier)}${hint}`,
+      fallback: 'the last value is used',
+      position,
+    }
+  })
+}
+
+export function printLine({ file, line }: Position): string {
+  return `${file}:${line}`
+}
