@@ -22,6 +22,7 @@ export function explainPacket(trace: Trace): Explanation {
   const { source, sourcePort, destination, destinationPort, protocol } = trace.packet
   const from = sourcePort === undefined ? source.text : joinHostPort(source.text, sourcePort)
   const to = destinationPort === undefined ? destination.text : joinHostPort(destination.text, destinationPort)
+  // `isCut` means that the simulator stopped before it had followed every path, so other outcomes are possible.
   const summary = [...verdictsOf(trace.outcomes), ...(trace.isCut ? ['something else'] : [])].join('; or ')
   return {
     where: `${protocol} ${from} → ${to}`,
@@ -33,6 +34,8 @@ export function explainPacket(trace: Trace): Explanation {
 
 /** Describes each distinct outcome, with the assumptions shared by all paths that lead to it. */
 function verdictsOf(outcomes: readonly Outcome[]): readonly string[] {
+  // Both maps are keyed by the outcome's description. `shared` has the assumptions common to all its paths, and
+  // `fewest` has those of the path that needs the fewest.
   const shared = new Map<string, readonly string[]>()
   const fewest = new Map<string, readonly string[]>()
   for (const outcome of outcomes) {
@@ -95,9 +98,13 @@ function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
   return [...common, ...forksAt(outcomes, depth)]
 }
 
+/**
+ * Returns one line for each different step that the paths take at index `depth`, with the rest of the path below it.
+ */
 function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
   const groups = groupBy(outcomes, ({ steps }) => steps[depth])
   return [...groups].flatMap(([step, members]): Line[] => {
+    // These paths have no more steps, so print their results.
     if (step === undefined) return members.map((outcome) => ({ explanation: ending(outcome) }))
     const rest = linesFrom(members, depth + 1)
     return [{ step, explanation: { ...explainStep(step), steps: nest(rest) } }]
@@ -112,6 +119,7 @@ function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean =
     lines.shift()
     const { step, explanation } = line
     const target = step?.rule?.target
+    // A line that already has steps is a fork, whose subtree contains the rules of the target chain.
     const enters = target?.kind === 'jump' && explanation.steps === undefined
     const steps = enters ? nest(lines, (next) => next?.chain === target.chain) : []
     nested.push(steps.length === 0 ? explanation : { ...explanation, steps })
@@ -148,6 +156,7 @@ function explainStep(step: TraceStep): Explanation {
 function conditionsOf(rule: Rule): string {
   const comment = rule.matches.find((match) => match.kind === 'comment')
   const others = rule.matches
+    // The comment is appended below, and a `statistic` match is shown as the step's probability.
     .filter((match) => match.kind !== 'comment' && match.kind !== 'statistic')
     .map((match) => matchDefinition(match).describe(match))
     .filter((text) => text !== '')

@@ -105,6 +105,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...keptOptions(rest, optionNames),
   })
   const before = previous && previousState.get(previous)
+  // A protection is a field that restricts access. `readObjects` uses the callback to detect one that would be lost.
   const input = readObjects(objects, options, { findProtections: sourceRanges }, before?.input)
   const snapshot = indexObjects(input.objects)
   const serviceCidrs = [...snapshot.serviceCidrs]
@@ -137,6 +138,7 @@ function forIptables(engine: RulesEngine, built: BuiltRuleset, installed: string
 }
 
 function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
+  // Keeping session affinity needs the installed table, which only the output of `nft list ruleset` provides.
   const isOtherFormat = installed.trim() !== '' && !isNftRuleset(installed)
   const problems = isOtherFormat ? lostAffinityWarnings(built.ports) : []
   return { text: engine.printNftables(built, installed), command: ['nft', '-f', '-'], problems }
@@ -154,6 +156,7 @@ function sourceRanges(decoded: Decoded, given: Service): Protections | undefined
   // Instances of client-node's classes, and copies of them, have every key. Only in a plain object without a UID does
   // the key show that the user wrote it.
   const isWritten = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
+  // `misfits` are the fields that the decoder could not use. If there are any, they explain the missing value instead.
   const isBlank = isWritten && !isProtected && service.spec?.type === 'LoadBalancer' && decoded.misfits.length === 0
   const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []
   return { isProtected, misplaced: lostProtections(decoded, ['spec'], [key]), warnings }
@@ -202,6 +205,7 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
  * ranges, and treats the resulting empty list as no restriction.
  */
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
+  // `vips` are the load balancer IPs, which are the only addresses that source ranges restrict.
   const balanced = ports.filter(({ facts }) => facts.vips.length > 0)
   return [...byService(balanced).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
     const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []

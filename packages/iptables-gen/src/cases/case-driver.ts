@@ -31,7 +31,9 @@ export interface CaseTracked {
  * driver lacks it.
  */
 export interface CaseDriver {
+  /** Identifies the implementation: `ours` is kube-proxy-ts, and `original` is upstream kube-proxy. */
   readonly name: 'library' | 'ours' | 'original'
+  /** Starts a scenario with its initial objects, and waits for the first sync. */
   begin(config: CaseConfig, cluster: readonly Manifest[]): Promise<void>
   /** Changes the cluster and waits for the sync that follows. */
   step(step: CaseStep): Promise<void>
@@ -41,9 +43,11 @@ export interface CaseDriver {
   saved(family: 4 | 6): Promise<SavedTables>
   /** Returns the installed table in nftables mode. */
   tables?(family: 4 | 6): Promise<NftTables[string]>
+  /** Opens a new connection, or simulates one, and reports what happened to it. */
   flow(flow: CaseFlow): Promise<FlowResult>
   /** Returns the number of rules in each table (`sync_proxy_rules_iptables_total`). */
   rulesTotal(family: 4 | 6): Promise<Readonly<Record<string, number>>>
+  /** Returns the counts of Service ports that have a Local traffic policy and no local endpoint. */
   noLocalEndpoints(family: 4 | 6): Promise<{ readonly internal: number; readonly external: number }>
   isLargeCluster?(): Promise<boolean>
   /** Sends an HTTP request to a health check node port over IPv4. */
@@ -52,6 +56,7 @@ export interface CaseDriver {
     readonly headers: Readonly<Record<string, string>>
     readonly text: string
   }>
+  /** Returns the health check node ports that are open, in ascending order. */
   openPorts(): Promise<readonly number[]>
   /** Adds conntrack entries, which the next step may delete as stale. */
   seed(flows: readonly CaseTracked[]): Promise<void>
@@ -59,6 +64,8 @@ export interface CaseDriver {
   remaining(): Promise<readonly string[]>
   /** Describes what the last sync wrote. Only upstream kube-proxy is checked at this level of detail. */
   sync?(family: 4 | 6): Promise<CaseSync & { readonly restoreText: string }>
+  /** Ends the current scenario. The driver can then begin another one. */
   end(): Promise<void>
+  /** Releases the driver after the last scenario. */
   close(): Promise<void>
 }

@@ -73,7 +73,9 @@ export function chainDifference(
   }
   const order = (rules: readonly string[]): readonly string[] => {
     if (!dispatchChains.has(`${table} ${chain}`)) return rules
+    // kube-proxy puts this text in the comment of its jumps to KUBE-NODEPORTS.
     const isJump = (rule: string): boolean => rule.includes('this must be the last rule')
+    // The `(then)` marker only separates the two groups.
     return [...rules.filter((rule) => !isJump(rule)).sort(), '(then)', ...rules.filter(isJump).sort()]
   }
   const lastIsJump = (rules: readonly string[]): boolean =>
@@ -88,6 +90,7 @@ export function chainDifference(
   const missing = a.filter((rule) => !b.includes(rule))
   const extra = b.filter((rule) => !a.includes(rule))
   const lines = [...missing.map((rule) => `- ${rule}`), ...extra.map((rule) => `+ ${rule}`)]
+  // If no rule is missing or extra, only the order (or a repetition) differs, so print the installed rules.
   return `${table} ${chain} differs:\n${(lines.length > 0 ? lines : ['order', ...b]).join('\n')}`
 }
 

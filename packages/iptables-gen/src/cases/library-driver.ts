@@ -39,6 +39,7 @@ import type { CaseConfig, CaseFlow, CaseStep, Manifest, NftTables } from './prox
  */
 export type CaseConfigurator = (config: CaseConfig) => (node: Node | undefined, family: 4 | 6) => ProxyOptions
 
+/** The state of the running scenario. The maps other than `objects` are keyed by IP family. */
 interface State {
   readonly config: CaseConfig
   readonly optionsOf: ReturnType<CaseConfigurator>
@@ -46,6 +47,7 @@ interface State {
   readonly builders: ReadonlyMap<4 | 6, RulesetBuilder>
   readonly built: Map<4 | 6, BuiltRuleset>
   options: Map<4 | 6, ProxyOptions>
+  /** The conntrack entries that `seed` added. */
   flows: readonly CaseTracked[]
 }
 
@@ -107,6 +109,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async request({ port }) {
       const check = [...healthChecks(built(4).ports).values()].find((one) => one.port === port)
       if (check === undefined) throw new Error(`health check node port ${port} is not open`)
+      // The last argument says that the proxy itself is healthy, which always holds for this driver.
       const { status, headers, body } = healthCheckAnswer(check, check.localEndpoints, true)
       const lower = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])
       return { status, headers: Object.fromEntries(lower), text: body }
@@ -179,6 +182,7 @@ function packetOf({ from, to }: CaseFlow): Packet {
     protocol: to.protocol.toLowerCase(),
     source: parseIp(from.ip) as Ip,
     destination: parseIp(to.ip) as Ip,
+    // Scenarios specify no source port, so use an arbitrary one from the ephemeral range.
     sourcePort: 40_000,
     destinationPort: to.port,
     inInterface: from.iface ?? (from.kind === 'pod' ? 'cni0' : 'eth0'),

@@ -14,6 +14,7 @@ export interface CaseConfig {
   readonly nodeName?: string
   readonly nodeIPs?: readonly string[]
   readonly localAddresses?: readonly string[]
+  /** Kernel features of the node: nfacct counters, and whether `nf_conntrack_tcp_be_liberal` is already set. */
   readonly env?: { readonly nfacct?: boolean; readonly tcpBeLiberal?: boolean }
   readonly clusterCIDR?: string
   readonly mode?: string
@@ -26,7 +27,9 @@ export interface CaseFlow {
   readonly to: { readonly ip: string; readonly port: number; readonly protocol: string }
   readonly expect: {
     readonly verdict?: 'accept' | 'drop' | 'reject'
+    /** Every `ip:port` to which the connection may be translated. */
     readonly dnat?: readonly string[]
+    /** Whether the connection is masqueraded: one value for all targets, or one for each `ip:port`. */
     readonly masquerade?: boolean | Readonly<Record<string, boolean>>
   }
 }
@@ -44,30 +47,41 @@ export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'>
   readonly apply?: readonly Manifest[]
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
   readonly forceFullSync?: boolean
+  /** The expectations for the IPv4 sync. `sync6` has those for IPv6. */
   readonly sync?: CaseSync
   readonly sync6?: CaseSync
   readonly flows?: readonly CaseFlow[]
+  /** Text that upstream kube-proxy's IPv4 input to iptables-restore must contain. `restoreLacks` is the opposite. */
   readonly restoreContains?: readonly string[]
   readonly restoreLacks?: readonly string[]
   readonly largeClusterMode?: boolean
   readonly requests?: readonly CaseRequest[]
   readonly openPorts?: readonly number[]
+  /** Conntrack entries to create before the step, each with an ID. */
   readonly conntrackTable?: readonly CaseTrackedFlow[]
+  /** Whether the step must keep (`op: keep`) or delete each of the listed conntrack entries. */
   readonly conntrack?: readonly Readonly<Record<string, unknown>>[]
+  /** The IDs of the `conntrackTable` entries that must still exist after the step. */
   readonly remaining?: readonly number[]
+  /** Conntrack entries to create before the step, in a second format that has no IDs. */
   readonly seed?: readonly Readonly<Record<string, unknown>>[]
   readonly saved?: SavedState
+  /** The chains that differ from the top-level `saved`. The changes accumulate from step to step. */
   readonly savedChanges?: SavedState
   readonly healthCounts?: Readonly<Record<string, number>>
   readonly noLocalEndpoints?: { readonly internal?: number; readonly external?: number }
   readonly tables?: NftTables
+  /** Like `savedChanges`, for the top-level `tables` of nftables mode. */
   readonly tableChanges?: NftTables
 }
 
 /** The chains, sets and maps of nftables mode, by IP family. */
 export type NftTables = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, unknown>>>>>>
 
-/** What upstream kube-proxy is expected to write in one sync. */
+/**
+ * The expectations for one sync. `rulesTotal` is checked for every implementation, and the rest only for upstream
+ * kube-proxy.
+ */
 export interface CaseSync {
   readonly mode?: string
   readonly chainsWritten?: readonly string[]
@@ -108,6 +122,7 @@ export interface ProxyCase {
   readonly config: CaseConfig
   readonly cluster?: readonly Manifest[]
   readonly flows?: readonly CaseFlow[]
+  /** Chains with their complete contents, in iptables-restore form (`rules`) or iptables-save form (`saved`). */
   readonly chains?: readonly {
     readonly table: string
     readonly chain: string
@@ -115,12 +130,14 @@ export interface ProxyCase {
     readonly rules: readonly string[]
     readonly saved?: readonly string[]
   }[]
+  /** Single rules that must be installed. */
   readonly rules?: readonly {
     readonly table: string
     readonly family?: string
     readonly rule: string
     readonly saved?: string
   }[]
+  /** Chains that must not exist, and text that no rule of the table may contain. */
   readonly absent?: readonly {
     readonly table: string
     readonly family?: string
@@ -128,12 +145,15 @@ export interface ProxyCase {
     readonly contains?: string
     readonly rule?: string
   }[]
+  /** The complete iptables-restore input of the first sync, by IP family. */
   readonly ruleset?: Readonly<Record<string, string>>
   readonly saved?: SavedState
   readonly tables?: NftTables
+  /** The number of local endpoints that each health check node port must report, by port. */
   readonly healthCounts?: Readonly<Record<string, number>>
   readonly noLocalEndpoints?: { readonly internal?: number; readonly external?: number }
   readonly requests?: readonly CaseRequest[]
+  /** The health check node ports that must be open. */
   readonly openPorts?: readonly number[]
   readonly steps?: readonly CaseStep[]
 }
@@ -141,6 +161,7 @@ export interface ProxyCase {
 /** The keys allowed in a flow's `expect`. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
 
+// `anyOf` lists keys that may have any value. `note` and `beyondOriginal` are remarks that the runner ignores.
 const flowKeys: CaseKeys = {
   ...anyOf('note beyondOriginal'),
   from: anyOf('kind ip iface'),

@@ -50,6 +50,7 @@ export async function runProxyCase(driver: CaseDriver, data: ProxyCase): Promise
   try {
     await driver.begin(data.config, data.cluster ?? [])
     await checkState(driver, data, probes)
+    // The expected iptables rules and nftables tables. Each step's changes apply to the result of the previous step.
     let state = data.saved
     let tables = data.tables
     for (const [i, step] of (data.steps ?? []).entries()) {
@@ -63,6 +64,7 @@ export async function runProxyCase(driver: CaseDriver, data: ProxyCase): Promise
   return probes.results
 }
 
+/** Checks the scenario's top-level expectations, which describe the state after the first sync. */
 async function checkState(driver: CaseDriver, data: ProxyCase, probes: Probes): Promise<void> {
   await checkRules(driver, data, probes)
   for (const [i, flow] of (data.flows ?? []).entries()) await checkFlow(driver, flow, `flows[${i}]`, probes)
@@ -102,6 +104,7 @@ interface StepContext {
 
 async function runStep(driver: CaseDriver, data: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
   const { name, state, probes } = context
+  // Scenario files have two formats for the conntrack entries that exist before a step.
   const flows = [...(step.seed ?? []).map(seededFlow), ...(step.conntrackTable ?? []).map(tableFlow)]
   if (flows.length > 0) await driver.seed(flows)
   await driver.step(step)
@@ -171,6 +174,7 @@ async function checkRules(
   for (const [i, { table, family, rule, saved }] of (data.rules ?? []).entries())
     await probes.check(`${prefix}rules[${i}] ${table}`, async () => {
       const number = family === 'IPv6' ? 6 : 4
+      // Accept the rule as written, in its recorded iptables-save form, or converted to that form.
       const wanted = [rule, saved, ruleToSaveForm(table, rule, number)]
       const found = linesOf(await driver.saved(number), table)
       return found.some((line) => wanted.includes(line)) ? undefined : `missing: ${saved ?? rule}`
@@ -242,6 +246,7 @@ async function checkTables(
 
 async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probes: Probes): Promise<void> {
   await probes.check(`${name} ${flowName(flow)}`, async () => {
+    // Fail on a malformed `expect`, which would otherwise check less than its author intended.
     const malformed = expectProblem(flow.expect, expectKeys)
     if (malformed !== undefined) return malformed
     const { verdict, targets, trace } = await driver.flow(flow)
@@ -291,6 +296,7 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
       differ([...(step.remaining ?? [])].map(String).sort(), [...remaining].sort()),
     )
   for (const [i, wanted] of (step.conntrack ?? []).entries()) {
+    // An entry without an ID refers to a `seed` entry. The reply fields are placeholders, as the ID does not use them.
     const id =
       wanted['id'] === undefined ? seededFlow({ replySrc: '', replySrcPort: 0, ...wanted }).id : String(wanted['id'])
     await probes.check(`${name}.conntrack[${i}] ${String(wanted['op'])} ${id}`, () => {
@@ -330,6 +336,7 @@ function tableFlow(entry: NonNullable<CaseStep['conntrackTable']>[number]): Case
   }
 }
 
+/** Applies a step's `savedChanges` to a copy of the expected rules. `null` deletes a chain. */
 function applyChanges(state: SavedState, changes: SavedState): SavedState {
   const next: Record<string, Record<string, Record<string, readonly string[] | null>>> = structuredClone(state) as never
   for (const [family, tables] of Object.entries(changes))

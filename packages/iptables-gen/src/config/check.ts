@@ -4,6 +4,7 @@
 import { type Problem, parseCidrSloppy, parseIpSloppy, printGoDuration } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
 
+// Error paths use the names of kube-proxy's Go structs, not the keys of the configuration file.
 const root = 'KubeProxyConfiguration'
 const conntrackPath = 'KubeProxyLinuxConfiguration.KubeProxyConntrackConfiguration'
 const detectPath = 'DetectLocalConfiguration'
@@ -34,6 +35,7 @@ export function checkConfiguration(configuration: ProxyConfiguration): readonly 
   return problems
 }
 
+/** Records an error for the field at `path`. `what` is the first word of the message, as in "Invalid value". */
 type Add = (path: string, value: string, reason: string, what?: 'Invalid' | 'Duplicate' | 'Unsupported') => void
 
 function checkNumbers({ oomScoreAdj, burst, mode, values }: ProxyConfiguration, add: Add): void {
@@ -119,6 +121,7 @@ function checkNodePortAddresses(list: readonly string[], add: Add): void {
   }
 }
 
+/** Validates `detectLocalMode`, which selects how Pod traffic is recognized, and the field that the mode needs. */
 function checkDetector(configuration: ProxyConfiguration, add: Add): void {
   const { detectLocalMode, bridgeInterface, interfaceNamePrefix, clusterCidrs } = configuration
   switch (detectLocalMode) {
@@ -141,6 +144,7 @@ function checkDetector(configuration: ProxyConfiguration, add: Add): void {
   }
 }
 
+/** The minor version before 1.37, the kube-proxy release that this validation mirrors. */
 const previousMinor = '1.36'
 
 function checkHiddenMetrics({ values }: ProxyConfiguration, add: Add): void {

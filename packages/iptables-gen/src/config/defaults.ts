@@ -72,11 +72,13 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
     values.set(field.path, value === undefined || (field.zeroIsDefault && isZero) ? field.default : value)
   }
   const text = (path: string): string => String(values.get(path) ?? '')
+  // Only in a file does an IPv6 `bindAddress` select IPv6 defaults for the health and metrics servers.
   const isIp6 = !isOfFlags && text('bindAddress').includes(':')
   const addresses = [
     ['healthzBindAddress', isIp6 ? '[::]:10256' : '0.0.0.0:10256', 10256],
     ['metricsBindAddress', isIp6 ? '[::1]:10249' : '127.0.0.1:10249', 10249],
   ] as const
+  // An address from a flag gets its port later, in load.ts, from `--healthz-port` or `--metrics-port`.
   for (const [path, fallback, port] of addresses)
     values.set(path, text(path) === '' ? fallback : isOfFlags ? text(path) : withPort(text(path), port))
   const isModeDefaulted = text('mode') === '' || given.get('mode') === undefined
@@ -94,6 +96,7 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
 // section of the active mode, and prints them only in that section.
 function setActiveSection(mode: string, values: Map<string, FieldValue>, given: GivenValues, isOfFlags: boolean): void {
   const active = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
+  // There are no `--nftables-*` period flags, so with flags nftables mode reads the `iptables` section.
   const source = !isOfFlags ? active : active === 'ipvs' ? 'ipvs' : 'iptables'
   for (const [name, fallback] of [
     ['syncPeriod', 30_000],
@@ -107,6 +110,7 @@ function setActiveSection(mode: string, values: Map<string, FieldValue>, given: 
   }
   const masquerades =
     values.get(`${!isOfFlags && active === 'nftables' ? 'nftables' : 'iptables'}.masqueradeAll`) === true
+  // Only one section keeps the value: `nftables` in nftables mode, and `iptables` in the other modes.
   for (const section of ['iptables', 'nftables'])
     values.set(`${section}.masqueradeAll`, masquerades && (section === 'nftables') === (active === 'nftables'))
 }

@@ -18,6 +18,7 @@ export interface NodeFacts {
   readonly interfaceAddresses: readonly Ip[]
   /** Whether `nf_conntrack_tcp_be_liberal` was already set when the proxy started. */
   readonly isTcpLiberal: boolean
+  /** Whether the kernel supports nfacct, the named packet counters behind some of the proxy's metrics. */
   readonly hasNfacct: boolean
   /** A faster SHA-256 implementation for chain names, if the platform has one. */
   readonly digest?: TextDigest
@@ -42,6 +43,7 @@ export function familyOptions(configuration: ProxyConfiguration, nodeState: Node
     masqueradeAll: configuration.masqueradeAll,
     nodePortAddresses: resolved.addresses,
     localhostNodePorts: family === 4 && configuration.localhostNodePorts && resolved.includesLoopback,
+    // Packets in conntrack state INVALID need no DROP rule if conntrack accepts out-of-window TCP packets.
     dropsInvalid: !(nodeState.isTcpLiberal || configuration.conntrack.tcpBeLiberal),
     nfacct: nodeState.hasNfacct,
     ...(nodeState.digest === undefined ? {} : { digest: nodeState.digest }),
@@ -64,6 +66,7 @@ function localDetector(
     case 'BridgeInterface':
       return { kind: 'interface', name: configuration.bridgeInterface }
     case 'InterfaceNamePrefix':
+      // In iptables, a trailing `+` makes the interface name a prefix.
       return { kind: 'interface', name: `${configuration.interfaceNamePrefix}+` }
     case 'NodeCIDR':
       return firstOfFamily(node?.spec?.podCIDRs ?? [], family)

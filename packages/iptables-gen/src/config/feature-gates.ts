@@ -1,5 +1,5 @@
 // The feature gates of Kubernetes 1.37.2, against which `loadConfiguration` checks `featureGates`. Few of them affect
-// kube-proxy.
+// kube-proxy. A gate is either settable, or locked to true (`lockedOn`) or to false (`lockedOff`).
 
 // biome-ignore format: a table of names
 const settable: ReadonlySet<string> = new Set([

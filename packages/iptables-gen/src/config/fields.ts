@@ -2,7 +2,7 @@
 // Parsing, defaulting, flag handling and printing are all driven by this table. Source: kube-proxy 1.37 `--help` and
 // `--write-config-to`.
 
-/** The type of a field's value. Durations are stored in milliseconds. */
+/** The type of a field's value. `gates` maps feature gate names to booleans, and `any` is not type-checked. */
 export type FieldKind = 'string' | 'bool' | 'int' | 'float' | 'duration' | 'strings' | 'gates' | 'any'
 
 /** The parsed value of a configuration field. A duration is a number of milliseconds. */

@@ -48,17 +48,21 @@ export type FlagTable = {
 /** The result of daemon-kit's `parseFlags`. */
 export interface ParsedCommandLine {
   readonly values: { readonly [name: string]: unknown }
+  /** The names of the flags that appeared on the command line. */
   readonly given: ReadonlySet<string>
   readonly args: readonly string[]
   readonly isHelp: boolean
   readonly problems: readonly Problem[]
 }
 
-/** The parser options that give kube-proxy's flag syntax. */
+/**
+ * The parser options that give kube-proxy's flag syntax: that of Go's pflag, with `_` accepted for `-` in flag names.
+ */
 export const flagSyntax = { dialect: 'pflag', hasWordSeparators: true } as const
 
 const unbuffered = 'Ignored: log lines are written unbuffered, to one stream.'
 
+/** The flags that are not generated from the table of configuration fields. */
 const ownFlags = {
   cleanup: {
     kind: 'bool',
@@ -140,6 +144,7 @@ function flagOf(field: ConfigField): FlagTable[string] {
 
 /** Interprets a command line that was parsed with `flagTable`. */
 export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
+  // Returns a flag's value only if the user set it, so that a flag's default is not mistaken for a setting.
   const given = (name: string): unknown => (parsed.given.has(name) ? parsed.values[name] : undefined)
   const values = new Map<string, FieldValue>()
   const problems = [...parsed.problems]
@@ -153,6 +158,7 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
   }
   problems.push(...valueProblems(given))
   const hostname = given('hostname-override')
+  // An empty value means no override. Only a value that consists of whitespace is an error.
   if (typeof hostname === 'string' && hostname.trim() === '' && hostname !== '')
     problems.push(flagProblem('hostname-override', 'empty hostname-override is invalid'))
   if (parsed.args.some((argument) => argument !== ''))

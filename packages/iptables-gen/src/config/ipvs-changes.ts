@@ -27,6 +27,7 @@ export function ipvsChanges(configuration: ProxyConfiguration, asIpvs?: ProxyCon
     .concat(moved)
 }
 
+/** Reports settings whose value changes because the new mode reads them from another section of the file. */
 function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): readonly IpvsChange[] {
   const settings: readonly (readonly [section: string, name: string, read: (one: ProxyConfiguration) => string])[] = [
     ['iptables', 'masqueradeAll', ({ masqueradeAll }) => String(masqueradeAll)],
@@ -45,6 +46,7 @@ function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): rea
 }
 
 function nodePortAddresses({ mode, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsChange[] {
+  // nftables mode defaults the list to `primary`, so this value usually means that the field was not set.
   if (mode !== 'nftables' || list.join() !== 'primary') return []
   return [
     {
@@ -68,9 +70,11 @@ function localhost({ mode, localhostNodePorts, nodePortAddresses: list }: ProxyC
   ]
 }
 
+/** Source hashing and Maglev hashing, which keep a client on one endpoint. */
 const hashingSchedulers = ['sh', 'mh']
 
 function scheduler({ values }: ProxyConfiguration): readonly IpvsChange[] {
+  // `rr` (round robin) is the default scheduler, and `wrr` is its weighted form.
   const name = String(values.get('ipvs.scheduler') || 'rr')
   const change = `Each connection goes to a random endpoint; the scheduler ${name} no longer applies.`
   const action = hashingSchedulers.includes(name)

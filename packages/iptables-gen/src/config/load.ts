@@ -46,8 +46,9 @@ function withMode(values: GivenValues, { modeOverride }: ProxyFlags): GivenValue
   return modeOverride ? new Map([...values, ['mode', modeOverride]]) : values
 }
 
-// Applies the hostname, logging and deprecated port flags. COMPAT: with `--write-config-to`, a bind address without a
-// port does not get one, and so fails validation.
+// Applies the hostname, logging and deprecated port flags. The port flags apply only without `--config`, and port 0
+// disables the server. COMPAT: they are also skipped with `--write-config-to`, so a bind address without a port then
+// fails validation.
 function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyConfiguration {
   const { config, hostnameOverride, logging, writeConfigTo, healthzPort, metricsPort } = flags
   const values = new Map([...configuration.values, ...logging])
@@ -70,6 +71,10 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
   }
 }
 
+/**
+ * Validates the configuration, and appends its problems to those of parsing. `source` is what the warnings about
+ * feature gates name: the file, or the `--feature-gates` flag.
+ */
 function checked(
   configuration: ProxyConfiguration,
   before: readonly Problem[],
@@ -85,6 +90,7 @@ function checked(
   return errors.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
+/** Returns the file or flag that `nodePortAddresses` came from, given the one that the feature gates came from. */
 function addressSource(source: ObjectRef): ObjectRef {
   return source.kind === 'Flag' ? { ...source, name: 'nodeport-addresses' } : source
 }

@@ -53,6 +53,7 @@ function readDocument(text: string, add: Add): Readonly<Record<string, unknown>>
     add('IPT_CONFIG_TEXT', 'error', '', `expected a mapping, found ${quoteFound(root)}`)
     return undefined
   }
+  // The decoded value no longer shows duplicate keys, so parse the text again into a syntax tree.
   for (const key of duplicateKeys(parseDocument(text, { uniqueKeys: false }).contents))
     add('IPT_CONFIG_FIELD', 'warning', key, `key ${quoteFound(key)} already set in map`)
   return root as Readonly<Record<string, unknown>>
@@ -98,6 +99,7 @@ function readSection(
     if (path === 'apiVersion' || path === 'kind') continue
     const field = fieldAt(path)
     if (field !== undefined) {
+      // A null value leaves the field unset. Any other value that `readValue` cannot read has the wrong type.
       const parsed = value === null ? undefined : readValue(field, value)
       if (parsed !== undefined) values.set(path, parsed)
       else if (value !== null)
@@ -130,6 +132,7 @@ function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
     case 'bool':
       return typeof value === 'boolean' ? value : undefined
     case 'int':
+      // `| 0` truncates to a signed 32-bit integer, so this rejects fractions and larger numbers.
       return typeof value === 'number' && value === (value | 0) ? value : undefined
     case 'float':
       return typeof value === 'number' ? value : undefined
@@ -147,7 +150,7 @@ function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
   }
 }
 
-// Go decodes null as false.
+// Reads the `featureGates` mapping. A null value counts as false, as in Go's decoder.
 function readGates(value: unknown): FieldValue | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined
   const gates = Object.entries(value).map(([name, gate]) => [name, gate ?? false] as const)

@@ -17,6 +17,7 @@ export const nodeRestartMessages: Readonly<Record<NodeRestartReason, string>> = 
 
 /** The Node's state when the proxy started. If that state changes, the process exits so that it is restarted. */
 export interface NodeBaseline {
+  /** Whether the Node existed. */
   readonly isKnown: boolean
   readonly ips: readonly string[]
   readonly podCidrs: readonly string[]
@@ -44,8 +45,8 @@ export function nodeRestartReason(
 }
 
 /**
- * Returns the changed fields that make startup fail if the kernel rejects them, and that cannot be tested without
- * applying them.
+ * Returns the changed fields that could make the next start fail and that cannot be tested in advance: the conntrack
+ * settings, which the kernel may reject, and the bind addresses if `bindAddressHardFail` makes a failed bind fatal.
  */
 export function untriedChanges(
   before: ProxyConfiguration,

@@ -37,6 +37,7 @@ export function checkStart(input: StartCheckInput): StartFindings {
   const report = (isFatal: boolean, text: string): void => void (isFatal ? fatal : warnings).push(text)
   const isOther = (cidrs: readonly string[]): boolean =>
     cidrs.length > 0 && familiesOf(cidrs).every((family) => family !== primaryFamily)
+  // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic.
   if (isOther(clusterCidrs))
     report(
       detectLocalMode === 'ClusterCIDR' && !isDualStack,
@@ -46,6 +47,7 @@ export function checkStart(input: StartCheckInput): StartFindings {
     report(detectLocalMode === 'NodeCIDR', `${cluster} but node.spec.podCIDRs contains only ${other} addresses`)
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
     const ip = address === '' ? undefined : parseIpSloppy(splitHostPort(address).address)
+    // The value 0 is the wildcard address (`0.0.0.0` or `::`), which is accepted in either family.
     if (!isDualStack && ip !== undefined && ip.value !== 0n && ip.family !== primaryFamily)
       warnings.push(`${cluster} but ${name} is ${other}`)
   }

@@ -5,6 +5,7 @@ import type { ConntrackConfiguration, ProxyConfiguration } from './defaults.ts'
 import { familyOptions } from './family-options.ts'
 import type { NodeIps } from './node-ips.ts'
 
+/** Caps the table size that is computed from the number of CPUs. `conntrack.min` may still exceed it. */
 const maxEntries = 1_048_576
 
 /** Returns the conntrack sysctls by their names under `net/netfilter/`, in the order in which to write them. */
@@ -53,6 +54,7 @@ export function needsRouteLocalnet(
   families: readonly IpFamily[],
 ): boolean {
   if (configuration.mode !== 'iptables' || !families.includes(4)) return false
+  // Only `nodeIps` affects `localhostNodePorts`, so the other fields are placeholders.
   const nodeState = {
     nodeName: '',
     node: undefined,

@@ -59,14 +59,17 @@ function typeHolds(side: AddrTypeMatch['source'], packet: PacketState, end: 'sou
 export function hasAddressType(packet: PacketState, end: 'source' | 'destination', list: string): boolean | undefined {
   const types = list.toUpperCase().split(',')
   const ip = packet[end]
+  // The multicast ranges are 224.0.0.0/4 and ff00::/8.
   if (ip.family === 4 ? ip.value >> 28n === 0xen : ip.value >> 120n === 0xffn) return types.includes('MULTICAST')
   if (ip.text === '255.255.255.255' || ip.text === '0.0.0.0') return types.includes('BROADCAST')
   // In IPv6, UNICAST describes the address and not its route (xt_addrtype.c).
   if (ip.family === 6 && types.includes('UNICAST')) return types.length === 1 ? true : undefined
   if (isLocalAddress(packet.machine, ip) || (end === 'destination' && packet.isRedirected))
     return types.includes('LOCAL')
-  // The smallest subnet with a broadcast address is a /30, so a broadcast address has its two lowest bits set.
+  // `excluded` lists the types that the address cannot have at this point. It can be a broadcast address only if its
+  // two lowest bits are set, because the smallest subnet with a broadcast address is a /30.
   const excluded = ['LOCAL', 'MULTICAST', ...((ip.value & 3n) === 3n ? [] : ['BROADCAST'])]
   if (types.every((type) => excluded.includes(type))) return false
+  // The remaining cases depend on the routes, unless the caller told the simulator to assume unicast addresses.
   return presuming(packet, 'unicast', types.includes('UNICAST'))
 }

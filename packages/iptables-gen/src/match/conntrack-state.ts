@@ -27,6 +27,9 @@ export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStates
 
 export const state: MatchDefinition<StateMatch> = defineStates('state', 'state', ['--state', ...plainStates])
 
+/**
+ * Builds the definition of one module. The tuple is the module's option name, followed by the states that it accepts.
+ */
 function defineStates<K extends string>(
   kind: K,
   module: string,

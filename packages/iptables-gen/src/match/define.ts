@@ -39,6 +39,7 @@ export interface MatchDefinition<M extends { readonly kind: string }> {
   print(match: M, style: PrintStyle): string
   /** Builds the match from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], module: string): M | undefined
+  /** Evaluates the match against a simulated packet, including any negation. */
   holds(match: M, packet: PacketState): MatchEvaluation
   /** Describes the condition in English, for traces. */
   describe(match: M): string

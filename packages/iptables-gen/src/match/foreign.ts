@@ -16,8 +16,10 @@ type Test = (args: readonly string[], packet: PacketState) => boolean | undefine
  * option.
  */
 const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
+  // `-f` needs no module, so its key starts with the space. It matches later fragments, never a first packet.
   [' -f', () => false],
   ['tcp --syn', () => true],
+  // The first packet of a TCP connection has only SYN set, so masking its flags gives SYN or nothing.
   ['tcp --tcp-flags', ([mask = '', set = '']) => set.toUpperCase() === (/SYN|ALL/i.test(mask) ? 'SYN' : 'NONE')],
   ['tcp --dport', ([range], packet) => hasPort(range, packet.destinationPort)],
   ['tcp --sport', ([range], packet) => testRange(range, (first, last) => hasSourcePortIn(packet, first, last))],
@@ -41,12 +43,16 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['pkttype --pkt-type', ([type = ''], packet) => hasPacketType(packet, type)],
 ])
 
-/** Tests for modules whose options together form one condition. Each test receives all arguments. */
+/**
+ * Tests for modules whose options together form one condition. Each test receives all arguments. `presuming` returns
+ * its last argument if the caller told the simulator to assume the named condition, and otherwise `undefined`.
+ */
 const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['limit', (_, packet) => presuming(packet, 'new-client', true)],
   ['hashlimit', (args, packet) => isUnderLimit(args, packet, '--hashlimit-above')],
   [
     'connlimit',
+    // A limit of 0 also affects a new client, so the assumption `new-client` does not decide the result.
     (args, packet) =>
       /--connlimit-(above|upto) 0\b/.test(args.join(' ')) ? undefined : isUnderLimit(args, packet, '--connlimit-above'),
   ],
@@ -78,6 +84,10 @@ export function foreignMatchHolds(module: string, args: readonly string[], packe
   return results.length === 0 || results.includes(undefined) ? 'unknown' : true
 }
 
+/**
+ * Evaluates a rate or connection limit for a client that is below it. Such a client matches, unless either the option
+ * named by `above` or a `!` inverts the test.
+ */
 function isUnderLimit(args: readonly string[], packet: PacketState, above: string): boolean | undefined {
   return presuming(packet, 'new-client', args.includes(above) === args.includes('!'))
 }
@@ -86,6 +96,7 @@ function recentHolds(args: readonly string[], packet: PacketState): boolean | un
   const isNegated = args.includes('!')
   if (args.includes('--set')) return !isNegated
   const isListed = packet.machine.recentLists?.has(valueAfter(args, '--name') ?? 'DEFAULT') === true
+  // A new client has at most one hit in a list, so it cannot reach a higher `--hitcount`.
   return presuming(packet, 'new-client', (isListed && Number(valueAfter(args, '--hitcount') ?? 1) <= 1) !== isNegated)
 }
 

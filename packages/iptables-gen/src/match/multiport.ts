@@ -39,6 +39,7 @@ export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportM
   },
   holds: ({ of, negated, ranges }, packet) => {
     const port = packet.destinationPort
+    // Each entry is false for a port that the match does not test, and `undefined` if the packet's port is unknown.
     const results = ranges.flatMap(([first, last]) => [
       of !== 'destination' && hasSourcePortIn(packet, first, last),
       of !== 'source' && (port === undefined ? undefined : port >= first && port <= last),

@@ -10,9 +10,11 @@ export interface RecentMatch {
   readonly name: string
   readonly action: 'set' | 'rcheck'
   readonly seconds?: number
+  /** Whether `--reap` is set, which removes entries older than `seconds` from the list. */
   readonly reaps?: boolean
 }
 
+/** The mask that selects the whole address, by IP family. iptables-save prints it even though it is the default. */
 const masks: { readonly [family: number]: string } = {
   4: '255.255.255.255',
   6: 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff',
@@ -47,6 +49,7 @@ export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
       ...(has('--reap') ? { reaps: true } : {}),
     }
   },
+  // `--set` always matches. For `--rcheck`, `recentLists` names the lists that contain the packet's source.
   holds: (match, packet) => match.action === 'set' || packet.machine.recentLists?.has(match.name) === true,
   describe: (match) =>
     match.action === 'set'

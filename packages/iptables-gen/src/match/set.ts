@@ -11,6 +11,7 @@ export interface SetMatch {
   readonly kind: 'set'
   readonly negated?: boolean
   readonly name: string
+  /** `src` or `dst` for each dimension of the set, comma-separated. For a set of `ip,port`, `dst,dst` is typical. */
   readonly directions: string
 }
 
@@ -30,8 +31,9 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
 })
 
 /**
- * The packet matches a member if it matches every dimension of that member. `undefined` marks a dimension that cannot
- * be evaluated.
+ * Tests the packet against the set's members. A member has one part for each dimension, such as an address and a port,
+ * and matches if all its parts do. The result is `unknown` if the members were not provided, or if it depends on a part
+ * that cannot be evaluated (`undefined`).
  */
 function setHolds(match: SetMatch, packet: PacketState): MatchEvaluation {
   const directions = match.directions.split(',')
