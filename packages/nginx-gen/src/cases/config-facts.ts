@@ -17,8 +17,8 @@ export interface CheckedFact {
 /**
  * Checks the text of an nginx.conf against every assertion of `spec` except `valid`, which needs a real nginx.
  *
- * @param isField - whether the scenario belongs to the `field` test suite, where the top-level `contains` and `absent`
- * also match substrings. Otherwise they match whole lines, or a `/regex/`.
+ * @param isField - whether the scenario belongs to this repository's `field` test suite. There, the top-level
+ * `contains` and `absent` also match substrings. In other suites they match only whole lines, or a `/regex/`.
  */
 export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolean): readonly CheckedFact[] {
   const { value, problems } = parseConfig(text)
@@ -64,6 +64,7 @@ function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): Checked
   const inner = server && (block.location === undefined ? server : locationOf(server, block.location))
   if (server === undefined || inner === undefined) return [fact(where, 'there is no such block')]
   const own = (inner.children ?? []).flatMap(linesOf)
+  // The directives of the block and of each block around it, innermost first.
   const levels = inner === server ? [server.children ?? [], http] : [inner.children ?? [], server.children ?? [], http]
   return [
     ...(block.contains ?? []).map((wanted) =>
@@ -78,6 +79,7 @@ function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): Checked
   ]
 }
 
+/** Reports whether `wanted` appears in the innermost of `levels` that has a directive of the same name. */
 function isInherited(wanted: string, levels: readonly (readonly PlainNode[])[]): boolean {
   const name = wanted.split(' ')[0] ?? ''
   const level = levels.find((nodes) => nodes.some((node) => node.name === name))
@@ -94,6 +96,7 @@ function isLine(wanted: string, line: string): boolean {
   return pattern === null ? wanted === line : new RegExp(pattern[1] ?? '', pattern[2]).test(line)
 }
 
+/** Returns a directive and everything nested in it, one line of text each. */
 function linesOf(node: PlainNode): string[] {
   return [plainLine(node), ...(node.children ?? []).flatMap(linesOf)]
 }

@@ -18,7 +18,9 @@ export interface AssertionResults {
 export function checkHeaders(spec: RequestSpec, trace: Trace, findings: AssertionResults): void {
   const { expect = {} } = spec
   const { outcome, responseHeaders } = trace
+  // Any unknown variable may have changed a header, except the request ID and the backend's own HSTS header.
   const dependsOnRuntime = trace.unknownVariables.some((name) => !/^(?:request_id|upstream_http_strict_.*)$/.test(name))
+  // If `wanted` is `undefined`, the header must be absent. `isKnown` says whether the simulator can be sure of `found`.
   const compare = (label: string, wanted: string | undefined, found: string | undefined, isKnown: boolean): void => {
     if (wanted === undefined ? found === undefined : fits(wanted, found)) return
     if (!isKnown || dependsOnRuntime) findings.unevaluated.push(label)
@@ -35,7 +37,9 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Assertio
     compare(
       `upstream header ${name}`,
       wanted,
+      // nginx does not send a header whose value is empty.
       sent.get(name) || undefined,
+      // The value is certain only if the configuration sets it. The request ID is random.
       name in outcome.headers && name !== 'x-request-id',
     )
   }

@@ -9,8 +9,10 @@ export interface IngressCase {
   readonly flags?: readonly string[]
   readonly configMap?: { readonly [key: string]: string }
   readonly certificates?: readonly CertificateSpec[]
+  /** Environment variables of the controller. */
   readonly env?: { readonly [name: string]: string }
   readonly backends?: readonly BackendSpec[]
+  /** The Kubernetes objects that exist at the start. */
   readonly cluster?: readonly KubeObject[]
   readonly requests?: readonly RequestSpec[]
   readonly steps?: readonly StepSpec[]
@@ -18,7 +20,12 @@ export interface IngressCase {
   readonly admission?: readonly AdmissionSpec[] | FieldAdmissionSpec
   readonly metrics?: readonly MetricSpec[]
   readonly status?: readonly StatusSpec[]
+  /** Flags with which the controller must fail to start, and the expected error message. */
   readonly flagErrors?: readonly { readonly flags: readonly string[]; readonly message: string }[]
+  /**
+   * Marks a security scenario, whose Ingresses contain malicious values. `apiServerAccepts: false` means that an API
+   * server would reject one of the objects.
+   */
   readonly safety?: { readonly outcome?: string; readonly apiServerAccepts?: boolean }
 }
 
@@ -29,12 +36,17 @@ export interface CertificateSpec {
   readonly dns?: readonly string[]
   readonly days?: number
   readonly org?: string
+  /** Whether it is a CA certificate. `issuer` names the CA certificate that signs this one. */
   readonly ca?: boolean
   readonly issuer?: string
+  /** Whether it is a client certificate. */
   readonly client?: boolean
 }
 
-/** A test server that acts as an endpoint. The default role is `echo`. */
+/**
+ * A test server that acts as an endpoint. The role `echo` (the default) responds with a description of the request.
+ * `gate` is an auth service, and `refuse` is an address on which nothing listens.
+ */
 export interface BackendSpec {
   readonly name: string
   readonly address: string
@@ -51,13 +63,19 @@ export interface RequestSpec {
   readonly headers?: { readonly [name: string]: string }
   readonly body?: string
   readonly bodySize?: number
+  /** The source address. Default: 127.0.0.1. */
   readonly client?: string
+  /** How often to send the request. Default: 1. */
   readonly repeat?: number
+  /** The name of a cookie jar. Requests with the same name share their cookies. */
   readonly jar?: string
   readonly sni?: string
   readonly clientCert?: string
+  /** Whether to send the path without normalizing it. */
   readonly rawPath?: boolean
+  /** The HTTP version, such as `2`. */
   readonly http?: string
+  /** A port to connect to instead of making an HTTP request, as is `udp`. `send` is the text to send there. */
   readonly tcp?: number
   readonly udp?: number
   readonly send?: string
@@ -68,26 +86,33 @@ type Texts = { readonly [name: string]: string }
 
 /** The assertions about one request. `backend`, `upstream` and `seen` describe what the backends receive. */
 export interface ExpectSpec {
+  /** The allowed status codes, or a `/regex/`. `null` allows any. */
   readonly status?: number | readonly number[] | string | null
   readonly notStatus?: readonly number[] | number
   readonly backend?: string
   readonly location?: string
   readonly responseHeaders?: Texts
-  /** The name of `responseHeaders` in the `field` test suite. */
+  /** A synonym of `responseHeaders`. */
   readonly headers?: Texts
   readonly absentHeaders?: readonly string[]
   readonly upstream?: { readonly path?: string; readonly headers?: Texts; readonly absentHeaders?: readonly string[] }
+  /** For each header name, text that the backend must not receive in that header. */
   readonly upstreamLacks?: Texts
   readonly seen?: readonly SeenSpec[]
+  /** The backends that must not receive a request. */
   readonly notSeen?: readonly string[]
+  /** For each backend, the minimum and maximum number of the repeated requests that it receives. */
   readonly distribution?: { readonly [backend: string]: readonly [number, number] }
+  /** For each status code, the minimum and maximum number of the repeated requests that get it. */
   readonly statuses?: { readonly [status: string]: readonly [number, number] }
+  /** Whether all repeated requests must reach the same backend. */
   readonly sameBackend?: boolean
   readonly setCookie?: readonly CookieSpec[]
   readonly tlsSubject?: string
   readonly httpVersion?: string
   readonly bodyLacks?: string | readonly string[]
   readonly locationLacks?: string | readonly string[]
+  /** For TCP and UDP: the expected reply. `refused` expects the connection to be refused instead. */
   readonly reply?: string
   readonly refused?: boolean
 }
@@ -120,6 +145,7 @@ export interface StepSpec {
   readonly apply?: readonly KubeObject[]
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
   readonly configMap?: Texts
+  /** Whether the change must (true) or must not (false) cause a reload of nginx. */
   readonly reload?: boolean
   readonly requests?: readonly RequestSpec[]
 }
@@ -135,6 +161,7 @@ export interface ConfigSpec {
   readonly maxBytes?: number
 }
 
+/** Assertions about one `server` block, selected by its first `server_name`, or about a `location` in it. */
 export interface BlockSpec {
   readonly server: string
   readonly location?: string
@@ -145,20 +172,29 @@ export interface BlockSpec {
 /** A request to the admission webhook, with the expected decision. */
 export interface AdmissionSpec {
   readonly object?: KubeObject
+  /** Whether the webhook must reject the object. `either` accepts both decisions. */
   readonly reject?: boolean | 'either'
+  /** Text that the rejection message must contain. */
   readonly reason?: string
   readonly rawBody?: string
   readonly rawBodySize?: number
   readonly httpStatus?: number | readonly number[]
 }
 
-/** An admission check in the `field` test suite. `object` names an object of `cluster` as `Kind namespace/name`. */
+/**
+ * An admission check in the shorter form that this repository's `field` test suite uses. `object` names an object of
+ * `cluster` as `Kind namespace/name`.
+ */
 export interface FieldAdmissionSpec {
   readonly object: string
   readonly reject?: boolean
   readonly reason?: string
 }
 
+/**
+ * An assertion about the controller's metrics. `has` is a sample that must exist; with `subset`, only the given labels
+ * are compared. `type` has the form `NAME TYPE`, and `absent` is text that must not appear.
+ */
 export interface MetricSpec {
   readonly has?: string
   readonly subset?: boolean
@@ -166,6 +202,7 @@ export interface MetricSpec {
   readonly absent?: string
 }
 
+/** The expected `status.loadBalancer.ingress` of an object, in any order. */
 export interface StatusSpec {
   readonly kind: string
   readonly namespace?: string
@@ -185,7 +222,7 @@ export function isIngressCase(data: Readonly<Record<string, unknown>>): boolean 
   return 'cluster' in data && (own.some((key) => key in data) || steps.some((step) => step?.requests !== undefined))
 }
 
-/** The keys that are allowed in the `expect` of a request. */
+/** The keys that are allowed in the `expect` of a request. `anyOf` allows each listed key, with any value. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = {
   ...anyOf(
     'status notStatus backend location responseHeaders headers absentHeaders upstreamLacks notSeen distribution',

@@ -67,6 +67,7 @@ export function runIngressCase(
   results.push(...admissions.map((spec, at) => runAdmission(`admission[${at}]`, spec, objects, data)))
   const modelOf = createStepModels()
   const served = (): Model => modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
+  // Translate the initial objects first, so that they become the last good versions for the steps.
   if (data.steps !== undefined) served()
   for (const [at, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)
@@ -168,6 +169,7 @@ function runAdmission(
     : { probe, outcome: 'failed', detail: `allowed: ${isAllowed}; ${message}` }
 }
 
+/** A translated cluster (`model`) and its nginx.conf, as a tree and as text. */
 interface Rendered {
   readonly text: string
   /** The rendered tree as JSON. Parsing `text` must give the same tree. */
@@ -176,6 +178,7 @@ interface Rendered {
   readonly model: Model
 }
 
+/** Returns the controller options that a scenario's flags select. */
 function optionsOf(data: IngressCase): object {
   const classes = (data.flags ?? []).flatMap((flag) => /^--gateway-class=(.+)/.exec(flag)?.[1] ?? [])
   return {
@@ -201,6 +204,10 @@ export function ingressCaseText(objects: readonly KubeObject[], data: IngressCas
   return renderObjects(objects, data).text
 }
 
+/**
+ * Checks that the printed nginx.conf parses back to the same tree. A difference means that a value was not quoted
+ * safely.
+ */
 function roundTrip(probe: string, { text, wanted }: Rendered): ProbeResult {
   const { value, problems } = parseConfig(text)
   const found = JSON.stringify(plainTree(value))

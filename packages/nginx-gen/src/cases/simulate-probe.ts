@@ -56,6 +56,7 @@ export function checkRequest(
   const { model } = world
   const { httpPort, httpsPort, sslPassthrough, passthroughProxyPort } = model.options
   const isPassthroughHost = model.servers.some(({ host, passthrough }) => passthrough && host === spec.host)
+  // With SSL passthrough, the HTTPS port forwards the TLS connections of all other hosts to an internal port.
   const tlsPort = sslPassthrough && !isPassthroughHost ? passthroughProxyPort : httpsPort
   const request: SimulatedRequest = {
     host: spec.host ?? '127.0.0.1',
@@ -68,6 +69,7 @@ export function checkRequest(
   }
   // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80))
+  // `branches` has one element for each possible outcome, such as the two backends of a weighted canary.
   const { gateway, branches } = askController(model, { ...request, port }, undefined, () => traceIngresses(request))
   const skipReason = gateway?.isUncertain
     ? 'a regex cannot be simulated'
@@ -152,6 +154,7 @@ function checkDistribution(
     const named = serving.filter(({ backend }) => namesOf(backend.name, world).includes(name))
     const count = Math.round(repeat * named.reduce((sum, { probability }) => sum + probability, 0))
     const isEndpoint = world.backends.some((one) => one.name === name)
+    // The simulator picks a Service, but not an endpoint within it, so it cannot count the requests of one test server.
     if (isEndpoint && named.some(({ backend }) => backend.endpoints.length > 1))
       unevaluated.push(`distribution of ${name}`)
     else if (count < min || count > max)
@@ -207,12 +210,14 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: Served)
   if (trace.outcome.kind !== 'proxy') return undefined
   if (isInspected(model, trace) && [spec.expect?.status].flat().includes(403))
     return 'ModSecurity rules need a running nginx'
+  // The header `X-Echo-Status` makes an echo server respond with that status.
   const setsEchoStatus = Object.keys(spec.headers ?? {}).some((name) => name.toLowerCase() === 'x-echo-status')
   if (setsEchoStatus && trace.location.length > 0) return 'the result depends on the backend response'
 
   return undefined
 }
 
+/** Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. */
 function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: Served): string[] {
   const mismatches: string[] = []
   const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
@@ -267,6 +272,10 @@ function namesOf(upstream: string, world: Served): readonly string[] {
   ]
 }
 
+/**
+ * Returns the names of the echo servers (test backends that respond with 200) behind an upstream. In a scenario without
+ * `backends`, it returns the endpoint addresses.
+ */
 function echoNames(upstream: string, { model, backends }: Served): readonly string[] {
   const endpoints = model.backends.find((one) => one.name === upstream)?.endpoints ?? []
   if (backends.length === 0) return endpoints.map(({ address }) => address)

@@ -29,6 +29,7 @@ export function createStepModels(): (objects: readonly KubeObject[], options: Pa
     slicesOf = indexSlices(snapshot)
     pipeline.configure(options)
     pipeline.update()
+    // Act as if nginx had accepted this state at once, which records its objects as the last good versions.
     checkpoint(pipeline)()
     return pipeline.model()
   }

@@ -52,17 +52,20 @@ export function ruleDenials(
 ): DenialIndex {
   const denied = new Set(
     gains.map(({ route: { ref }, rule, match }) =>
+      // This is the same key that `isDenied` builds from a match's `source` and path.
       [ref.kind, ref.namespace, ref.name, rule.index, pathOf(match)].join(),
     ),
   )
   const isDenied = ({ source, exact, prefix, pattern }: MatchEntry): boolean =>
     denied.has([...source, exact ?? prefix ?? pattern].join())
   const routes = entry.routes.map((match) => {
+    // Keep only the fields that decide whether a request matches. `next` links matches that have the same path.
     const { next, suffix, method, headers, query } = match
     return { next, suffix, method, headers, query, denies: isDenied(match) ? ('all' as const) : undefined }
   })
   // A large entry is stored in parts, each with its own longest prefix, so compute the length for the whole entry.
   const longest = Object.keys(entry.prefix).reduce((max, path) => Math.max(max, byteLength(path)), 0)
+  // The path lookup tables are copied unchanged. `odd` lists the prefixes that do not end in a slash.
   const { exact, prefix, odd, patterns } = entry
   return { exact, prefix, odd, patterns, longest, routes, isBySegment: true, isCaseSensitive: true }
 }

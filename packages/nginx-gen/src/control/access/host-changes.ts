@@ -41,8 +41,10 @@ export function hostChanges(
     const has = annotationsOfIngress(location.route.ingress)
     const before = running && old ? locationAccess(old, running, settings.running) : openAccess
     const access = locationAccess(location, wanted, settings.running)
+    // A location that denies all requests has no parsed checks, so infer them from the names of its annotations.
     const after = location.denied === undefined ? access : withUnusableChecks(access, has)
     const isSameIngress = old !== undefined && deepEqual(old.route.ingress, location.route.ingress)
+    // Ignore changes that the location only inherits from the main ConfigMap.
     return compareAccess(before, withoutInheritedChanges(before, after, has, settings, isSameIngress))
   })
 }
@@ -65,6 +67,7 @@ export function gainsProtection(old: ReadIngress, now: ReadIngress, { settings, 
 function locationAccess({ features, route }: Location, server: Server, settings: Settings): PathAccess {
   const access = readAccess(features, route.path, settings, server)
   const mode = redirectMode(featureOf(features, sslRedirect), route.path, settings)
+  // The mode `tls` redirects only if the host has a certificate.
   const redirects = mode === 'always' || (mode === 'tls' && server.certificate !== undefined)
   return redirects ? { ...access, exemptsHttp: false } : access
 }
@@ -77,6 +80,7 @@ function createLocationFinder(locations: readonly Location[]): (route: Route) =>
   const byPath = new Map(locations.map((one) => [`${one.route.match} ${one.route.path}`, one]))
   const byRule = new Map(locations.map((one) => [one.route.rulePath, one]))
   return ({ match, path, rulePath }) => {
+    // `rulePath` is the path as written in the Ingress, which stays the same when a host's paths become regexes.
     const same = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRule.get(rulePath) : undefined)
     if (same !== undefined) return same
     const uri = match === 'regex' ? literalStart(path) || '/' : path

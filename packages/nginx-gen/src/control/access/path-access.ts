@@ -44,6 +44,8 @@ export function compareAccess(before: PathAccess, after: PathAccess): AccessChan
   const restricts = (access: PathAccess, kind: CheckKind): boolean =>
     access.checks[kind] !== undefined && !(kind === 'allowlist' && access.allowsAll)
   const added = kinds.filter((kind) => restricts(after, kind) && !restricts(before, kind))
+  // With `satisfy any`, a new check can also admit more clients. So try every combination of checks that a client could
+  // pass, and look for one that was admitted before and is rejected now.
   const rejectsMore =
     added.some((kind) => kind !== 'certificate') &&
     subsetsOf(checkKinds).some((passed) => admits(before, passed) && !admits(after, passed))

@@ -43,6 +43,8 @@ export function readAccess(
     .flatMap(snippetDirectives)
     .filter(({ name, args }) => /^(?:deny|auth_basic|auth_request)$/.test(name) && args[0] !== 'off')
   const { clientAuth } = host
+  // nginx tests the certificate's subject (`auth-tls-match-cn`) on plain HTTP too. An unusable client certificate
+  // setting (`denied`) also rejects both schemes.
   const checksSubject = clientAuth?.kind === 'denied' || clientAuth?.matchCn !== undefined
   const checks = {
     allowlist: allowed.length > 0 ? allowed : undefined,

@@ -45,6 +45,7 @@ export function routeChanges(
     rule.matches.flatMap((match) => {
       const old = running && findRule(running.route, match)
       const changes = rule.targets.map((target) => {
+        // Compare with the running target that has the same backend, or else with the rule's first target.
         const oldTarget = old?.rule.targets.find((one) => backendOf(one) === backendOf(target)) ?? old?.rule.targets[0]
         const before =
           running && old && oldTarget
@@ -54,6 +55,7 @@ export function routeChanges(
         const has = annotationsOfTarget(wanted, target)
         return compareAccess(before, withoutInheritedChanges(before, after, has, settings, old !== undefined))
       })
+      // Report one change for the match. Added protection on any of its targets takes priority.
       const change = changes.find(isGain) ?? changes.find((one) => one !== undefined)
       return change === undefined ? [] : { rule, match, change }
     }),
@@ -73,6 +75,7 @@ function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | 
   const covers = ({ pathType, path, method, headers, queryParams }: ResolvedMatch): boolean =>
     method === undefined &&
     headers.length + queryParams.length === 0 &&
+    // A prefix is stored without its trailing slash, so the empty path is `/`.
     (pathType === 'PathPrefix' ? path === '' || `${wanted.path}/`.startsWith(`${path}/`) : path === wanted.path)
   return (
     all.find(({ match }) => deepEqual(match, wanted)) ??
@@ -84,6 +87,7 @@ function backendOf({ backend }: RuleTarget): string | undefined {
   return backend && gatewayBackendName(backend)
 }
 
+/** Returns the access checks of one target (a backend with its filters) of a rule. */
 function targetAccess(
   { route, features, policy, clientValidation }: RouteAttachment,
   { rule, match, target }: RuleMatch & { readonly target: RuleTarget },
@@ -110,6 +114,7 @@ function targetAccess(
 function annotationsOfTarget({ route, features, policy }: RouteAttachment, target: RuleTarget): HasAnnotation {
   const { extensions, externalAuth: filter } = target.filters
   const given = [features[extensionKey(route.ref.namespace, extensions)], policy?.features]
+  // An ExtensionRef filter that cannot be read may have been an access check, so it counts as `auth-url` too.
   const hasAuth = filter !== undefined || (target.failure !== undefined && extensions.length > 0)
   return (...names) => (hasAuth && names.includes('auth-url')) || given.some((one) => one && isGiven(one, ...names))
 }

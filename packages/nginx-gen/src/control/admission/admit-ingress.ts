@@ -93,6 +93,7 @@ export function admitAmong(
   })
   const { value: model, problems, refused: skipped } = translateCluster(candidate, { ...options, hostOwnership: false })
   const own = problems.filter(({ object }) => isRefTo(object, ingress))
+  // An error about a missing object, such as a Secret, does not reject the Ingress.
   const firstError = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
   // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
   // answer 503 (see Extract in ingress-nginx).
@@ -100,6 +101,7 @@ export function admitAmong(
   if (isSkipped && firstError !== undefined) return refused(messageOf(firstError))
   const overlap = findOverlap(model, candidate, ingress, options)
   if (overlap !== undefined) return refused(overlap)
+  // Render only the hosts of this Ingress, and check their directives against nginx's syntax rules.
   const servers = model.servers.filter(({ locations }) =>
     locations.some(({ route }) => route.ingress && isRefTo(route.ingress, ingress)),
   )
@@ -108,6 +110,7 @@ export function admitAmong(
   const broken = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (broken !== undefined) return { ...refused(messageOf(broken)), configBytes }
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
+  // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
     ...own.map(messageOf),
     ...(pathWarning === undefined ? [] : [pathWarning]),
@@ -183,6 +186,8 @@ function findOverlap(
   const servedBy = canaryValue === 'yes' ? canariesAt(candidate, ingress, options) : ownersIn(model)
   for (const { host, path } of pathsOf(ingress)) {
     const others = servedBy.get(hostPathKey(host, path)) ?? []
+    // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary`
+    // annotation.
     const other = others.find(
       (one) =>
         objectKey(one.namespace, one.name) !== keyOf(ingress) &&
@@ -243,6 +248,7 @@ function hostPathKey(host: string, path: string): string {
 function canaryAnnotationOf(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'yes' | 'no' {
   const value = ingress?.metadata?.annotations?.[`${options.annotationsPrefix}/canary`]
   if (value === undefined) return 'absent'
+  // These are the spellings of true that Go's `strconv.ParseBool` accepts.
   return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(value) ? 'yes' : 'no'
 }
 

@@ -23,6 +23,7 @@ export function admitRoute(
   const none = collectionOf<never>([])
   const only = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
     route.kind === kind && !route.metadata?.deletionTimestamp ? collectionOf([route]) : none
+  // Translate the cluster with this as its only route, and without Ingresses.
   const alone: GatewaySnapshot = {
     ...snapshot,
     ingresses: none,

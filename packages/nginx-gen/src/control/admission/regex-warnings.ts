@@ -37,6 +37,7 @@ function plainPathWarning(host: string, { route: { pathType, rulePath } }: Locat
   return `host ${host}: its paths are regexes, so ${pathType} ${rulePath} matches every path that begins with it, ignoring case`
 }
 
+/** Reports whether the location's own annotations make its path a regex. */
 function isRegexLocation({ features, route }: Location): boolean {
   return forcesRegex(featureOf(features, rewrite), route.rulePath)
 }

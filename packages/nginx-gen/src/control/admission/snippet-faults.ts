@@ -59,6 +59,7 @@ export function predictSnippetFaults(
         fallback: `${effect} until you correct or remove that line`,
       })
   }
+  // Check each kind of snippet, first in the ConfigMap and then in each Ingress.
   for (const [key, context] of Object.entries(contexts)) {
     const global = settings[key as keyof Settings]
     if (typeof global === 'string')
@@ -88,6 +89,7 @@ export function predictSnippetFaults(
       )
     }
   }
+  // Check the variables in the other annotations.
   for (const ingress of served) {
     for (const {
       names: [key],
@@ -148,6 +150,7 @@ function snippetError(
   const [problem] = [...problems, ...checkConfig(tree)]
   if (problem !== undefined) return problem.message
   for (const { name, args } of nestedDirectives(plainTree(value))) {
+    // Skip the arguments in which `$` may be part of a regex rather than a variable.
     const read =
       name === 'rewrite'
         ? args.slice(1)
@@ -164,6 +167,7 @@ function snippetError(
         : /^(?:proxy_cache|limit_conn)$/.test(name)
           ? args[0]
           : undefined
+    // `off` and a name with a variable need no zone at startup.
     if (zone !== undefined && !/^off$|\$/.test(zone) && !settings['http-snippet'].includes(`zone=${zone}`))
       return `the http-snippet does not define the zone ${zone}`
   }
@@ -175,6 +179,7 @@ function identityOf(node: PlainNode): string {
   return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
 }
 
+/** Matches the results of `identityOf` that nginx rejects if they appear twice in a block. */
 const oncePerBlock =
   /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
 
@@ -191,6 +196,8 @@ function conflictsIn(parent: PlainNode, own: ReadonlySet<string>): readonly stri
       return [`${identity} appears twice in one block`]
     seen.add(identity)
     if (parent.name !== 'location' || node.name !== 'location') return []
+    // nginx allows no location inside an exact one. Elsewhere, a nested location must be a regex or extend its parent's
+    // path.
     const isInside =
       parent.args[0] !== '=' &&
       (node.args[0]?.startsWith('~') || node.args.at(-1)?.startsWith(parent.args.at(-1) ?? ''))

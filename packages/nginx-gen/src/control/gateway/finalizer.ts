@@ -26,6 +26,7 @@ export function planClassFinalizers(
     const { metadata = {}, spec } = gatewayClass
     const { name, finalizers = [], deletionTimestamp } = metadata
     const has = finalizers.includes(finalizer)
+    // Skip the classes of other controllers, and those whose finalizer already reflects whether they are in use.
     if (spec?.controllerName !== options.gateway?.controllerName || has === used.has(name)) return []
     // A GatewayClass that is being deleted cannot get a new finalizer. A controller that watches one namespace keeps
     // the finalizer of a live class, because a controller in another namespace may have added it.

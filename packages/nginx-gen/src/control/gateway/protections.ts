@@ -33,6 +33,8 @@ export function protectionsOf(
     isExempt: settings['no-auth-locations'].some((prefix) => path.startsWith(prefix)),
     readFile: (name) => files.find((file) => file.name === name)?.content ?? '',
   }
+  // A family is a group of related annotations, such as those for basic authentication. Each supplies some of the
+  // fields.
   const parts = builtInFamilies.map((family) => family.protections(featureOf(features, family), rule))
   const limits = Object.fromEntries(parts.flatMap((part) => Object.entries(part.limits ?? {})))
   return Object.assign({}, unprotected, ...parts, { limits }, filterProtections(target))

@@ -71,6 +71,7 @@ export interface ExposedPort {
   readonly gateway: ObjectRef
   readonly protocol: string
   readonly port: number
+  /** `undefined` if the Gateway shares the address of the Ingresses, and so has no local port of its own. */
   readonly localPort: number | undefined
   readonly parameters?: GatewayParameters
 }
@@ -81,6 +82,8 @@ export interface ExposedPort {
  */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
   const passthroughPorts = new Map(
+    // `own` has the local ports of a Gateway with its own address: its HTTPS port, and the passthrough port in front of
+    // it.
     passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])),
   )
   const exposed = ports.map((one) => ({
@@ -130,6 +133,8 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
       (sharesAddress(options, owner) || controller !== options.controllerName)
     )
   }
+  // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
+  // become invalid.
   const lastGood = gateway.resolution.classes
     .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
     .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
@@ -143,8 +148,9 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
 }
 
 /**
- * Allocates a local port for each listener socket, and returns the ConfigMap write if the record has changed. Ports are
- * allocated round-robin, so that a freed port is not reused while load balancers may still send traffic to it.
+ * Allocates a local port for each listener socket (a Gateway's protocol and port), and returns the write to the
+ * ConfigMap if its data has changed. Ports are allocated round-robin, so that a freed port is not reused while load
+ * balancers may still send traffic to it.
  */
 function planPorts(
   gateways: readonly ResolvedGateway[],
@@ -173,8 +179,10 @@ function planPorts(
       (service.spec?.ports ?? []).flatMap((port) => (wanted.has(socketOf(service, port)) ? [port.targetPort] : [])),
     ),
     ...stream.map(({ port }) => port),
+    // The controller's own ports, such as `httpPort`.
     ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
   ])
+  // The key `allocated` stores the position at which the round-robin search continues.
   let count = Math.abs(Number.parseInt(record?.data?.['allocated'] ?? '', 10)) || 0
   const allocate = (): number | undefined => {
     for (let step = 0; step < size; step++) {
@@ -202,6 +210,7 @@ function planPorts(
   ]
 }
 
+/** Returns the key under which the ConfigMap records a port of a Gateway's Service. */
 function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort): string {
   return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
 }
@@ -212,6 +221,7 @@ function serviceOf(
   { controllerName, ...options }: GatewayOptions,
 ): Service {
   const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
+  // The IP families of the requested addresses: true for IPv6, false for IPv4.
   const families = new Set(spec?.addresses?.flatMap(({ value }) => (value ? value.includes(':') : [])))
   // The policy `Local` preserves the client's address, which source ranges and rate limits need.
   const {
@@ -241,6 +251,7 @@ function serviceOf(
       annotations: {
         ...spec?.infrastructure?.annotations,
         [controllerAnnotation]: controllerName,
+        // The hash covers the inputs that `comparedFields` does not compare directly.
         [hashAnnotation]: hashText(
           JSON.stringify([uid, names, spec?.infrastructure, loadBalancerIP, ...(chosen.some(Boolean) ? chosen : [])]),
         ),

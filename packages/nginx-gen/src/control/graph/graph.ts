@@ -71,6 +71,7 @@ export class Graph {
   /** Records that the cell being computed depends on an input. Does nothing outside a cell. */
   read(input: string): void {
     const cell = this.#current
+    // Skip a repeated read: only the current cell adds readers, so it would be the last one.
     if (cell === undefined || this.#readers.get(input)?.at(-1) === cell) return
     cell.reads.push(input)
     append(this.#readers, input, cell)
@@ -122,6 +123,7 @@ export class Graph {
     stage.cells.set(key, cell)
     this.#current = cell
     stage.compute(key)
+    // A cell that read and put nothing can never be invalidated or retracted, so it need not be kept.
     if (cell.reads.length + cell.puts.length === 0) stage.cells.delete(key)
     // Copy the arrays to drop their spare capacity, which adds up over the cells of thousands of hosts.
     cell.reads = cell.reads.slice()
@@ -195,6 +197,7 @@ export class PipelineTable<V> {
     return this.#journal.has(key) ? this.#journal.get(key) : this.peek(key)[0]
   }
 
+  /** Records the current values of these keys (default: all) as committed. */
   commit(keys: Iterable<string> = this.#journal.keys()): void {
     for (const key of keys) this.#journal.delete(key)
   }
@@ -228,6 +231,7 @@ export class PipelineTable<V> {
       const after = this.peek(key)
       if (before.length === after.length && before.every((value, at) => isEqual(value, after[at] as V))) continue
       this.version++
+      // Keep the key's committed value in the journal, or drop the entry if the key has returned to that value.
       if (hasJournal) this.commitValues([[key, this.#journal.has(key) ? this.#journal.get(key) : before[0]]])
       this.#graph.invalidate(`${this.#name} ${key}`)
       this.#graph.invalidate(this.#name)
@@ -251,6 +255,7 @@ function remove<V>(lists: Map<string, V[]>, key: string, value: V): void {
   const list = lists.get(key) ?? []
   const at = list.indexOf(value)
   if (at < 0) return
+  // Order does not matter, so fill the gap with the last element.
   list[at] = list.at(-1) as V
   list.pop()
   if (list.length === 0) lists.delete(key)

@@ -70,6 +70,7 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
       return objects.get(name, namespace)
     },
     [Symbol.iterator]: () => {
+      // Iterating makes the cell depend on all objects of the kind.
       graph.read(kind)
       return objects[Symbol.iterator]()
     },
@@ -93,6 +94,7 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
 
 /** Looks up an object by its `namespace/name` key. */
 export function objectOf<T extends KubeObject>(objects: ObjectCollection<T> | undefined, key: string): T | undefined {
+  // The key of a cluster-scoped object has no namespace, so the name is the last part.
   const [name = '', namespace] = key.split('/').reverse()
   return objects?.get(name, namespace)
 }

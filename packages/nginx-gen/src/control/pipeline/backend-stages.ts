@@ -44,6 +44,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     outputs.putProblems(
       forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
     )
+    // Register the DNS name of an ExternalName Service, so that the daemon resolves it.
     for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
   })
   outputs.onBackendDefinition = (name) => backendStage.dirty.add(name)
@@ -56,6 +57,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
  * Ingress wins.
  */
 function wins({ origin: one }: BackendDefinition, { origin: other }: BackendDefinition): boolean {
+  // Only definitions from Ingresses have an origin and compete.
   if (one === undefined || other === undefined) return false
   if (one.isFromDefaultBackend !== other.isFromDefaultBackend) return one.isFromDefaultBackend
   const isOlder = compareAges(one, other) < 0

@@ -1,6 +1,6 @@
-// The last stages of the pipeline (../graph/graph.ts explains stages and tables). They
-// render the *base configuration*, or frame: nginx.conf without its settings classes. A settings class is a named
-// location that all paths with equal settings share. A change to the base configuration needs a reload.
+// The last stages of the pipeline (../graph/graph.ts explains stages and tables). They render the *base configuration*:
+// nginx.conf without its settings classes. A settings class is a named location that all paths with equal settings
+// share. A change to the base configuration needs a reload. The stage and its table are named `frame`.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -70,6 +70,7 @@ export function addBaseConfigStages(
     backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
     ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),
   })
+  // Returns the model with its TCP and UDP ports filled in if `isIncluded`, and otherwise emptied.
   const withStreams = (model: Model, isIncluded: boolean): Model => ({
     ...model,
     stream: isIncluded ? (streams.get('') ?? []) : [],
@@ -92,9 +93,12 @@ export function addBaseConfigStages(
     const { form, extension, model: base } = settings()
     const ports = gateway.gateways.get('')
     const gateways = ports && { ...ports, challenges: gateway.challenges.values() }
+    // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
+    // extension's `transform`.
     const hasBackends = form === 'without-lua' || extension?.transform !== undefined
     const joined = join(
       ingress.hosts('frame'),
+      // Without a routing table (`isWhole`), Gateway API routes are rendered into nginx.conf too.
       ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
       hasBackends,
     )
@@ -108,6 +112,8 @@ export function addBaseConfigStages(
     const frame = hasRoutingTable(form)
       ? renderBaseConfig(routingOf(model, paths, settings().routingOf(base)))
       : undefined
+    // `used` lists the settings classes of the routing table. If there are none, the text is complete and serves as its
+    // own ID.
     if (frame !== undefined && frame.used.size > 0) {
       outputs.putRoutes(frame.table, frame.used.values())
       const routed = new Set(frame.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))

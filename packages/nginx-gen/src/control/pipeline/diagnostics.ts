@@ -47,6 +47,7 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
     if (controller === undefined)
       return ignored(field, `IngressClass ${quoteFound(name)} does not exist`, 'UnknownClass')
     const message = `IngressClass ${quoteFound(name)} has the controller ${quoteFound(controller)}`
+    // A class of another controller deserves a warning only if it has the name that `--ingress-class` gives.
     return name === options.ingressClass ? ignored(field, message, 'OtherController') : []
   }
   const annotation = ingress.metadata?.annotations?.[classAnnotation]
@@ -61,6 +62,7 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
 
 /** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
 export function diagnosePorts({ mentions, namespace, ref }: ReadIngress, { snapshot }: Context): readonly Problem[] {
+  // `mentions` lists the Ingress's references to backends.
   return mentions.flatMap(({ backend, path }) => {
     const name = backend.service?.name ?? ''
     const service = snapshot.services.get(name, namespace)

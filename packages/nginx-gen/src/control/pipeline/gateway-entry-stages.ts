@@ -36,6 +36,7 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
   }
   const entryStage = graph.stage('route-entries', (key) => {
     if (entryRoutes.peek(key).length === 0) return
+    // A small entry is written at once. Each part of a large one gets its own cell.
     for (const source of splitEntry(key, entryRoutes.peek(key)))
       if (source.part === undefined) putEntry(source)
       else entryParts.put(source.key, source)
@@ -53,6 +54,7 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
       const rendered = renderRoute(route, { ...common, clientPairFile, validatesClients, policy })
       const keys = group.flatMap((listener) => entryKeysOf(route, listener))
       if (keys.length === 0) continue
+      // A route that solves ACME challenges also goes into the entries that are reserved for those.
       keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
       const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
       outputs.putRoutes(rendered.shared, rendered.classes)
@@ -66,6 +68,10 @@ export function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: 
   return hostnames.filter((name) => hostnamesIntersect(name, hostname)).map((name) => rulesKey(socket, hostname, name))
 }
 
+/**
+ * Returns why every route must answer 503 (an access restriction in the main ConfigMap cannot be applied), or
+ * `undefined`. It reads an empty Ingress, which has only what it inherits from the ConfigMap.
+ */
 const deniedOf = oncePerObject(({ reader }: PipelineSettings) => reader({}).denied)
 
 function renderingKey({ clientPairFile, clientValidation, policy }: ServedListener): string {

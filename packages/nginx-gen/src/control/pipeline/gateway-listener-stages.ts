@@ -1,5 +1,9 @@
-// The Gateway API stages that have a single cell for the whole cluster: they resolve the Gateways and their listeners,
-// assign the listeners to ports, and compute what depends on all routes of a listener. gateway-stages.ts adds them.
+// The Gateway API stages that run once for the whole cluster: they resolve the Gateways and their listeners, assign the
+// listeners to ports, and compute what depends on all routes of a listener. gateway-stages.ts adds them.
+//
+// Each `put…` function writes its result into tables that later stages read (see ../graph/graph.ts). A table with a
+// single value uses the key `''`. The *shared address* is that of the Ingresses, which a Gateway without its own
+// Service also uses.
 
 import { printRef } from '@kubewire/kube-model'
 import { type ResolvedListener, type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -36,6 +40,7 @@ export function addListenerStages(parts: GatewayStageParts): readonly PipelineSt
   ]
 }
 
+/** Publishes the options and indexes for resolving routes, unless Gateway API is not served. */
 function putScope({ settings, tables }: GatewayStageParts): void {
   const { context, reader, snapshot } = settings()
   if (servesGateways(context)) tables.scopes.put('', routeScope(snapshot, resolveOptions(context, reader, new Map())))
@@ -48,6 +53,7 @@ function putParents({ outputs, settings, tables }: GatewayStageParts): void {
   for (const [key, listeners] of listenersByParent(gateways)) tables.parents.put(key, listeners)
   for (const gateway of gateways) {
     if (!sharesAddress(settings().model.options.gateway as GatewayOptions, gateway.object)) continue
+    // `servesOthers` says whether the Gateway accepts routes from other namespaces.
     tables.sharedGateways.put(printRef(gateway.ref), { servesOthers: servesOthers(gateway.object) })
     for (const claimant of listenerClaimants(gateway)) outputs.gatewayClaimants.put(printRef(claimant.ref), claimant)
   }
@@ -61,17 +67,22 @@ function putPorts(parts: GatewayStageParts): void {
   if (scope === undefined || model.options.gateway === undefined) return
   const resolved = resolveParents({ ...scope, taken: (id) => outputs.takenListeners.all(id) })
   const resolution = { ...emptyResolution, ...resolved }
+  // Collects the certificates, files and policy values that the ports need.
   const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
+  // `denied` is the reason why every route must answer 503, if an access restriction in the main ConfigMap cannot be
+  // applied. Reading an empty Ingress yields it.
   const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
   const withGateway = withGatewayParts(model, gateway, { ...resources, backends: [] })
   tables.gateways.put('', gateway)
   outputs.putResources(withGateway)
   reportErrors(parts, gatewayFaults(withGateway))
+  // An invalid listener is "closed": the hosts of its routes answer 503.
   for (const listener of closedListeners(gateway)) tables.closedSockets.put(listenerId(listener), listener.socket)
   putServedListeners(tables, gateway)
 }
 
+/** Publishes each listener that nginx serves, together with the settings of its port. */
 function putServedListeners(tables: GatewayTables, { resolution, ports }: GatewayModel): void {
   const listeners = [...listenersByParent(resolution.gateways).values()].flat()
   const byId = new Map(listeners.map((listener) => [listener.id, listener]))
@@ -80,6 +91,7 @@ function putServedListeners(tables: GatewayTables, { resolution, ports }: Gatewa
       tables.servedListeners.put(listenerId(listener), {
         ...(byId.get(listenerId(listener)) as ParentListener),
         socket: socketName(port),
+        // Only a Gateway with its own address has a local port.
         isShared: port.localPort === undefined,
         clientPairFile: port.clientPairFile,
         policy: port.policy,
@@ -100,7 +112,9 @@ function putPolicies(parts: GatewayStageParts): void {
   reportErrors(parts, resolutionFaults({ ...emptyResolution, policies }))
 }
 
-/** Translates all TLS, TCP and UDP routes. An Ingress keeps a host name that a TLSRoute also lists. */
+/**
+ * Translates all TLS, TCP and UDP routes. If an Ingress and a TLSRoute have the same host name, the Ingress serves it.
+ */
 function putStreams({ outputs, settings, tables }: GatewayStageParts): void {
   const { slicesOf } = settings()
   const gateways = tables.gateways.get('')?.resolution.gateways

@@ -70,14 +70,19 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
   const options = resolveOptions(settings().context, settings().reader, extensions)
   const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.parents.get(parent))
   claimHostnames(parts, key, attached)
+  // Record the listeners that lose their hostname to another object, and the regexes that nginx must compile.
   for (const listener of takenListeners(attached)) outputs.takenListeners.put(listener.id, listener)
   for (const pattern of regexesOf(attached.route.rules)) outputs.patterns.put(pattern, {})
+  // The status of a BackendTLSPolicy lists the Gateways whose routes use its Service.
   for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
     for (const { gateway } of attached.listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
   return { ...attached, extensions }
 }
 
-/** On the shared address, a route competes for its host names with Ingresses and with other namespaces. */
+/**
+ * Records the host names that a route claims on the shared address (that of the Ingresses), where it competes with
+ * Ingresses and with other namespaces.
+ */
 function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, attached: AttachedRoute): void {
   const sharedListeners = attached.listeners.flatMap((listener) => {
     const gateway = tables.sharedGateways.get(printRef(listener.gateway))

@@ -39,6 +39,7 @@ export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<H
     ...tables,
     singles: addListenerStages(parts),
     routeStage: addRouteStages(parts),
+    // The empty key stands for a rule without ExtensionRef filters, whose default values are stored with the Gateways.
     featuresOf: (key) => (key === '' ? tables.gateways.peek('')[0]?.features[''] : tables.features.peek(key)[0]),
     permits: (route, service) =>
       tables.scopes.peek('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),

@@ -20,9 +20,14 @@ import type { StageParts } from './stage-parts.ts'
 
 /** A listener that nginx serves, with the settings of its port. */
 export interface ServedListener extends ParentListener {
+  /**
+   * The key of the listener's port in the routing table: `http` or `https` on the shared address, and otherwise the
+   * local port.
+   */
   readonly socket: string
   /** Whether the listener is on the address of the Ingresses, and not on a Service of its own Gateway. */
   readonly isShared: boolean
+  /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
   readonly policy: GatewayPolicy | undefined
   readonly clientValidation: GatewayPort['clientValidation']
@@ -40,7 +45,10 @@ export interface GatewayTables {
   readonly scopes: PipelineTable<RouteScope>
   /** The listeners of each Gateway or ListenerSet. */
   readonly parents: PipelineTable<readonly ParentListener[]>
-  /** The Gateways that share the address of the Ingresses. */
+  /**
+   * The Gateways that share the address of the Ingresses. `servesOthers` says whether one accepts routes from other
+   * namespaces.
+   */
   readonly sharedGateways: PipelineTable<{ readonly servesOthers: boolean }>
   /** The Gateways and their ports, without routes. */
   readonly gateways: PipelineTable<GatewayModel>

@@ -15,6 +15,7 @@ import type { ReadIngress } from '../../read/translate/drafts.ts'
 
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
 export class IngressGroups {
+  /** The parsed Ingresses, by `namespace/name`. */
   readonly #readings = new Map<string, ReadIngress>()
   readonly #groupOf = new Map<string, string>()
   readonly #members = new Map<string, readonly string[]>()
@@ -69,6 +70,7 @@ export class IngressGroups {
   update(changes: ReadonlyMap<string, ReadIngress | undefined>): ReadonlySet<string> {
     const changed = new Set<string>()
     const ungrouped = new Set(changes.keys())
+    // Breaks up the group of an Ingress, and queues its members to be grouped again.
     const dissolve = (key: string): void => {
       const group = this.#groupOf.get(key)
       if (group === undefined) return
@@ -83,6 +85,7 @@ export class IngressGroups {
     }
     for (const key of changes.keys()) dissolve(key)
     for (const [key, reading] of changes) this.#replace(key, reading)
+    // `dissolve` adds keys during this loop, and a Set iterates over those too.
     for (const key of ungrouped) {
       ungrouped.delete(key)
       if (!this.#readings.has(key) || this.#groupOf.has(key)) continue
@@ -106,14 +109,17 @@ export class IngressGroups {
         members.add(key)
       }
     }
+    // `members` grows during this loop, until no shared host or backend is left to follow.
     for (const key of members) {
       const one = this.#readings.get(key) as ReadIngress
       for (const host of this.hostsOf(one)) if (!hosts.has(host) && hosts.add(host)) take(this.#hosts.get(host))
       const own = backendsOf(one).flatMap(([name]) => (linked.has(name) ? [] : name))
       for (const name of own) unlinked.add(name)
       changesBackends ||= changesItsBackends(one)
+      // Once a member modifies its backends, the backends of all earlier members must be followed too.
       for (const name of changesBackends ? unlinked : own) {
         const byService = this.#backends.get(name) ?? new Map<string, string[]>()
+        // Sharing a backend links nothing if no group modifies it and only one Service has its name.
         if (!changesBackends && byService.size < 2 && !this.#changedBy.has(name)) continue
         unlinked.delete(name)
         linked.add(name)
@@ -134,6 +140,9 @@ export class IngressGroups {
     this.#index(reading, (lists, name) => lists.get(name)?.push(key) ?? lists.set(name, [key]))
   }
 
+  /**
+   * Applies `change` (adding or removing the Ingress's key) to each list in `#hosts` and `#backends` where it belongs.
+   */
   #index(one: ReadIngress, change: (lists: Map<string, string[]>, name: string) => unknown): void {
     for (const host of this.hostsOf(one)) change(this.#hosts, host)
     for (const [name, service] of backendsOf(one)) {

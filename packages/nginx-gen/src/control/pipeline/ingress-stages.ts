@@ -131,6 +131,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
     outputs.putTableNames(names, listingOf(current))
   })
 
+  // Translating no Ingresses yields only the built-in catch-all server.
   const builtInHosts = (): TranslatedHosts => translateHosts([], settings(), { fallback, slicesOf: () => [] }, [])
   const hosts = (which: 'all' | 'frame'): TranslatedHosts => {
     const all = (which === 'all' ? translated : inBaseConfig).values()
@@ -155,6 +156,10 @@ function hasWildcardPassthrough({ servers }: Group): boolean {
   return servers.some(({ server }) => server.passthrough !== undefined && server.host.startsWith('*'))
 }
 
+/**
+ * Translates one group, publishes its backends, certificates and regexes, and decides whether it needs the base
+ * configuration.
+ */
 function translateGroup(
   members: readonly ReadIngress[],
   hasCatchAll: boolean,
@@ -175,6 +180,7 @@ function translateGroup(
     { fallback, slicesOf },
     problems,
   )
+  // Every translation yields a catch-all server. Keep it only in the group that has an Ingress without a host.
   const servers = all.servers.filter(({ server }) => hasCatchAll || server.host !== catchAllHost)
   const model = modelOf(base, { ingresses, servers, redirects })
   outputs.putProblems(problems)
@@ -196,6 +202,7 @@ function translateGroup(
       })
   if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, blocks: [], routes: undefined }
   const routing = base.routingOf(model)
+  // `reason` says why a server cannot be served from the routing table.
   const blocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
   const isInBaseConfig =
     hasCatchAll ||

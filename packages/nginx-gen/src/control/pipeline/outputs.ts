@@ -168,6 +168,7 @@ export class Outputs {
     for (const one of names) if (needsListing(one)) this.tableNames.put(JSON.stringify(one), one)
   }
 
+  /** Adds entries to the routing table, together with the settings classes that they use. */
   putRoutes(entries: Iterable<readonly [string, string]> | RouteTable, classes: Iterable<SettingsClass>): void {
     for (const [key, text] of Symbol.iterator in entries ? entries : Object.entries(entries))
       this.data.routes.put(key, text)

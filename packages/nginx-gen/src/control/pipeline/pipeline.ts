@@ -119,10 +119,12 @@ export class Pipeline {
       // those.
       this.#sessionRules = undefined
     }
+    // `kinds` means that a new kind of object is being watched.
     if (kind === 'kinds') this.configure()
     const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
     if (kind === 'ingresses') this.#versions.ingresses.dirty.add(key)
     if (routeKind !== undefined) this.gateway.routeStage.dirty.add(`${routeKind} ${key}`)
+    // Invalidate the readers of this object and those of its whole kind. The array makes sure that both calls run.
     const isRead = [this.#graph.invalidate(inputName(change)), this.#graph.invalidate(kind)].includes(true)
     return isRead || kind === 'kinds' || kind === 'ingresses' || routeKind !== undefined
   }
@@ -145,6 +147,7 @@ export class Pipeline {
     if (this.#hasNewObjects || tables.some(({ version }, at) => version !== versions[at]))
       this.#sessionRules = undefined
     this.#hasNewObjects = false
+    // If the data has outgrown nginx's shared dictionaries, render nginx.conf again with larger ones.
     const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
     if (!deepEqual(sizes, this.#sharedDicts)) {
       this.#sharedDicts = sizes
@@ -200,6 +203,7 @@ export class Pipeline {
           rejected,
           neighbours,
           servesLastGood,
+          // `prefix-denial` is the last fallback. If nginx rejects that too, nothing is left to answer 503.
           isDenied: version !== 'prefix-denial' && denialOf(wanted, this.settings.context) !== undefined,
         },
       ]
@@ -300,6 +304,8 @@ export class Pipeline {
     quarantine.noteSettings(mainConfigMap(inputs.snapshot, reference)?.data)
     const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
     const good = quarantine.lastGood.settings
+    // Remove the values that nginx has rejected, and replace unparsable access restrictions with their last good
+    // values.
     const usable = withLastGoodSettings(withoutLeftOut(inputs.snapshot, reference, rejected, good), reference, good)
     const texts = mainConfigMap(usable.value, reference)?.data ?? {}
     const base = translateBase(inputs.snapshot, options, texts)

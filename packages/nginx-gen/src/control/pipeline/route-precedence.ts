@@ -14,6 +14,7 @@ export interface RouteRank {
 
 export const rankOf: (route: ResolvedRoute) => RouteRank = oncePerObject(({ ref, object }: ResolvedRoute) => ({
   kind: (routeKinds as readonly string[]).indexOf(ref.kind),
+  // A route without a creation time counts as the newest.
   createdMs: creationTimeMs(object) ?? Number.MAX_VALUE,
   key: keyOf(object),
 }))

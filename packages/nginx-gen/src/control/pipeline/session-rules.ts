@@ -23,7 +23,7 @@ import type { StageParts } from './stage-parts.ts'
 
 /**
  * Creates the rules for the pipeline's latest `update`. They become invalid after an `update` that changes more than
- * endpoints.
+ * endpoints. The last argument has the models of the HTTP nginx's base configuration and of the TCP/UDP nginx.
  */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
@@ -42,10 +42,13 @@ export function createSessionRules(
     },
     serversAliasing: (host) =>
       patternAliases(frame).flatMap(({ pattern, server }) => {
+        // A regex that JavaScript cannot compile may still match in nginx, so its server is returned as uncertain.
+        // `slice(1)` drops the `~`.
         const isCertain = pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), true) !== undefined
         return !isCertain || matchesHost(pattern, host) ? { server: forSessions(server), isCertain } : []
       }),
     canaryOf: (backend) => {
+      // `alternatives` names the canaries of a backend, of which only the first is used.
       const [canary] = outputs.backends.peek(outputs.backends.peek(backend)[0]?.alternatives[0] ?? '')
       return canary && { name: canary.name, service: canary.service }
     },
@@ -54,6 +57,7 @@ export function createSessionRules(
     features: gateway.featuresOf,
     deniesRoutes: () => frame.gateway?.denied !== undefined,
     permits: (origin) => {
+      // `origin` is a route and its Services, printed as one string.
       const { owner, services } = parseOrigin(origin)
       return owner !== undefined && services.some((service) => gateway.permits(owner, service))
     },
@@ -117,6 +121,9 @@ const portsByListener = oncePerObject((frame: Model) => {
   return byListener
 })
 
+/**
+ * Indexes the hostnames of TLS, TCP and UDP listeners by protocol, nginx's port and hostname, such as `TCP 20000 *`.
+ */
 const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost> => {
   const byKey = new Map<string, StreamHost>()
   const add = (listener: Omit<GatewayStream, 'localPort'>, port: number): void => {

@@ -43,6 +43,7 @@ export function addStreamStage(
     const { streamNginx } = options
     if (streamNginx === undefined) return
     const { script } = streamNginx
+    // Depend on the set of busy ports, so that this stage runs again when a port becomes free.
     graph.read('busyPorts')
     const { value: model, problems } = withoutBusyPorts(modelOf(), (port) => view.isPortBusy?.(port) ?? false)
     outputs.putProblems(problems)
@@ -89,6 +90,7 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
  */
 function withRemoved({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
   const all = new Map(before.map((one) => [one.localPort, one]))
+  // Drop an old stream if the HTTP nginx now uses its local port.
   for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])
     all.delete(port?.localPort ?? 0)
   for (const one of gateway?.streams ?? []) {

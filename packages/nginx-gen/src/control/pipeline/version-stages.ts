@@ -36,6 +36,7 @@ export interface VersionStages {
 export function addVersionStages(parts: StageParts): VersionStages {
   const { graph, outputs, settings } = parts
   const versions = graph.table<ChosenIngress>({ onChange: (key) => allowed.dirty.add(key) })
+  // A claimant is an object together with the host names that it wants to use.
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
   // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
   // blocks.
@@ -49,6 +50,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const { annotationsPrefix, hostOwnership } = settings().context.options
     const served = chosen?.version === 'last-good' ? chosen.reading.ingress : wanted
     const claimant = ingressClaimant(wanted, annotationsPrefix, served)
+    // Without `--host-ownership`, only aliases compete for host names.
     if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
     versions.put(key, chosen)
@@ -82,6 +84,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
     outputs.putProblems(problems)
     if (reading === undefined) return
     outputs.translated.put(key, { wanted, version, reading })
+    // Only a version that is really served may later become the last good one, so denials are not recorded.
     if ((version === 'wanted' || version === 'last-good') && !isOverBudget)
       outputs.served.put(key, { ingress: chosen.reading.ingress, wanted })
   })
@@ -101,6 +104,7 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   const problems: Problem[] = []
   if (wanted === undefined) return {}
   const own = isSelected(wanted, problems) ? reader(wanted) : undefined
+  // An Ingress that is not selected and has no problem belongs to another class.
   if (own === undefined && problems.length === 0) {
     outputs.putDiagnostics(diagnoseClass(wanted, context))
     return {}
@@ -113,10 +117,13 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
     'last-good': () => {
       const good = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
       const reading = good && isSelected(good, []) ? read(good) : undefined
+      // Do not fall back to a version that lacks an access check which the quarantined version adds.
       const lacksProtection = quarantined && reading && own && gainsProtection(reading, own, context)
       return lacksProtection ? undefined : reading
     },
     denial: () => (isWaiting ? undefined : read(denialOf(wanted, context))),
+    // The last resort: a denial in which each regex is shortened to its literal prefix, in case nginx cannot compile
+    // it.
     'prefix-denial': () => (isWaiting ? undefined : read(denialOf(wanted, context, 'prefixes'))),
   }
   for (const version of ['wanted', 'last-good', 'denial', 'prefix-denial'] as const) {

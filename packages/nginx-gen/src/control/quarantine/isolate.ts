@@ -33,6 +33,7 @@ export async function isolateInvalid<R extends Rejection>(
   let validCount = 0
   let failedCount = 0
   const risky = suspects.filter((one) => snippetsOf(one).length > 0)
+  // Ingresses without snippets rarely fail, so they all go into one batch.
   const batches = [suspects.filter((one) => snippetsOf(one).length === 0)]
   for (let at = 0; at < risky.length; at += batchSize) batches.push(risky.slice(at, at + batchSize))
   const examine = async (next: readonly Ingress[]): Promise<void> => {
@@ -56,6 +57,7 @@ export async function isolateInvalid<R extends Rejection>(
     // If most Ingresses turn out to be invalid, testing each one alone is cheaper than bisecting.
     if (++failedCount > 2 + validCount && batch.length > 1 && batch.length <= batchSize)
       batches.push(...batch.map((one) => [one]))
+    // Otherwise retest the batch without the invalid Ingresses, or test those that the error mentions alone, or bisect.
     else if (batch.some((one) => invalid.has(one))) batches.push(batch)
     else if (named.length > 0)
       batches.push(
@@ -111,6 +113,7 @@ function unknownVariableOf({ message }: Rejection): string | undefined {
 /** Reports whether one of the Ingress's snippets contains the line that nginx rejected. */
 function containsStatement(ingress: Ingress, { statement = '' }: Rejection): boolean {
   return (
+    // The line must contain a directive, since a lone `}` could come from any snippet.
     /[;{]/.test(statement) &&
     snippetsOf(ingress).some((text) => text.split('\n').some((line) => line.trim() === statement))
   )
@@ -122,6 +125,7 @@ export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
   const variable = unknownVariableOf(rejection)
   if (variable !== undefined)
     return snippetsOf(ingress).some((text) => new RegExp(`\\$\\{?${variable}\\b`, 'i').test(text))
+  // For an error that shows no complete directive, look for the last value that the message quotes.
   const quoted = [...rejection.message.matchAll(/"([^"]+)"/g)].at(-1)?.[1]
   return (
     !rejection.statement?.includes(';') &&

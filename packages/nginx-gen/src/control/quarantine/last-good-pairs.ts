@@ -19,6 +19,7 @@ export function withLastGoodPairs(
   options: ControllerOptions,
   report: (problem: Problem) => void,
 ): ObjectCollection<Secret> {
+  // Caches the merged Secret for each combination of current and last good version, so that it keeps its identity.
   const withPairOf = oncePerObject((secret: Secret) =>
     oncePerObject(({ data }: Secret): Secret => ({ ...secret, data: { ...secret.data, ...pairOf(data) } })),
   )
@@ -34,6 +35,7 @@ export function withLastGoodPairs(
       return secret
     }
     const last = good.get(key)
+    // A Secret that was deleted and recreated does not inherit the old pair.
     if (last === undefined || last.metadata?.uid !== secret.metadata?.uid) {
       good.delete(key)
       return secret

@@ -34,6 +34,7 @@ export async function confirmSuspects<S extends Suspect>(
   let remaining = fresh.length > 0 ? fresh : suspects
   const controls = new Set(remaining.map(({ without }) => without))
   if (fresh.length === 0 && running !== undefined) controls.add(running)
+  // Alternate control tests and suspect tests, beginning and ending with the controls.
   for (let rounds = fresh.length > 0 ? 1 : 2; remaining.length > 0; rounds--) {
     for (const control of controls) if ((await control()) !== undefined) return []
     if (rounds === 0) break

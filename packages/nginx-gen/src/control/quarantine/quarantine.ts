@@ -161,6 +161,7 @@ export class Quarantine {
       ([name, text]) =>
         name.startsWith(`${options.annotationsPrefix}/`) &&
         name.endsWith('-snippet') &&
+        // Snippet annotations have the risk level Critical, so any lower limit forbids them.
         (settings['annotations-risk-level'] !== 'Critical' ||
           settings['annotation-value-word-blocklist'].some((word) => text.includes(word))),
     )

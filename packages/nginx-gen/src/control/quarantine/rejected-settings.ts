@@ -45,6 +45,7 @@ export function withoutLeftOut(
     if (leftOut.get(key) !== value) return value
     if (!settingOf(key)?.protective) return undefined
     if (good[key] && good[key] !== value && good[key] !== rejectedValue) return good[key]
+    // A snippet without access directives can simply be dropped. Any other key gets the marker that denies requests.
     return /^(?:http|server|location)-snippet$/.test(key) && !restrictsAccess.test(value) ? undefined : rejectedValue
   })
 }
@@ -123,6 +124,10 @@ export function keysByDependency(data: SettingTexts): readonly string[] {
   return Object.keys(data).sort((a, b) => rank(a) - rank(b) || compareText(a, b))
 }
 
+/**
+ * Returns the snapshot with `replace` applied to each value of the main ConfigMap. A result of `undefined` removes the
+ * key.
+ */
 function mapSettings(
   snapshot: ClusterSnapshot,
   reference: ObjectKey | undefined,
@@ -159,6 +164,7 @@ export function minimalIngress({ metadata, spec }: Ingress): Ingress {
   )
   const { defaultBackend: _, ...rest } = spec ?? {}
   return {
+    // The underscore is not valid in an object name, so this cannot collide with a real Ingress.
     metadata: { ...metadata, name: 'settings_test', annotations: Object.fromEntries(annotations) },
     spec: { ...rest, tls: [], rules: [{ host: 'settings.invalid' }] },
   }

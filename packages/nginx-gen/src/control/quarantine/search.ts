@@ -4,6 +4,7 @@
 /** An item that makes the test fail, with the error of the shortest failing prefix that ends with it. */
 export interface Guilty<T, R> {
   readonly item: T
+  /** The error that the test returned. */
   readonly refusal: R
 }
 

@@ -7,6 +7,7 @@ import type { Refusal } from './refusal.ts'
 
 /** A rule that matches a session. Lists of candidates are in the order in which nginx tries them. */
 export interface Candidate {
+  /** The Ingress or route that the rule belongs to. */
   readonly owner: ObjectRef | undefined
   /** False if the match depends on a header that was not recorded, or on a regex that only nginx can evaluate. */
   readonly isCertain: boolean
@@ -21,6 +22,7 @@ export const deadEnd: Candidate = { owner: undefined, isCertain: true, hasSameSe
 
 /** Reports whether an object is the Ingress or route that the session belongs to. */
 export function isOwner({ owner }: Session, object: ObjectRef | undefined): boolean {
+  // A session may record its route's kind as just `route`, so compare only whether both are Ingresses.
   return hasSameName(owner, object) && (owner?.kind === 'Ingress') === (object?.kind === 'Ingress')
 }
 

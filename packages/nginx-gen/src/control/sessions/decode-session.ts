@@ -14,9 +14,12 @@ export function fieldsOf(value: unknown): Fields {
 
 /** Decodes one session. Returns `undefined` if it is in no format that a known release writes. */
 export function decodeSession(value: unknown): Session | undefined {
+  // `heir` is the Ingress or route that has taken over the session, if any. The other fields are what the worker
+  // learned after it wrote `text`.
   const { text, heir, ...notes } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
   const fields = text.split('\t')
+  // A request begins with `@`, except in the format of release 0.3.0.
   const session = text.startsWith('@')
     ? decodeRequest(fields, notes)
     : (decodeStream(fields) ?? decodeLegacyRequest(fields, notes))
@@ -31,10 +34,13 @@ function decodeStream([socket = '', protocol, client = '', name = '', origin]: r
 function decodeRequest(fields: readonly string[], { client, login, backend, headers }: Fields): Session | undefined {
   const [appliedField = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...more] = fields
   const [verified, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] = more
+  // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
   const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(paths.join('\t')) ?? []
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
+  // The protections that the worker applied, such as `basic`, `certificate`, or `any` for `satisfy any`.
   const applied = appliedField.slice(1).split(' ')
   const required = [...applied, filterAuthMethod].filter((token) => token === 'basic' || token === 'external')
+  // With `satisfy any`, the client may have passed only one kind of authentication, which the worker then names.
   const logins =
     applied.includes('any') && typeof login === 'string' ? required.filter((one) => one === login) : required
   return {
@@ -68,6 +74,10 @@ function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Se
   }
 }
 
+/**
+ * Returns the object that accepted a request, and its Service. The backend's name shows whether that object is a
+ * Gateway API route.
+ */
 function originOf(
   namespace: string,
   name: string,
@@ -82,6 +92,7 @@ function originOf(
   }
 }
 
+/** Decodes the recorded request headers. A value that is not a string was not recorded, and becomes `undefined`. */
 function decodeHeaders(value: unknown): RequestSession['headers'] {
   return new Map(
     Object.entries(fieldsOf(value)).map(([name, one]) => [name, typeof one === 'string' ? one : undefined]),

@@ -27,8 +27,11 @@ export function findIngressRules(
   const { host } = session
   const ofHost = (server: SessionServer | undefined): readonly Candidate[] => {
     if (server === undefined) return []
+    // nginx answers 404 if no path of the host matches (`deadEnd`). A host with only ACME challenge paths instead
+    // leaves other paths to Gateway API routes.
     return [...rulesOf(server, session, rules), ...(server.isSolver ? [] : [deadEnd])]
   }
+  // The host itself, then its wildcard.
   const names = [host, host.replace(/^[\w-]+\./, '*.')].filter((name) => name !== catchAllHost)
   const aliased = rules.serversAliasing(host).map(({ server, isCertain }) => {
     const found = ofHost(server)
@@ -62,8 +65,10 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   const found: Candidate[] = []
   for (const location of locations) {
     const matches = matchesPath(location.route, session)
+    // nginx prefers an exact match to all others.
     if (matches && location.route.match === 'exact') found.unshift(candidateOf(location, true))
     else if (matches) found.push(candidateOf(location, true))
+    // A regex that cannot be evaluated here counts as a possible match only if the session's own path is gone.
     else if (matches === undefined && withPath.length === 0) found.push(candidateOf(location, false))
   }
   return found
@@ -128,6 +133,7 @@ function lacksCertificate(
 
 function hasWrongSubject({ clientAuth }: SessionServer, { subject, applied }: RequestSession): boolean {
   const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined
+  // If the worker applied this same pattern, nginx has already accepted the subject.
   if (pattern === undefined || subject === undefined || applied?.includes(subjectWord(pattern))) return false
   return compileTest(pattern, false)(subject) === false
 }

@@ -26,6 +26,7 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   if (!rules.settings()['end-refused-sessions']) return {}
   const { owner, services } = session
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }
+  // Only an HTTP session has a `uri`.
   const all = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
   // nginx would choose the first certain match, or one of the uncertain matches before it.
   const chosenAt = all.findIndex(({ isCertain }) => isCertain)
@@ -35,7 +36,9 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
 
   const same = possible.filter(({ hasSameService }) => hasSameService)
   const admitting = same.find((one) => one.check() === undefined)
+  // If the session's own object no longer matches, the object of the admitting rule takes the session over.
   if (admitting !== undefined) return own === undefined && admitting.isCertain ? { heir: admitting.owner } : {}
+  // If the session's own object now certainly leads to another Service, a denial by an uncertain rule does not count.
   const mayHaveMovedOn = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (same.length > 0 && !mayHaveMovedOn) return { refusal: same.at(-1)?.check() }
 
@@ -54,6 +57,7 @@ function findRequestRules(session: RequestSession, rules: SessionRules): readonl
   if (session.owner?.kind !== 'Ingress' && !rules.isShared(port)) return findRouteRules(session, port, rules).candidates
   const { candidates, isNamed } = findRouteRules(session, session.protocol, rules)
   const { named, aliased, hostless } = findIngressRules(session, rules)
+  // A route with a hostname for this host ranks above aliases and catch-all Ingresses. A route without one ranks last.
   if (isNamed) return [...named, ...candidates, deadEnd, ...aliased, ...hostless]
   return [...named, ...aliased, ...hostless, ...candidates]
 }

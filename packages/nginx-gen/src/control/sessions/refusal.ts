@@ -42,11 +42,14 @@ function checkChangedRanges(
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
   const hasPassed = !applied.includes('any') || (admission.satisfiesAny && !hasAuthenticated)
   const changed = (list: RangeList): readonly string[] =>
+    // `applied` has a token for each list that the worker applied. An unknown client address is not checked at all.
     client === '' || (hasPassed && applied.includes(rangesToken(list, admission[list]))) ? [] : admission[list]
   const address = checkAddress(
     { allowed: changed('allowed'), denied: changed('denied'), blocked: changed('blocked') },
     client,
   )
+  // `unlisted` means that no checked list decided. If the rule has an allow list, that list was skipped, so the client
+  // counts as allowed.
   return address === 'unlisted' && admission.allowed.length > 0 ? 'allowed' : address
 }
 

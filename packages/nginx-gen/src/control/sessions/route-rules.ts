@@ -31,6 +31,7 @@ export function findRouteRules(
   rules: SessionRules,
 ): { readonly candidates: readonly Candidate[]; readonly isNamed: boolean } {
   const { headers } = session
+  // The worker records only some header values. A condition on another header makes a match uncertain.
   const isUnrecorded = (name: string): boolean => !headers || (headers.has(name) && headers.get(name) === undefined)
   const found = matchEntries(rules, socket, session, isUnrecorded)
   const port = found && rules.port(listenerKey(socket, found.listener))
@@ -38,6 +39,7 @@ export function findRouteRules(
   const uncertain = findUncertainMatches(found, session)
   const candidates = [...uncertain, ...found.matches].flatMap((match) => {
     const route = routeOf(match)
+    // `source` is the route's kind, namespace and name, followed by the rule's index.
     const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === match.source[3])
     if (rule === undefined) return []
     const path = match.exact ?? match.prefix ?? match.pattern ?? ''
@@ -60,6 +62,7 @@ function findUncertainMatches(
   const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
     [{ pattern }, ...headers, ...query].some((one) => one.pattern !== undefined)
+  // Only a worker of release 0.3.0 does not report `applied`.
   if (session.applied === undefined && !matches.some(isOwn)) return all().filter((one) => isOwn(one) && hasPath(one))
   return isUncertain ? all().filter((one) => hasPath(one) && hasRegex(one) && !matches.includes(one)) : []
 }
@@ -91,9 +94,11 @@ function leadsToService({ backend }: RuleTarget, session: RequestSession): boole
   if (backend === undefined) return false
   const service = refOf(backend.service, 'Service')
   const ports = [backend.port.port, backend.port.name]
+  // The last argument is the name that an Ingress gives to this backend, in case the session began on an Ingress.
   return ports.some((port) => hasService(session, service, `${service.namespace}-${service.name}-${port}`))
 }
 
+/** Returns why a target would deny the session's client, or `undefined` if it admits the client. */
 function checkTarget(
   { route, rule, path, port }: RuleOnPort,
   target: RuleTarget,
@@ -104,6 +109,7 @@ function checkTarget(
     return { cause: 'certificate', object: port.gateway }
   const settings = rules.settings()
   const key = extensionKey(route.namespace, target.filters.extensions)
+  // The parsed settings of a rule without ExtensionRef filters (the empty key), and those of this target.
   const [plain, own] = [rules.features(''), rules.features(key)]
   if (plain === undefined || own === undefined || rules.deniesRoutes()) return { cause: 'denied', object: route }
   const context = { features: { '': plain, [key]: own }, policy: port.policy, settings }

@@ -55,6 +55,7 @@ export class RuleReads<Reader> {
         own.add(read)
         return read.value
       }
+    // Reading a property of the proxy returns the recording version of the lookup with that name.
     return new Proxy(this.#rules as SessionRules, { get: noting })
   }
 

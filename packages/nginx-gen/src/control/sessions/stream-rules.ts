@@ -24,6 +24,7 @@ export function findStreamRules(session: StreamSession, rules: SessionRules): re
 }
 
 function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): Candidate {
+  // SSL passthrough uses the backend of the `/` location, which sorts last.
   const root = locations.at(-1)?.route
   if (!isPassthrough || root === undefined) return deadEnd
   const hasSameService = hasService(session, serviceOf(root))
@@ -38,6 +39,7 @@ function routeCandidate(
   if (route === undefined) return deadEnd
   const check = (): Refusal | undefined => {
     if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
+    // `unmapped` turns an IPv4-mapped IPv6 address into IPv4.
     if (checkAddress({ ...ranges, blocked: [] }, unmapped(session.client)) === 'denied')
       return { cause: 'address', object: gateway }
     // On an HTTPS port, a worker of release 0.3.0 reports no Service, so check the ReferenceGrants of all the route's

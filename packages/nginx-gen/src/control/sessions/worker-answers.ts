@@ -28,7 +28,10 @@ export interface WorkerAnswer extends WorkerInstructions {
    * rest again.
    */
   readonly refusals: readonly (string | false)[]
-  /** For each entry of `refusals`, the values that the worker stores with the session. */
+  /**
+   * For each entry of `refusals`, the values that the worker stores with the session. `heir` is the Ingress or route
+   * that has taken the session over.
+   */
   readonly notes: readonly Partial<Record<'site' | 'cause' | 'heir', string | undefined>>[]
   /** The sites whose sessions the worker must submit again. `undefined` means all sites. */
   readonly changed: readonly string[] | undefined
@@ -53,8 +56,10 @@ export interface AnsweredQuery {
 }
 
 interface Worker {
+  /** The sequence number of the worker's last query. */
   sequence: number | undefined
   readonly sites: Map<string, Site>
+  /** The sites whose rules have changed since the last response to this worker. */
   readonly changed: string[]
   /** The `changed` list of the last response to this worker. */
   told?: WorkerAnswer['changed']
@@ -117,6 +122,8 @@ export class WorkerAnswers {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
+    // The step is below 1 for an unknown worker, or for a new process with the same pid. Its state then starts empty,
+    // and the response lists `undefined`, which means all sites.
     const step = (sequence ?? 0) - (this.#workers.get(pid)?.sequence ?? Number.POSITIVE_INFINITY)
     if (step < 1) this.forget(pid)
     const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
@@ -140,6 +147,7 @@ export class WorkerAnswers {
     const site = worker.sites.get(name) ?? { name, worker }
     worker.sites.set(name, site)
     const rules = this.#reads.rulesFor(site)
+    // A request that was redirected internally must be admitted by both rules.
     const { heir, refusal = redirected && reauthorizeSession(redirected, rules).refusal } = reauthorizeSession(
       session,
       rules,

@@ -10,6 +10,7 @@ export interface SubmittedSession {
   readonly session: Session | undefined
   /** The same request after an internal redirect to another rule, for example by X-Accel-Redirect. */
   readonly redirected: Session | undefined
+  /** Whether an earlier response already denied the session. */
   readonly wasRefused: boolean
 }
 

@@ -56,6 +56,8 @@ export function planGatewayStatuses(
   if (gateway === undefined || options === undefined) return []
   const obstacle = whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
   const denied = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
+  // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. `undefined` means that this is not known
+  // yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
     const found = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
@@ -64,6 +66,8 @@ export function planGatewayStatuses(
     const addresses = found.flatMap(({ ip, hostname }) =>
       ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
     )
+    // Gateways need the routing table. A configuration without settings classes (the named locations that routes share)
+    // has none.
     if (running.classes.length === 0 && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return {
         addresses,
@@ -87,6 +91,9 @@ export function planGatewayStatuses(
   })
 }
 
+/**
+ * Returns a condition for a Gateway that is still accepted only because the last good parameters of its class apply.
+ */
 function lastGoodNotice({ object, conditions }: ResolvedGateway, { resolution }: GatewayModel): readonly Condition[] {
   const name = object.spec?.gatewayClassName
   const [accepted] = resolution.classes.find(({ ref }) => ref.name === name)?.conditions ?? []

@@ -24,9 +24,11 @@ export class AccessGuard {
   readonly #pipeline: Pipeline
   readonly #port: SyncPort
   #failingSinceMs: number | undefined
+  /** Whether `update` has pushed a list since the last `release`. */
   #isActive = false
   /** The list that nginx has, as JSON: `null` if it has none, `undefined` if that is unknown. */
   #pushed: string | null | undefined = null
+  /** The waiting objects that have already been reported. */
   #reported: ReadonlySet<string> = new Set()
 
   constructor(pipeline: Pipeline, port: SyncPort) {

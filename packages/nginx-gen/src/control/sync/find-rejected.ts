@@ -26,6 +26,7 @@ import type { ConfigTest } from './sync-port.ts'
 /** The configuration that nginx is serving. */
 export interface ServedConfig {
   readonly test: ConfigCheck
+  /** The keys of the Gateway contents that it uses. */
   readonly contents: readonly string[]
   /**
    * Reports whether this configuration has itself failed `nginx -t`, and blocked a change, for so long that the served
@@ -113,6 +114,7 @@ class Search {
   }
 
   async run(): Promise<readonly RetestableEntry[]> {
+    // If even a minimal Ingress fails, the cause is a Gateway content or a setting.
     const rejection = await this.#test({ ingresses: this.#sample })
     if (rejection !== undefined) {
       const suspects = this.#renderer.contents()
@@ -124,6 +126,8 @@ class Search {
     const [only] = fresh.length === 1 ? fresh : []
     const invalid = await (only === undefined ? this.#findInvalid(fresh) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
+    // No new Ingress is invalid by itself. If the running configuration now fails too, the machine may be at fault, so
+    // nothing is quarantined until that has lasted too long.
     const outage = await this.#running?.test()
     if (outage !== undefined) {
       if (this.#running?.isOverdue()) {
@@ -202,6 +206,8 @@ class Search {
       if (found === undefined) break
       const key = found.item
       const isRepeated = quarantine.list('setting').some((entry) => entry.key === key)
+      // Keep a key that is already quarantined and has no last good value left to discard. Also keep an unchanged key
+      // that configures a listener or a protection.
       if (isRepeated ? !good[key] : written[key] === good[key] && isVitalSetting(key)) continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))
       const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
@@ -209,6 +215,7 @@ class Search {
       // settings.
       const isServed = used[key] === good[key] || (key in good && (await test(withValue(good[key]))) !== undefined)
       const suspect = { without: () => test(before), including: () => test(withValue(used[key])), isServed }
+      // After a long outage, a key that is safe to drop is confirmed even though the running configuration fails too.
       const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
       if ((await confirmSuspects([suspect], control)).length === 0) continue
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
@@ -264,8 +271,8 @@ class Search {
     return found.flatMap(({ item, message, before }) => this.#entriesFor([item], message, item, before))
   }
 
-  // Builds the quarantine entries for `blamed`. They are released when a test of `ingress` together with `conflicting`
-  // passes.
+  // Builds the quarantine entries for `invalidIngresses`. They are released when a test of `ingress` together with
+  // `conflicting` passes.
   #entriesFor(
     invalidIngresses: readonly Ingress[],
     message: string,

@@ -2,7 +2,11 @@
 // carries them out.
 
 /**
- * One step. `seed` writes the data to a file, from which nginx fills the shared dictionaries that the reload recreates.
+ * One step. The less obvious ones are:
+ *
+ * - `check-owner`: verify that no other controller process has taken nginx over;
+ * - `seed`: write the data to a file, from which nginx fills the shared dictionaries that the reload recreates;
+ * - `take-over`: make this process the controller of nginx.
  */
 export type HandoverStep =
   | 'remove-sockets'

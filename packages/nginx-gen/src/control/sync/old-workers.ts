@@ -1,6 +1,6 @@
-// Decides which old nginx workers to stop. A reload leaves the previous workers running until their connections end,
-// which keeps long sessions alive but uses memory. ingress-ts stops them when they exceed a memory budget or
-// `worker-shutdown-timeout`.
+// Decides which old nginx workers ingress-ts stops. A reload leaves the previous workers running until their
+// connections end, which keeps long sessions alive but uses memory. If `worker-shutdown-timeout` is set, only that
+// timeout limits them. Otherwise a memory budget and a maximum count do.
 
 import { defaultTimeoutMs, msOf } from '../sessions/grace.ts'
 
@@ -27,9 +27,9 @@ export interface MemoryUse {
 const maxOldWorkers = 512
 
 /**
- * Returns the bytes that old workers may use. With a memory limit, it reserves room for a second copy of nginx during a
- * reload, and a fifth of the limit for sockets and growth. Without one, it is an eighth of the machine's memory, up to
- * 1 GiB.
+ * Returns the bytes that old workers may use. With a memory limit, that is 80% of the limit, minus the controller's
+ * memory and twice nginx's, because a reload needs a second copy of nginx. The other 20% is for sockets and growth.
+ * Without a limit, it is an eighth of the machine's memory, up to 1 GiB.
  */
 export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, nginxBytes }: MemoryUse): number {
   if (limitBytes === undefined) return Math.min(machineBytes / 8, 2 ** 30)
@@ -39,15 +39,18 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
 /**
  * Returns the workers to stop, oldest first.
  *
- * @param timeout - `worker-shutdown-timeout`. If it is set, only workers that outlive it by 10 s are stopped. Workers
- * enforce it themselves, unless they have no Lua and started before it was set.
+ * @param timeout - `worker-shutdown-timeout`. If it is set, the memory budget and the maximum count do not apply.
  */
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
   const timeoutMs = msOf(timeout)
+  // Workers normally exit at the timeout by themselves, so allow them 10 s more. This catches those without Lua that
+  // started before the timeout was set.
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + 10_000)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
   return byAge.filter(({ bytes, ageMs, isLatest }, at) => {
+    // For its first 240 s, a worker is exempt from the budget if the last reload replaced it, or if there is no memory
+    // limit to exceed.
     const isSpared = ageMs < defaultTimeoutMs && (isLatest || memory.limitBytes === undefined)
     const mustStop = workers.length - at > maxOldWorkers || (excessBytes > 0 && !isSpared)
     if (mustStop) excessBytes -= bytes
@@ -55,7 +58,11 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
   })
 }
 
-/** Returns how long nginx may take to finish its sessions when the Pod stops, given `worker-shutdown-timeout`. */
+/**
+ * Returns how long the controller waits for nginx to exit when the Pod stops. Without `worker-shutdown-timeout`, that
+ * is 240 s. With it, nginx ends its workers itself, so the limit is a fixed 290 s, just below the Helm chart's
+ * termination grace period of 300 s.
+ */
 export function shutdownLimitMs(timeout: string): number {
   return msOf(timeout) === 0 ? defaultTimeoutMs : 290_000
 }

@@ -44,9 +44,11 @@ export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
  * been pushed.
  */
 export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedBaseConfig): AccessUpdate {
+  // `P<n> ` marks a part of a large entry. An entry counts as unpushed while any of its parts is.
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
   const isRouted = (host: string, now: Server | undefined): boolean =>
     !blocksOf(running).has(host) && (now === undefined || data.routes.peek(host).length > 0)
+  // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
   const hasSameValidation = ({ socket, clientValidation }: RouteAttachment): boolean =>
     deepEqual(
       running.model.gateway?.ports.find((port) => socketName(port) === socket)?.clientValidation,
@@ -104,6 +106,7 @@ function deniedHosts({ outputs, settings: { context } }: Pipeline, settings: Set
   const runningServer = (name: string): Server | undefined => outputs.servers.committed(name)
   return outputs.servers.changes().flatMap(([host, server]) => {
     if (server === undefined) return []
+    // Find the server that receives the host's requests now: its own, a wildcard, or the catch-all.
     const running = runningServer(host) ?? runningServer(host.replace(/^[^.]+/, '*')) ?? runningServer(catchAllHost)
     const changes = hostChanges(running, server, settings, annotationsOfIngress)
     for (const [at, { route }] of server.locations.entries()) note(route.ingress, changes[at])

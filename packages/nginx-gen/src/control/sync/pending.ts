@@ -13,6 +13,10 @@ import { isSameIngress } from '../quarantine/same-ingress.ts'
 import type { LoadedConfig } from './sync-machine.ts'
 import type { Accepted } from './sync-port.ts'
 
+/**
+ * Applies a function to each of the four tables of shared-memory data, and returns its entries as one object for each
+ * table.
+ */
 function byKind<T>(
   { data }: Outputs,
   of: (table: PipelineTable<string>) => Iterable<readonly [string, T]>,
@@ -49,6 +53,8 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
   // Remove an entry early only if its host is really gone. Entries are also removed when a host moves to a server
   // block, or when the parts of a large entry are replaced.
   const isGone = (key: string): boolean =>
+    // A key that begins with `R` holds Gateway API rules and ends with their hostname. A key that begins with another
+    // capital or `_` is internal. Any other key is an Ingress host.
     key.startsWith('R')
       ? gateway.hostnames.get(key.slice(key.lastIndexOf(' ') + 1)) === undefined
       : !/^[A-Z_]/.test(key) && outputs.hosts.get(key) === undefined
@@ -88,6 +94,7 @@ export function reasonsToReload(
 ): readonly ReloadCause[] {
   const hosts = outputs.data.routes
     .changes()
+    // Skip the keys that name no host (`S`, values that routes share) or repeat one (`P`, a part of a large entry).
     .filter(([key, text = '']) => !/^[SP]/.test(key) && classesIn(text).some((name) => !loaded.classes.has(name)))
     .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${key.split(' ').at(-1)} has settings that are new` }))
     .slice(0, 10)
@@ -96,6 +103,7 @@ export function reasonsToReload(
     ...model,
     servers: model.servers.filter(({ host }) => !routed.has(host)),
   })
+  // The log shows at most ten hosts, which leaves room for one other cause.
   return [...hosts, ...reloadCauses(blocksOf(before), blocksOf(frame))].slice(0, 11)
 }
 

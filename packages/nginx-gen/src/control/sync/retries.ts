@@ -64,6 +64,7 @@ export class Retries {
       isInForce: () => isOrReplacesEntry(quarantine.current(entry)),
       end: () => {
         if (replaced === undefined) return quarantine.release(entry)
+        // A fallback may have replaced the last good version in the meantime, so restore the one from before.
         if (good !== undefined) quarantine.lastGood.ingresses.set(entry.key, good)
         quarantine.add(replaced)
       },

@@ -45,6 +45,7 @@ export interface LoadedConfig {
 
 /** A summary of the configuration that was last rendered. */
 export interface WantedConfig {
+  /** The ID of the base configuration. */
   readonly frame: string
   readonly classes: readonly string[]
   /** Whether there are regexes that nginx has not yet checked. */
@@ -71,10 +72,13 @@ export interface NginxSyncState {
   readonly loaded: LoadedConfig | undefined
   /** Whether another controller process started nginx, so that its shared-memory data is unknown. */
   readonly isForeign: boolean
+  /** Whether the first sync has completed. */
   readonly hasStarted: boolean
   readonly nextPush: PushScope
+  /** The earliest time of the next rendering. `nextReloadMs` is the same for reloads. */
   readonly nextRenderMs: number
   readonly nextReloadMs: number
+  /** The number of failures since the last successful sync. */
   readonly failures: number
   /** Whether anything has changed since the last rendering or side push. */
   readonly hasUnpushed: boolean
@@ -162,6 +166,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
     case 'changed':
       return resume({ ...state, isDirty: true, hasUnpushed: true }, nowMs)
     case 'overdue':
+      // This makes `syncStep` start a side push, which also pushes the paths to deny.
       return { state: { ...state, hasUnpushed: true }, commands: [] }
     case 'pushed-meanwhile': {
       const [next, waiting] = [{ ...state, sidePush: undefined }, state.sidePush?.waiting]
@@ -190,6 +195,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
       if (state.phase === 'pushing-early') return reloadWhenAllowed(state, context)
       return finishSync({ ...state, hasStarted: true, failures: 0 }, nowMs, { kind: 'accept' })
     case 'tested':
+      // `wanted` is `undefined` if nginx has exited in the meantime. The sync then starts over.
       return state.wanted === undefined ? finishSync(state, nowMs) : enter(state, 'reloading', { kind: 'reload' })
     case 'rejected':
       return enter(state, 'isolating', { kind: 'isolate', message: event.message })
@@ -202,6 +208,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
     case 'failed': {
       const failures = state.failures + 1
       const nextRenderMs =
+        // Back off exponentially, starting at one second.
         nowMs + Math.min(500 * 2 ** failures, slowPhases.has(state.phase) ? reloadBackoffMs : maxBackoffMs)
       const loaded = state.phase === 'reloading' ? eitherConfig(state) : state.loaded
       const hasUnpushed = state.hasUnpushed || event.hasUnpushed === true
@@ -258,6 +265,7 @@ function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
 
 function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {
   const isDelayed = state.wanted?.mustDelayReload === true
+  // Starting nginx is never delayed. A reload waits for the rate limit and, with serial reloads, for the old workers.
   const atMs =
     state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, isDelayed ? nowMs + serialReloadPollMs : 0)
   if (atMs <= nowMs)

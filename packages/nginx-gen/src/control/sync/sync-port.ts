@@ -81,6 +81,7 @@ export interface SyncPort extends PatternCompiler {
   reload(request: ReloadRequest): Promise<void>
   /** Adds routes and their files to a reload that is in progress. */
   amendReload(routes: DataChange['routes'], files: readonly NamedFile[]): void
+  /** Makes this process the controller of an nginx that another controller process started. */
   takeOver(): Promise<void>
   hasOldWorkers(): boolean
   report(report: SyncReport): void

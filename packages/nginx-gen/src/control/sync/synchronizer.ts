@@ -63,8 +63,11 @@ export class Synchronizer {
   /** The configuration that is being loaded. It is set from its test until the next rendering. */
   #next: NextConfig | undefined
   #reasons: readonly ReloadCause[] = []
+  /** Records the last rendered state as accepted. It is called once nginx serves that state. */
   #accept: ReturnType<typeof checkpoint> | undefined
+  /** The certificates that were pushed since the last `accepted` report. */
   #certificates: Accepted['certificates'] = []
+  /** The commands that are still running. */
   readonly #work = new Set<Promise<void>>()
   readonly #retries: Retries
   readonly #guard: AccessGuard
@@ -76,6 +79,8 @@ export class Synchronizer {
 
   constructor(pipeline: Pipeline, port: SyncPort, options: SynchronizerOptions) {
     const text = options.found?.config
+    // Read the ID of the base configuration and the settings classes from the running nginx.conf. Without a routing
+    // table, the whole text is the ID.
     const { frame, classes } = readFrame(text ?? '') ?? { frame: text, classes: [] }
     this.text = text ?? ''
     this.#state = initialSyncState(
@@ -205,6 +210,7 @@ export class Synchronizer {
     }
   }
 
+  /** Returns the extension if nginx has not accepted it yet. */
   #newExtension(): Pipeline['extension'] {
     const { extension, quarantine } = this.#pipeline
     return extension === quarantine.lastGood.extension ? undefined : extension
@@ -287,6 +293,7 @@ export class Synchronizer {
     const data = next?.data ?? wholeData(outputs)
     const { routes: _, ...rest } = data
     await this.#port.pushAll(scope === 'all' ? data : rest)
+    // Push the routes that the reload did not load, because they changed after its configuration was rendered.
     const routes = scope === 'all' ? {} : (next?.laterRoutes ?? pendingChange(outputs).routes)
     if (Object.keys(routes).length > 0)
       await this.#port.pushChange({ backends: {}, servers: {}, certificates: {}, routes })
@@ -333,6 +340,7 @@ export class Synchronizer {
   /** Pushes, during a slow phase, the changes that both the running and the next configuration can serve. */
   async #pushMeanwhile(loaded: LoadedConfig): Promise<NginxSyncEvent> {
     try {
+      // Repeat the update until no new regex has to be quarantined.
       while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
       const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
       // If a file cannot be written, only the routes that refer to it are held back. The next sync reports the error.

@@ -52,9 +52,11 @@ export function keyMatches(certificatePem: string, keyPem: string): boolean {
   try {
     const [key] = pemBlocks(keyPem, /PRIVATE KEY$/)
     if (key === undefined || /ENCRYPTED/.test(keyPem)) return false
+    // The public key is a BIT STRING, whose first byte only counts the unused bits.
     const publicBits = (childrenOf(publicKeyInfo(tbsOf(certificatePem)))[1]?.content ?? new Uint8Array()).subarray(1)
     const fields = childrenOf(readElements(key)[0])
     const algorithm = readOid(childrenOf(childrenOf(publicKeyInfo(tbsOf(certificatePem)))[0])[0])
+    // A PKCS#8 key names its algorithm in a SEQUENCE (tag 0x30), which must be that of the certificate.
     if (fields[1]?.tag === 0x30 && readOid(childrenOf(fields[1])[0]) !== algorithm) return false
     return containsPublicKey(fields, publicBits)
   } catch {
@@ -126,6 +128,7 @@ function algorithmOf(info: DerElement | undefined): CertificateFacts['publicKeyA
   return oid === '1.3.101.112' ? 'Ed25519' : 'unknown'
 }
 
+/** Returns an attribute of a distinguished name. OID 2.5.4.3 is the common name, and 2.5.4.10 the organization. */
 function attribute(name: DerElement | undefined, oid: string): string | undefined {
   for (const set of childrenOf(name)) {
     for (const pair of childrenOf(set)) {
@@ -136,6 +139,10 @@ function attribute(name: DerElement | undefined, oid: string): string | undefine
   return undefined
 }
 
+/**
+ * Reads the extension subjectAltName (OID 2.5.29.17). Tag 0xa3 marks the list of extensions, 0x82 a DNS name, and 0x87
+ * an IP address. Only IPv4 addresses are returned.
+ */
 function alternativeNames(fields: readonly DerElement[]): Pick<CertificateFacts, 'dnsNames' | 'ipAddresses'> {
   const extensions = childrenOf(childrenOf(fields.find(({ tag }) => tag === 0xa3))[0])
   for (const extension of extensions) {
