@@ -6,14 +6,20 @@ import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'
 
 /** The expected reply to a query. Only the keys that are present are compared. */
 export interface ExpectedReply {
+  /** The name of the response code, such as `NXDOMAIN`. */
   readonly rcode?: string
+  /** The Authoritative Answer flag. */
   readonly aa?: boolean
+  /** The Truncated flag. */
   readonly tc?: boolean
+  /** The records of the section, in zone file syntax. */
   readonly answer?: readonly string[]
   readonly authority?: readonly string[]
   readonly additional?: readonly string[]
+  /** Whether the records of `answer` must arrive in the given order. */
   readonly ordered?: boolean
   readonly answerCount?: number
+  /** How the SOA serial compares with that in the previous reply to the same `q`. */
   readonly serial?: 'increased' | 'same'
 }
 
@@ -23,12 +29,15 @@ export interface DnsCaseQuery {
   readonly transport?: 'udp' | 'tcp'
   readonly edns?: {
     readonly udpSize?: number
+    /** The DNSSEC OK bit. */
     readonly do?: boolean
     readonly version?: number
     /** EDNS options as `CODE:HEX`. Case files cannot set this key. */
     readonly options?: readonly string[]
   }
+  /** The source IP address of the query. */
   readonly client?: string
+  /** The author's note that the expectation is uncertain. It does not affect the result. */
   readonly unsure?: boolean
   readonly expect: ExpectedReply
 }
@@ -42,11 +51,16 @@ export interface DnsCaseStep {
 
 /** A test case: a cluster, a Corefile, and the queries and changes to run against them. */
 export interface DnsCase {
+  /** The objects that exist at the start. */
   readonly cluster: readonly KubeObject[]
   readonly corefile: string
+  /** The contents of the files in the directory `{{dir}}`, by file name. */
   readonly files: { readonly [name: string]: string }
+  /** The environment variables that the Corefile can refer to. */
   readonly env: { readonly [name: string]: string }
+  /** The IP addresses of the DNS server's own network interfaces. */
   readonly serverAddresses: readonly string[]
+  /** Simulates an unreachable API server, so that the watches never sync. */
   readonly noApiServer: boolean
   readonly queries: readonly DnsCaseQuery[]
   readonly steps: readonly DnsCaseStep[]
@@ -57,6 +71,7 @@ export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
   'rcode aa tc answer authority additional ordered answerCount serial',
 )
 
+// `anyOf` takes space-separated keys, and allows any value for each.
 const queryKeys: CaseKeys = {
   ...anyOf('q transport client unsure note'),
   edns: anyOf('udpSize do version'),

@@ -37,10 +37,12 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   const labels = labelsOf(name.slice(0, name.length - zone.length))
   const [namespace = '', serviceName, first, second, tooLong] = [...labels].reverse()
   if (!isExposed(index, options, namespace)) return undefined
+  // The name of a namespace exists, but has no records.
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
   if (service === undefined || tooLong !== undefined) return undefined
   const plain = (label: string | undefined): string => (label ?? '').replace(/^_/, '')
+  // One label before the Service name is an endpoint. Two labels are a port and its protocol.
   const [endpoint, protocol, port] = second === undefined ? [plain(first), '', ''] : ['', plain(first), plain(second)]
   const fits = (one: ClusterPort): boolean =>
     (port === '' || port === one.name.toLowerCase()) && (protocol === '' || protocol === one.protocol.toLowerCase())
@@ -127,6 +129,7 @@ export function externalServices(
   readonly additional: readonly DnsRecord[]
   readonly hosts: readonly Name[]
 } {
+  // The targets share a total weight of 100 equally.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const answer = new Map<string, DnsRecord>()
   const glue = new Map<string, DnsRecord>()

@@ -47,10 +47,12 @@ function shortened(host: string): string {
   return labels.length > 2 ? `${labels.slice(2).join('.')}.` : host
 }
 
+/** Lists the records of a headless Service: those of its own name, of each endpoint, and of each named port. */
 function endpointListing(source: ExternalSource, service: ClusterService, zone: Name): DnsRecord[] {
   const entries = endpointEntries(source, service, zone, () => true)
   const [first] = entries
   if (first === undefined) return []
+  // Removing the endpoint's label leaves the name of the Service.
   const base = first.target.slice(first.target.indexOf('.') + 1)
   const ports = new Map<Name, ExternalEntry[]>()
   for (const { named, target, port } of entries) {

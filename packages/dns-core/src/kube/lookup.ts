@@ -81,6 +81,8 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
     case rrType.IXFR:
       return { kind: 'refused' }
     case rrType.NS:
+      // Only the apex has NS records, and only if the query spells it in lower case. Other NS queries are handled
+      // below.
       if (name === zoneLookup.zone && zoneLookup.queryZone === zoneLookup.zone)
         return nameServerAnswer(zoneLookup, query)
   }
@@ -117,6 +119,7 @@ function find(zoneLookup: ZoneLookup, name: Name): EntryLookup {
   }
 }
 
+/** Reports whether the name is `ns.dns.ZONE`, the zone's default name server. */
 function isDefaultNameServer(zoneLookup: ZoneLookup, name: Name): boolean {
   // COMPAT: the query must spell the zone in lower case, because CoreDNS's isDefaultNS is case-sensitive.
   return (
@@ -131,6 +134,7 @@ function addressAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Eventu
   return found.kind === 'missing' ? nxdomain : whenReady(addressesOf(zoneLookup, query, found.entries, []), chainResult)
 }
 
+/** The records of a CNAME chain so far, and whether an external lookup in it was truncated. */
 interface Followed {
   readonly records: readonly DnsRecord[]
   readonly truncated: boolean
@@ -156,6 +160,7 @@ function addressesOf(
   const hosts = new Set(entries.filter(({ family }) => family === wanted).map(({ host }) => host))
   const { ttlSeconds } = zoneLookup.options
   const records = [...hosts].map((host) => addressOf(query.name, ttlSeconds, query.type, host))
+  // Follow the host names one after another, and append their records to the addresses.
   return entries
     .filter(({ family }) => family === 'name')
     .reduce<Eventually<Followed>>(
@@ -191,6 +196,7 @@ function followAlias(
   })
 }
 
+/** Follows a CNAME whose target is in this zone. The CNAME is omitted if the target yields no records. */
 function followInside(
   zoneLookup: ZoneLookup,
   query: Query,

@@ -7,6 +7,7 @@ import { labelsOf } from '../message/name.ts'
 export type NameRequest =
   | { readonly kind: 'apex' }
   | { readonly kind: 'invalid' }
+  /** `tree` is the label before the zone, which selects Services or Pods. */
   | { readonly kind: 'namespace'; readonly tree: 'svc' | 'pod'; readonly namespace: string }
   | { readonly kind: 'pod'; readonly namespace: string; readonly pod: string }
   | ServiceRequest

@@ -29,6 +29,7 @@ export function serviceEntries(
   const target = serviceTarget(service, queryZone)
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
   if (request.zonal !== undefined) return zonalEntries(service, [...slices], request.zonal, options, target)
+  // With `ignore empty_service`, a Service without ready endpoints does not exist.
   if (options.ignoresEmptyServices && service.kind === 'clusterIP' && isEmpty(slices)) return missing
   if (service.kind === 'externalName') return externalEntries(service, request, target)
   if (service.kind === 'headless' || request.endpoint !== '') {
@@ -49,6 +50,7 @@ function clusterIpEntries(service: ClusterService, request: ServiceRequest, targ
     .flatMap(({ port }) => service.addresses.map((host) => ({ host, family: recordFamily(host), port, target })))
 }
 
+/** Returns the entry of an ExternalName Service, which has no endpoint or port names. */
 function externalEntries(service: ClusterService, request: ServiceRequest, target: Name): EntryLookup {
   const hasLabels = request.endpoint !== '' || request.port !== '' || request.protocol !== ''
   // COMPAT: a Service whose `externalName` is an IP address gets NXDOMAIN.
@@ -56,6 +58,7 @@ function externalEntries(service: ClusterService, request: ServiceRequest, targe
   return { kind: 'entries', entries: [{ host: service.externalName, family: 'name', port: 0, target }] }
 }
 
+/** What is needed to name an endpoint. `target` is the name of its Service. */
 interface Naming {
   readonly options: ZoneOptions
   readonly target: Name

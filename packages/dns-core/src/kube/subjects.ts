@@ -53,6 +53,7 @@ export function subjectsOf({ service, addresses }: ChangedNames): readonly strin
  * 'tea']`.
  */
 export function labelsInZone(name: Name, zone: Name): string[] {
+  // A name with escapes may have dots inside labels, and needs the full parser. Others are scanned from the right.
   if (name.includes('\\'))
     return labelsOf(zone === '.' ? name : name.slice(0, -zone.length))
       .reverse()

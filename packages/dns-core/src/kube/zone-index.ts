@@ -59,6 +59,7 @@ export interface ZoneIndex {
   slicesByAddress(address: string): Iterable<ClusterSlice>
   /** Terminating Pods come last, because their address may already belong to a new Pod. */
   podsByAddress(address: string): Iterable<ClusterPod>
+  /** Returns a ServiceImport, which represents a multi-cluster Service. */
   imported(namespace: string, name: string): ClusterService | undefined
   imports(): Iterable<ClusterService>
   importedSlices(namespace: string, service: string): Iterable<ClusterSlice>
@@ -77,6 +78,7 @@ interface Stores {
 
 /** Creates an empty index that is not synced yet. Set `keepsZones` if zonal names are enabled. */
 export function createZoneIndex(options: { readonly keepsZones?: boolean } = {}): ZoneIndex {
+  // A store's *groups* are its secondary keys. A slice can be found by its Service, and by each of its addresses.
   const sliceGroups = (slice: ClusterSlice): string[] => [
     `${slice.namespace}/${slice.service}`,
     ...new Set(slice.addresses.map((a) => a.address)),
@@ -85,6 +87,7 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
     namespaces: new Set(),
     services: new GroupedStore((s) => [
       ...s.addresses.filter((a) => a !== '' && a !== 'None'),
+      // The prefix keeps external addresses apart from cluster IPs in the same store.
       ...s.externalAddresses.map((a) => `external ${a}`),
     ]),
     slices: new GroupedStore(sliceGroups),
@@ -186,7 +189,8 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds:
 
 /**
  * Stores or deletes a value, advances the serials, and returns the affected names. Returns `undefined` if nothing
- * changed.
+ * changed. An update advances the serials that `serialsAdvancedBy` returns. An addition or deletion always advances the
+ * internal serial. `seconds` is the Unix time, which becomes the new serial.
  */
 function replace<T extends { readonly version: string }>(
   store: GroupedStore<T>,
@@ -200,6 +204,7 @@ function replace<T extends { readonly version: string }>(
   const before = store.get(key)
   if (before === undefined && after === undefined) return undefined
   if (before !== undefined && after !== undefined) {
+    // The same resourceVersion means the same object. Objects read from files may have no version.
     if (before.version !== '' && before.version === after.version) return undefined
     for (const serial of serialsAdvancedBy(before, after)) serials[serial] = seconds
   } else serials.internal = seconds
@@ -210,6 +215,7 @@ function replace<T extends { readonly version: string }>(
   return {
     ...(service === undefined ? {} : { service }),
     addresses: touched.flatMap(([, addresses]) => addresses),
+    // A slice that moved to another Service affects two Services, but `service` can name only one.
     isEverything: services.size > 1,
   }
 }

@@ -81,7 +81,7 @@ function headlessListing(slices: Iterable<ClusterSlice>, options: ZoneOptions, t
         records.push(addressRecord(owner, ttlSeconds, endpoint.address))
       }
       for (const port of slice.ports) {
-        // COMPAT: a named port without a number is listed as 65535.
+        // An unnamed port has no SRV record. COMPAT: a named port without a number (`noPort`, -1) is listed as 65535.
         if (port.name === '') continue
         records.push(
           srvRecord(portName(port.name, port.protocol, target), ttlSeconds, weight, port.port & 0xffff, name),

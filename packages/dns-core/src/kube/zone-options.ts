@@ -16,10 +16,14 @@ export interface ZoneOptions {
   /** The namespaces to serve. An empty set means all. */
   readonly namespaces: ReadonlySet<string>
   readonly podMode: PodMode
+  /** `endpoint_pod_names`: an endpoint without a hostname is named after its Pod instead of its address. */
   readonly usesPodNames: boolean
   readonly ttlSeconds: number
+  /** `ignore empty_service`: a ClusterIP Service without ready endpoints gets NXDOMAIN. */
   readonly ignoresEmptyServices: boolean
+  /** The zones that serve ServiceImports instead of local Services. */
   readonly multiclusterZones: readonly Name[]
+  /** Whether names such as `TOPOLOGY_ZONE.pin._zone.SERVICE…` select endpoints by topology zone. */
   readonly hasZonalNames: boolean
 }
 

@@ -28,6 +28,7 @@ export interface FairHolder {
 
 /** A holder with the state that other holders need to evict from it. */
 export interface Holding extends FairHolder {
+  /** The bytes that this holder has reserved. */
   used: number
   readonly claims: WaitingList<Claim>
 }
@@ -76,8 +77,9 @@ export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): Fai
 function ignore(): void {}
 
 /**
- * Chooses the holder to evict from: a failing one if `own` is healthy, or else the largest in the same state that uses
- * more than `own` would.
+ * Chooses the holder to evict from, so that `own` can reserve `bytes`. A healthy holder evicts from any failing one.
+ * Otherwise it chooses the largest holder with the same `isFailing`, provided that this uses more than `own` would
+ * after the reservation.
  */
 function victimFor(own: Holding, bytes: number, busy: Iterable<Holding>): Holding | undefined {
   let largest: Holding | undefined

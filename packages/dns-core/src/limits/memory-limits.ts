@@ -19,6 +19,7 @@ export class ByteBudget {
   private free: number
   private readonly shares = new Set<{ readonly weight: number; used: number }>()
   private weights = 0
+  /** The holders that currently have a reservation. */
   private readonly busy = new WaitingList<Holding>()
 
   constructor(bytes: number) {
@@ -53,11 +54,13 @@ export class ByteBudget {
     const own = { weight, used: 0 }
     this.shares.add(own)
     this.weights += weight
+    // Returns the part of a share's guarantee that it is not using.
     const unused = (share: typeof own): number =>
       Math.max(0, (this.total * share.weight) / (2 * this.weights) - share.used)
     const owedToOthers = (): number => [...this.shares].reduce((sum, one) => sum + (one === own ? 0 : unused(one)), 0)
     return {
       take: (bytes) => {
+        // Beyond its own guarantee, a share may take only bytes that are not guaranteed to the others.
         if ((bytes > unused(own) && bytes > this.free - owedToOthers()) || !this.take(bytes)) return false
         own.used += bytes
         return true
@@ -98,6 +101,7 @@ export function divideMemory(limitBytes: number = 2 ** 32): MemoryLimits {
     hotBytes: Math.min(2 ** 25, limitBytes / 20),
     pendingQueries: new ByteBudget(limitBytes / 10),
     streamBuffers: new ByteBudget(limitBytes / 20),
+    // Allow one connection for each 64 KiB (TCP), 256 KiB (TLS) or 512 KiB (upstream) of the limit.
     clientConnections: Math.min(16_384, Math.ceil(limitBytes / 2 ** 16)),
     tlsConnections: Math.min(16_384, Math.ceil(limitBytes / 2 ** 18)),
     upstreamConnections: Math.min(1024, Math.ceil(limitBytes / 2 ** 19)),

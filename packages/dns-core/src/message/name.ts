@@ -74,6 +74,7 @@ function wireLength(name: Name): number | undefined {
   if (name === '.') return 1
   let total = 1
   for (const label of labelsOf(name)) {
+    // An escape sequence such as `\.` or `\092` counts as one byte.
     const bytes = label.includes('\\') ? label.replaceAll(/\\(?:[0-9]{3}|.)/gs, 'x').length : label.length
     if (bytes === 0 || bytes > 63) return undefined
     total += bytes + 1

@@ -84,7 +84,9 @@ export function hasTooManyAliases(query: Query): boolean {
 
 /** Returns the size of the header, question and OPT record, which for most queries is the whole message. */
 export function questionBytes({ name, edns }: Pick<Query, 'name' | 'edns'>): number {
+  // An OPT record has 11 bytes, and each option adds 4 bytes of code and length.
   const opt = edns === undefined ? 0 : edns.options.reduce((sum, { data }) => sum + 4 + data.length, 11)
+  // The header has 12 bytes, and the question's type and class have 4.
   return 12 + nameBytes(name) + 4 + opt
 }
 

@@ -32,6 +32,7 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
         problems.push(unknown(line.name))
         continue
       }
+      // With `readsOn`, an extra argument is reported as an unknown property, because CoreDNS reads it as the next one.
       const next = spec.readsOn ? line.args[spec.max] : undefined
       const bad = next === undefined ? wrongCount(line.args, spec, line.name) : undefined
       if (next !== undefined) problems.push(unknown(next))

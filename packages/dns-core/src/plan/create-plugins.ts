@@ -25,6 +25,7 @@ export function createPlugins(extension: unknown): readonly PluginDefinition<unk
       `expected the default export to return the result of definePlugin, or a list of them, but it returns ${found}; write: ${example}`,
     )
   }
+  // Called only for its validation: it throws if a name is already used, or `before` names an unknown plugin.
   orderPlugins(plugins)
   return plugins
 }

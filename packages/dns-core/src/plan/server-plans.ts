@@ -19,6 +19,7 @@ export interface PlannedPlugin {
 
 /** A checked server block, ready for `createDnsServer`. */
 export interface ServerPlan {
+  /** The block's zones, addresses and directive names. */
   readonly facts: BlockFacts
   /** The block's plugins in chain order. */
   readonly plugins: readonly PlannedPlugin[]
@@ -154,6 +155,7 @@ function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
     for (const { scheme, zone, port } of plan.facts.keys) {
       const key = `${scheme}://${zone}:${port}`
       const others = seen.get(key) ?? []
+      // An empty `bind` list means all addresses, and so overlaps with any other.
       const overlaps = others.some(
         (other) => other.length === 0 || plan.bind.length === 0 || other.some((a) => plan.bind.includes(a)),
       )

@@ -18,6 +18,7 @@ import { emptyReply, extendedError } from '../message/reply.ts'
 import { parseTypeMnemonic } from './shared/mnemonics.ts'
 import { zonesOrBlock } from './shared/zone-arguments.ts'
 
+/** `block` answers REFUSED, `filter` answers NOERROR without records, and `drop` sends no response. */
 type Action = 'allow' | 'block' | 'filter' | 'drop'
 
 interface Policy {
@@ -50,10 +51,12 @@ export const acl: PluginDefinition<readonly AclRule[]> = definePlugin({
     })),
   create: (rules, ports) => ({
     handle: (query, context) => decide(rules, query, context.server, ports),
+    // The result depends on the client, so the server must not bypass this plugin with pre-encoded responses.
     isTransparent: false,
   }),
 })
 
+/** Parses a line of the form `ACTION [type TYPES...] [net CIDRS...]`. */
 function policyOf(input: ConfigureInput, line: Directive): Policy {
   const action = line.name.text.toLowerCase()
   if (action !== 'allow' && action !== 'block' && action !== 'filter' && action !== 'drop') {

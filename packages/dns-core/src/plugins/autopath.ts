@@ -67,6 +67,7 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
       if (longestZone(config.zones, name) === undefined) return next
       const path = pathOf(query)
       const [first] = path
+      // A resolver's first attempt appends the first search domain. Any other query is not the start of a search.
       if (first === undefined || !isUnder(first, name)) return next
       // COMPAT: a query for the search domain itself leaves no name to look up, and fails (CoreDNS dnsutil.TrimZone).
       if (first === name) return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${first}`)
@@ -75,6 +76,8 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         // CoreDNS's metrics name the plugin that writes the response.
         context.answeredBy.plugin = 'autopath'
         if (isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
+        // `repeat` means that the cache allows resending this response without running the plugins. That is correct
+        // only for clients with the same search path, which `SameWalk` checks.
         if (absentCount !== undefined && context.answeredBy.repeat !== undefined)
           context.answeredBy.condition = new SameWalk(searchIn(context.server), query, first, absentCount)
         return outcome
@@ -85,9 +88,11 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
 
 interface Walked {
   readonly outcome: Outcome
+  /** Whether one of the candidate names exists. */
   readonly isHit: boolean
   /**
-   * Set if the first actual lookup succeeded: the number of earlier candidates that were skipped as known not to exist.
+   * Set if the first candidate that was really looked up exists. It is the number of earlier candidates, which were all
+   * skipped because they are known not to exist.
    */
   readonly absentCount?: number | undefined
 }
@@ -95,11 +100,13 @@ interface Walked {
 /** Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN. */
 function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<Walked> {
   let lookups = 0
+  // `first` is the outcome for the first candidate, which is the name in the client's query.
   const step = (index: number, first: Outcome | undefined): Eventually<Walked> => {
     const entry = path[index]
     // If no candidate exists, the client gets the response for its original name.
     if (entry === undefined) return whenReady(first ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
     const candidate = candidateOf(base, entry)
+    // A traced query (`dns explain`) takes no shortcut, so that every lookup is shown.
     if (!context.isObserved && isKnownAbsent(candidate, query.type, context.server)) return step(index + 1, first)
     lookups++
     return whenReady(context.next({ ...query, name: candidate }), (outcome) => {
@@ -126,6 +133,7 @@ function baseOf(name: Name, first: Name): string {
   return name.slice(0, name.length - first.length).replace(/\.$/, '')
 }
 
+/** Appends a search domain to `base`. The empty entry at the end of a search path gives the bare name. */
 function candidateOf(base: string, entry: Name): Name {
   return joinName(base, entry === '' ? '.' : entry)
 }
@@ -158,6 +166,7 @@ class SameWalk implements RepeatCondition {
   /** The first search domain. It contains the client's namespace, and determines the other domains. */
   private readonly first: Name
   private readonly absentCount: number
+  /** The value of `search.changes` when the skipped candidates were last verified. */
   private checkedAt = -1
 
   constructor(search: Search, { name, type }: Query, first: Name, absentCount: number) {

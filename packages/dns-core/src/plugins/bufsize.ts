@@ -13,6 +13,7 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
+    // For an invalid integer the parser returns a message. `Number` turns it into NaN, which fails the range check.
     const bytes = token === undefined ? 1232 : Number(parseIntegerOrError(token.text, 'Atoi'))
     if (bytes >= 512 && bytes <= 4096) return { bytes }
     if (token !== undefined) input.fail(`Wrong argument count or unexpected line ending after '${token.text}'`, token)
@@ -29,6 +30,7 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
     },
     isWrapper: true,
     acceptsEncoded: true,
+    // The server may bypass this plugin with pre-encoded responses for any query, because it applies this limit itself.
     maxUdpBytes: bytes,
     ignores: () => true,
     treatsAlike: () => true,

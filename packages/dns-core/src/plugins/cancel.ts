@@ -13,6 +13,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
+    // CoreDNS's default, just above the 5 s after which a client's resolver usually gives up.
     const timeoutMs = parseGoDuration(token?.text ?? '5001ms')
     if (token !== undefined && timeoutMs === undefined)
       input.failPlain(`invalid duration: ${JSON.stringify(token.text)}`)
@@ -22,6 +23,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
     return { timeoutMs: timeoutMs ?? 5001 }
   },
   create: ({ timeoutMs }, ports) => ({
+    // This plugin never edits a reply, so the server may bypass it with pre-encoded responses for any name.
     isTransparent: true,
     treatsAlike: () => true,
     handle(query, context) {

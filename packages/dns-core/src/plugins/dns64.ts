@@ -91,6 +91,7 @@ function isTranslated(config: Dns64Config, reply: Reply): boolean {
  */
 function translate(config: Dns64Config, { edns }: Query, first: Reply, inner: Reply): Reply {
   const soa = [...first.authority].reverse().find((record) => record.type === rrType.SOA)
+  // The TTL is capped by that of the negative AAAA response, or at 600 s if it has no SOA (RFC 6147 §5.1.7).
   const maxTtl = soa?.ttlSeconds ?? 600
   return {
     ...emptyReply,
@@ -129,6 +130,7 @@ function embed(prefix: Cidr, address: string): string {
   let value = prefix.first
   for (let i = 0; i < 4; i++) {
     const octet = (ip.value >> BigInt(24 - 8 * i)) & 255n
+    // The bit offset of this octet in the IPv6 address, skipping bits 64 to 71.
     const position = prefix.bits === 96 ? 96 + 8 * i : prefix.bits + 8 * i + (prefix.bits + 8 * i >= 64 ? 8 : 0)
     value |= octet << BigInt(120 - position)
   }

@@ -11,6 +11,7 @@ import { authoritativeReply } from '../message/reply.ts'
 import { plainDuration, plainInteger } from './shared/zone-arguments.ts'
 
 interface ErraticConfig {
+  /** Every Nth query is dropped. Here and in the other `…Every` fields, 0 means never. */
   readonly dropEvery: number
   readonly delayEvery: number
   readonly delayMs: number
@@ -47,6 +48,7 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     let count = 0
     const isTurn = (number: number, every: number): boolean => every > 0 && number % every === 0
     return {
+      // A fixed search path, for testing `autopath @erratic`.
       searchPath: () => ['a.example.org.', 'b.example.org.', ''],
       handle(query): Eventually<Outcome> {
         const number = count++

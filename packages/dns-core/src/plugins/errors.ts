@@ -49,6 +49,7 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
       }
       for (const line of directive.block ?? []) {
         if (line.name.text === 'consolidate') consolidations.push(consolidationOf(input, line))
+        // `stacktrace` takes no argument, so an argument after it is reported as an unknown property.
         const unknown = line.name.text === 'stacktrace' ? line.args[0] : line.name
         if (line.name.text === 'consolidate' || unknown === undefined) continue
         // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
@@ -85,6 +86,7 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
     else input.fail(`unknown option in consolidate: ${text}`, line.end)
   }
   const periodMs = durationArgument(input, period) ?? 0
+  // After a compile error, which was reported above, the pattern is only a placeholder.
   const compiled = 'error' in pattern ? mustCompile('$^') : pattern
   return { periodMs, pattern: compiled, text: expression?.text ?? '', level: level ?? 'error', showsFirst }
 }
@@ -109,6 +111,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
     const rule = consolidations[index]
     if (rule === undefined) return 'error'
     counts[index] = (counts[index] ?? 0) + 1
+    // Only the first error of a period starts the timer, and only it may be logged in full.
     if (counts[index] !== 1) return undefined
     running.set(
       index,
@@ -130,6 +133,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
         return outcome
       })
     },
+    // This plugin only observes outcomes, so the server may bypass it with pre-encoded responses for any name.
     isTransparent: true,
     isWrapper: true,
     acceptsEncoded: true,

@@ -22,10 +22,15 @@ export interface CacheClass {
 
 /** The settings of `serve_stale`. */
 export interface ServeStale {
+  /** How long after its expiry an entry may still be served. */
   readonly upToMs: number
+  /** Whether a stale entry is served at once (`immediate`), or only after a refresh has failed (`verify`). */
   readonly mode: 'immediate' | 'verify'
+  /** How long `verify` waits for the refresh. 0 means no limit. */
   readonly verifyTimeoutMs: number
+  /** The TTL of a stale response. */
   readonly ttlSeconds: number
+  /** How long to wait after a failed refresh before trying again. */
   readonly recheckMs: number
 }
 
@@ -34,14 +39,18 @@ export interface CacheConfig {
   readonly zones: readonly Name[]
   readonly success: CacheClass
   readonly denial: CacheClass
+  /** How long SERVFAIL is cached (`servfail`). */
   readonly failSeconds: number
   readonly keepsTtl: boolean
+  /** An entry with `hits` hits, at most `gapMs` apart, is refreshed when `percent` of its TTL remains. */
   readonly prefetch?: { readonly hits: number; readonly gapMs: number; readonly percent: number }
   readonly stale?: ServeStale
+  /** `serve_stale_policy prefer_positive`: a stale success is served in preference to a denial. */
   readonly prefersPositive: boolean
 }
 
 const many = Number.POSITIVE_INFINITY
+/** CoreDNS's default of 10,000, rounded down to a multiple of its 256 shards. */
 const defaultCapacity = 9984
 
 export const cacheProperties: { readonly [name: string]: PropertySpec } = {
@@ -200,6 +209,7 @@ function staleOf(input: ConfigureInput, line: Directive): ServeStale {
   const isVerify = modeName === 'verify'
   const extra = rest[isVerify ? 3 : 2]
   if (extra !== undefined) input.fail(`Wrong argument count or unexpected line ending after '${extra.text}'`, extra)
+  // Only `verify` takes a timeout, which comes before the TTL and the recheck interval.
   const [timeout, ttl, recheck] = isVerify ? rest : [undefined, ...rest]
   return {
     upToMs,

@@ -24,9 +24,11 @@ export interface CacheItem {
   readonly sort: ReplyClass
   readonly ttlSeconds: number
   readonly storedMs: number
+  /** The number of recent hits, which decides whether the item is prefetched. */
   hits: number
   lastHitMs: number
   isRefreshing: boolean
+  /** After a failed refresh, the time before which no other is started. */
   retryAfterMs: number
   /** Set once the item is evicted, or a newer item is stored under its key. */
   isSuperseded: boolean
@@ -41,6 +43,7 @@ export function classifyReply(query: Query, reply: Reply): ReplyClass {
   if (query.opcode !== opcode.QUERY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'other'
   const soa = hasSoa(reply)
   if (reply.rcode === rcode.NOERROR && hasAnswers(reply)) {
+    // A CNAME chain that ends in a SOA instead of the queried type is a negative response.
     return soa && !answersType(query, reply) ? 'nodata' : 'success'
   }
   if (reply.rcode === rcode.NXDOMAIN) return reply.answer.length > 0 ? 'other' : 'nxdomain'
@@ -63,7 +66,9 @@ export function lifetimeSeconds(config: CacheConfig, replyClass: ReplyClass, rep
 /** Reports whether a reply may be cached. */
 export function isStorable(query: Query, replyClass: ReplyClass, reply: Reply): boolean {
   if (reply.truncated || reply.hasQuestion === false || replyClass === 'other') return false
+  // A negative response without a SOA has no TTL, and must not be cached (RFC 2308 §5).
   if (replyClass === 'nxdomain') return hasSoa(reply)
+  // Do not store an incomplete answer, such as a CNAME with neither the queried type nor a SOA.
   return !(replyClass === 'success' && reply.answer.length > 0 && !hasSoa(reply) && !answersType(query, reply))
 }
 
@@ -144,6 +149,7 @@ export function supersede(item: CacheItem): void {
 
 function smallestTtl(replyClass: ReplyClass, { answer, authority, additional, encoded }: Reply): number {
   if (encoded !== undefined) return encoded.leastTtlSeconds
+  // These replies get a fixed TTL of 5 seconds, as in CoreDNS.
   if (
     replyClass === 'other' ||
     replyClass === 'delegation' ||
@@ -158,6 +164,7 @@ function lowerTtl(lowest: number, { ttlSeconds }: DnsRecord): number {
 }
 
 function hasSoa(reply: Reply): boolean {
+  // Records are left in wire format only if they end either in addresses or in a SOA.
   if (reply.encoded !== undefined) return reply.encoded.addressCount === 0
   return reply.authority.some((record) => record.type === rrType.SOA)
 }

@@ -27,7 +27,9 @@ export class CacheStore {
     denial: new ItemQueue(),
   }
   private readonly config: CacheConfig
+  /** The cache keys that depend on each subject. */
   private readonly subjects = new Map<string, Set<string>>()
+  /** The zones of the kubernetes and k8s_external plugins. `follow` sets them. */
   private followed: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
   readonly changes: RecentChanges = new RecentChanges()
 
@@ -53,7 +55,8 @@ export class CacheStore {
   }
 
   /**
-   * Returns the item to serve, which is fresh or stale by less than `staleMs`. A cached SERVFAIL never hides a success.
+   * Returns the item to serve, which is fresh or stale by less than `staleMs`. If both sides have one, the denial wins,
+   * unless it is a SERVFAIL or `prefersPositive` is set.
    */
   get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
     const usable = (item: CacheItem | undefined): CacheItem | undefined => {
@@ -85,8 +88,8 @@ export class CacheStore {
     const side = sideOf(item.sort)
     const queue = this.sides[side]
     this.remove(side, key)
-    // `get` now decides which side is served, so the item on the other side must no longer be resent as a pre-encoded
-    // response.
+    // The new item may change which side `get` serves. So the item on the other side must no longer be resent as a
+    // pre-encoded response, which would bypass `get`.
     const otherSide = this.peek(key)
     if (otherSide !== undefined) supersede(otherSide)
     if (side === 'success' && replacesDenial) this.remove('denial', key)
@@ -118,6 +121,7 @@ export class CacheStore {
     supersede(item)
     this.sides[side].delete(item)
     for (const subject of item.subjects) {
+      // Keep the key in the index if the item on the other side also depends on this subject.
       if (this.peek(key)?.subjects.includes(subject)) continue
       const keys = this.subjects.get(subject)
       keys?.delete(key)
@@ -133,7 +137,8 @@ export class CacheStore {
   }
 
   private dropChanged(changed: ChangedNames): number {
-    // If no entry depends on the cluster, as during the initial lists, skip computing the subjects.
+    // If everything changed, drop all entries that depend on the cluster. The same path is taken if there are no such
+    // entries, as during the initial lists, because it avoids computing the subjects of each change.
     if (!changed.isEverything && this.subjects.size > 0) return this.drop(subjectsOf(changed))
     this.changes.addAll()
     return this.drop([...this.subjects.keys()])

@@ -60,8 +60,8 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const labels = metricLabels(cached, context)
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
-      // Search lists produce unlimited names below a few nonexistent ones. Caching them would only evict useful
-      // denials.
+      // A Pod's search list produces unlimited names below a few nonexistent ones, such as `com.svc.cluster.local`.
+      // Caching them would only evict useful denials. `source` is the cluster index that can recognize such names.
       const source = context.server.hot ?? context.server.searched
       const isSearchMiss = source !== undefined && coveringAncestorOf(name, query.type, source) !== undefined
       const staleMs = config.stale?.upToMs ?? 0
@@ -75,10 +75,12 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       ports.metrics.add('coredns_cache_hits_total', sideLabels(cached, context, sideOf(item.sort)))
       return serveItem(cached, item, reply, query, context)
     },
-    // For a reply that is not stored, the cache only sets the TTL, to the same value each time. Stored replies are
-    // marked `isCacheable`.
+    // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. For a reply that is not
+    // stored, the cache only sets the TTL, to the same value each time. Stored replies are marked `isCacheable`, and
+    // the cache decides how long they are resent.
     isTransparent: true,
     acceptsEncoded: true,
+    // Names below `suffix` are handled alike unless one of the cache's zones begins there or further down.
     treatsAlike: (suffix) => !hasZoneUnder(suffix, config.zones),
     join(plugins) {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
@@ -94,9 +96,11 @@ interface Caching {
   readonly ports: Ports
   readonly store: CacheStore
   readonly zonesLabel: string
+  /** The plugins of the block whose answers depend on cluster objects that they watch themselves. */
   readers: readonly WatchingPlugin[]
 }
 
+/** Answers from a cached item, and starts a refresh if it is stale or due for a prefetch. */
 function serveItem(
   caching: Caching,
   item: CacheItem,
@@ -178,6 +182,7 @@ function refreshInBackground(
       const isGood = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
       if (!isGood && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
       const renewed = caching.store.peek(key)
+      // The new item inherits the hit count, so that a popular name keeps being prefetched.
       if (renewed !== undefined && renewed !== item) renewed.hits = item.hits
     })
   })
@@ -193,8 +198,8 @@ function refreshInBackground(
 type RefreshMode = 'pass' | 'first' | 'verify' | 'prefetch' | 'stale'
 
 /**
- * Reports whether a new reply may be stored. A failure never replaces a stale entry, but with `prefer_positive` it is
- * stored alongside it.
+ * Reports whether a new reply may be stored. When a stale entry is refreshed, a failure is not stored. With
+ * `prefer_positive` it is, because the stale success is still served in preference to it.
  */
 function shouldStore({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
   if (mode === 'pass') return false
@@ -269,8 +274,10 @@ function keep(
   const subjects = [...store.subjectsOfNames(names), ...readers.map(({ subject }) => subject)]
   if (subjects.some((subject) => store.changes.hasChanged(subject, changeCountAtQuery))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
+  // A verification with a timeout may finish after the client has been answered, so it counts as background too.
   const isBackground = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
-  // A success replaces a stored denial if it may come from a background refresh, or with `prefer_positive`.
+  // A success from a background refresh removes a stored denial, which would otherwise hide it. With `prefer_positive`,
+  // any reply that contains the queried type does.
   const replacesDenial = config.prefersPositive ? replacesStale(query, reply, true) : isBackground
   const evicted = store.set(createItem(key, packed, classified, ports.nowMs()), subjects, replacesDenial)
   if (evicted > 0)
@@ -288,6 +295,7 @@ function withCacheTtl(caching: Caching, query: Query, reply: Reply): ClassifiedR
   return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, sort: replyClass }
 }
 
+/** Allows the server to resend this hit as a pre-encoded response. */
 function offerRepeat(caching: Caching, item: CacheItem, context: Context): void {
   if (item.isSuperseded) return
   item.repeat ??= new ItemRepeat(caching, item, context)

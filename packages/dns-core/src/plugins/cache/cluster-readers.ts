@@ -27,6 +27,7 @@ export function followReaders(
     const sees = (query: Query): boolean => plugin.ignores?.(query) !== true
     const reader: WatchingPlugin = {
       subject: `plugin ${name}`,
+      // Only a plugin after the cache sees the query itself. A CNAME target is looked up through the whole chain.
       mayAffect: (query, aliases) => (at > cacheAt && sees(query)) || aliases.some((name) => sees({ ...query, name })),
     }
     plugin.inputs.onChange(() => drop(reader.subject))

@@ -17,6 +17,7 @@ export function packReply(query: Query, reply: Reply, received: Uint8Array | und
   const form = reply.answer.length + reply.additional.length > 2 ? 'compressed' : 'original'
   const bytes = received ?? borrowEncodedReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, form)
   let packed = ''
+  // Convert in chunks, because the number of arguments of a call is limited.
   for (let at = 0; at < bytes.length; at += chunkBytes) {
     packed += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + chunkBytes))
   }

@@ -86,11 +86,13 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
       if (name !== undefined && !found.has(name)) found.set(name, `${directory}/${fileName}`)
     }
     const unlisted = ports.fileError?.(directory)
+    // A missing directory counts as empty. Any other listing error is logged.
     if (unlisted?.isAbsent === false) {
       ports.metrics.add('coredns_reload_failed_total', [])
       ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${unlisted.message}`)
     }
     for (const [name, { source }] of zones) {
+      // Keep a zone whose file was not listed, unless the file is known to be gone.
       if (!found.has(name) && !isAbsent(source.path, ports)) found.set(name, source.path)
       if (found.has(name)) continue
       zones.delete(name)

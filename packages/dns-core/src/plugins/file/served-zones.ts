@@ -72,6 +72,7 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
 export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
   const { path, reloadMs, reloadsByTime } = zone.source
   const { file } = zone
+  // Skip the load if neither the zone file nor a file that it includes has changed.
   if (!file.beginLoad(ports)) return undefined
   const read = (name: string): string | undefined => file.read(ports, name, decodeZoneText)
   const text = read(path)
@@ -118,6 +119,7 @@ export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, 
       // plugin/auto).
       if (zone === undefined) return context.hasNext ? next : failed(rcode.REFUSED)
       if (zone.data === undefined) return failed(rcode.SERVFAIL)
+      // Transfers are served by the `transfer` plugin, which calls the `transfer` method below.
       if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)
       const isApex = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
       if (!isApex && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
@@ -137,6 +139,7 @@ export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, 
 
 function outcomeOf(result: ZoneResult, fallthrough: readonly Name[], name: Name): Outcome {
   const isEmpty = result.answer.length === 0
+  // As in CoreDNS, `fallthrough` applies to NXDOMAIN and to an empty success, but not to NODATA.
   if (isEmpty && (result.kind === 'nxdomain' || result.kind === 'success') && fallsThrough(fallthrough, name))
     return next
   if (result.kind === 'servfail' && isEmpty) return failed(rcode.SERVFAIL)

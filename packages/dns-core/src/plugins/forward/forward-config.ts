@@ -15,28 +15,36 @@ export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
 
 /** The settings of one `forward` directive. Times are in milliseconds. */
 export interface ForwardConfig {
+  /** The zone whose queries are forwarded. */
   readonly from: Name
   readonly except: readonly Name[]
   /** The TO arguments as written. Files and host names are not resolved yet. */
   readonly to: readonly string[]
+  /** The base directory of relative paths in `to`. */
   readonly root: string
   readonly forceTcp: boolean
   readonly preferUdp: boolean
+  /** How long an idle connection is kept. */
   readonly expireMs: number
   /** The maximum age at which a connection is reused. 0 means no limit. */
   readonly maxAgeMs: number
   readonly maxFails: number
   readonly maxConnectAttempts?: number
+  /** The maximum number of idle connections. 0 means no limit. */
   readonly maxIdle: number
   readonly readTimeoutMs: number
   readonly tls?: NonNullable<ExchangeOptions['tls']>
   readonly tlsServerName?: string
   readonly policy: ForwardPolicy
   readonly healthCheck: { readonly intervalMs: number; readonly recursionDesired: boolean; readonly domain: Name }
+  /** The maximum number of concurrent queries. 0 means no limit. */
   readonly maxConcurrent: number
+  /** The response codes that pass the query to the next `forward` directive. */
   readonly nextRcodes: readonly number[]
   readonly nextOnNodata: boolean
+  /** Whether to answer SERVFAIL at once when all upstreams are unhealthy. */
   readonly failsFast: boolean
+  /** The response codes after which the next upstream is tried. */
   readonly failoverRcodes: readonly number[]
   /** The name servers that resolve the host names in `to`. If empty, the system's are used. */
   readonly resolvers: readonly string[]
@@ -44,6 +52,7 @@ export interface ForwardConfig {
   readonly method: 'GET' | 'POST'
 }
 
+// In the table below, `readsOn` reports an extra argument as an unknown property, as CoreDNS does.
 const many = Number.POSITIVE_INFINITY
 
 export const forwardProperties: { readonly [name: string]: PropertySpec } = {
@@ -187,6 +196,7 @@ export function parseUpstream(text: string): Upstream | undefined {
   // A TLS server name is written before the port, and inside the brackets of an IPv6 address: `[::1%dns.example]:853`.
   // Move it to the end.
   const ordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
+  // The groups are the scheme, the host with its port, and the TLS server name.
   const match = /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(ordered)
   const scheme = match?.[1] ?? 'dns'
   if (scheme !== 'dns' && scheme !== 'tls' && scheme !== 'https') return undefined

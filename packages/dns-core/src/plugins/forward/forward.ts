@@ -45,6 +45,7 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
         for (const forwarder of forwarders) forwarder.close()
       },
       startError: forwarders.find(({ startError }) => startError !== undefined)?.startError,
+      // Pre-encoded responses come only from earlier plugins, so they may bypass this one.
       isTransparent: true,
     } satisfies Plugin
   },
@@ -104,6 +105,7 @@ function resolveTo(
   return { upstreams: addresses.flatMap((address) => upstreamAt(to, host, address, serverName) ?? []) }
 }
 
+/** Forwards a query with the first directive, from `index` on, whose zone matches it. */
 function forwardThrough(
   forwarders: readonly Forwarder[],
   index: number,
@@ -130,14 +132,17 @@ function forwardThrough(
       }
       if (upstream !== undefined && isCollecting(context.metadata))
         context.metadata.set('forward/upstream', () => upstream.label)
+      // The upstream's response was for a different question.
       if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
       if (result.kind === 'error')
         return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
       if (index + 1 < forwarders.length && isHandedOver(config, result.reply)) {
         return forwardThrough(forwarders, index + 1, query, context)
       }
+      // Lets the cache store the received bytes without encoding the reply again.
       context.answeredBy.received = result
-      // Compressed names point into the upstream's copy of the question, so its letter case must match the client's.
+      // Relay the records in wire format only if the upstream echoed the name in the client's letter case, because
+      // compressed names point into the question.
       const canRelay = context.acceptsEncoded && result.question?.name === query.name
       return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },
