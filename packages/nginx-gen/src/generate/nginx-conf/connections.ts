@@ -56,6 +56,7 @@ export function renderSessionZones(): readonly ConfigNode[] {
  * @param isStreamOnly - whether this is the TCP/UDP nginx, which serves no HTTP traffic
  */
 export function renderSessionLimits(isUdp: boolean, model: Model, isStreamOnly: boolean): readonly ConfigNode[] {
+  // The value is still 0 if `max-worker-connections` is 0 and the open-file limit is unknown.
   const connections = connectionsOf(model) || defaultConnections
   // A session uses two connections (client and backend), and `limit_conn` accepts at most 65,535.
   const sessions = Math.min(connections / 2, 65_535)

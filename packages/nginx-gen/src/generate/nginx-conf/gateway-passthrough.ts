@@ -58,8 +58,10 @@ function renderFirstHop(
   recordsSessions: boolean,
 ): readonly ConfigNode[] {
   const { own, hosts, parameters } = one
+  // `own` has the Gateway's own nginx ports. It is absent if the Gateway shares the address of the Ingresses.
   if (own === undefined) return []
   const { settings, options } = model
+  // Connections that are not passed through go to the Gateway's HTTPS server, which terminates TLS.
   const terminate = literal(`${behindPassthrough}:${own.httpsPort}`)
   const variable = `$first_hop_${idOf(one)}`
   const targets = new Map([
@@ -90,6 +92,8 @@ function renderFirstHop(
 
 function renderSecondHop(one: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const { settings, options, gateway } = model
+  // A hostname without targets closes its connections, so `*` rejects unknown names. While `gateway.denied` is set (an
+  // access restriction in the ConfigMap cannot be applied), all names are rejected.
   const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? one.hosts : [])]
   const choices = hosts.map(({ hostname, targets }) => ({
     hostname,

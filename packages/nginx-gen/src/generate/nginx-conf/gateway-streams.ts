@@ -28,6 +28,7 @@ export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): Gatew
 export function renderGatewayStream(stream: GatewayStream, model: Model, mode: StreamMode): readonly ConfigNode[] {
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
+  // With the njs script (`isScripted`), targets and source ranges come from table files instead of nginx.conf.
   const { nodes, pass } = mode.isScripted
     ? { nodes: [], pass: renderScriptedPass(options) }
     : renderTargets(stream, model)
@@ -59,12 +60,14 @@ function renderTargets(
 ): { readonly nodes: readonly ConfigNode[]; readonly pass: readonly ConfigNode[] } {
   const { options } = model
   const hosts = servedHosts(stream, model)
+  // Adds a default entry without targets, which closes the connections for all other names.
   const fallback = hosts.some(({ hostname }) => hostname === '*') ? [] : [{ hostname: '*', targets: [] }]
   const choices = [...hosts, ...fallback].map(({ hostname, targets }) => ({
     hostname,
     ...renderChoice(targets, options),
   }))
   const nodes = choices.flatMap((one) => one.nodes)
+  // Only TLS has a server name to route by. TCP and UDP ports have the single entry `*`.
   if (stream.protocol !== 'TLS') return { nodes, pass: renderPass(choices[0]?.value ?? literal(''), options) }
   const variable = `$gateway_${stream.localPort}`
   const byName = block(

@@ -49,6 +49,7 @@ export interface Router extends RenderedServer {
 export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
   const { model, paths } = render
   const listed = router?.listing?.names ?? []
+  // nginx takes the first regex `server_name` that matches, so the order of the servers matters (see server-order.ts).
   const { early, late } = orderServers(model.servers, listed)
   const servers = [
     ...early.map((server) => renderServer(server, render)),
@@ -130,6 +131,7 @@ function renderHash({ settings, servers, wwwRedirects }: Model, listed: readonly
   const longest = names.reduce((most, { length }) => Math.max(most, length), 0)
   // A bucket must hold a name and three pointers, and its size is a power of two. With many names, several collide in
   // one bucket. Without room for them, nginx would try every table size and then log a warning.
+  // 26 bytes cover the three 8-byte pointers and the 2-byte length of the name.
   const room = names.length > 500 ? 8 * (longest + 26) : longest + 26
   const computed = 2 ** Math.ceil(Math.log2(Math.max(room, 64)))
   const bucket = settings['server-name-hash-bucket-size'] || computed
@@ -211,6 +213,8 @@ function renderDefaultServer(render: RenderModel): ConfigNode {
       directive('set', '$proxy_upstream_name', literal('internal')),
       directive('set', '$proxy_alternative_upstream_name', literal('')),
       ...renderSessionDeclarations(render.model),
+      // nginx rejects unknown variables, so the trace variables are declared if a log format, header or snippet reads
+      // one.
       ...(JSON.stringify([settings, render.model.global]).includes('opentelemetry_') ? [declareTraceVariables()] : []),
       directive('access_log', 'off'),
       block('location', ['/'], [directive('return', 404)]),

@@ -25,6 +25,8 @@ function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   ]
   const hasDirective = hasHttp2Directive(options)
   const http2 = settings['use-http2'] && !hasDirective ? ['http2'] : []
+  // With SSL passthrough, a stream server owns the HTTPS port. It forwards the other connections to
+  // `passthroughProxyPort`, always with a PROXY protocol header.
   const https = options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort
   const proxied = options.sslPassthrough && !settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
   const addresses = listenAddresses(model)

@@ -70,6 +70,7 @@ export function renderLocation(location: Location, server: Server, render: Rende
  * distinct settings.
  */
 export function locationSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
+  // `denied` is the reason why the location must fail closed, such as a missing auth Secret.
   if (location.denied !== undefined) return deniedSettings(location, server, render)
   let known = render.rendered.get(location.features)
   if (known === undefined) {
@@ -117,6 +118,7 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   ]
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(placed, context, render)), context, render)
   const variables = renderReadVariables(body, server, render.model)
+  // The values that Lua applies from the routing table, and that are therefore not among the directives.
   const data = builtInFamilies.flatMap(
     (family) => family.routeData?.(featureOf(location.features, family), context) ?? [],
   )
@@ -138,10 +140,13 @@ function settingsKeyOf({ route, features }: Location, server: Server, { model }:
   const { settings, options } = model
   const isNotSecured = startsWithOne(route.path, settings['no-tls-redirect-locations'])
   const isOpen = startsWithOne(route.path, settings['no-auth-locations'])
+  // A substitute is the Service of the `default-backend` annotation, used in place of a backend without endpoints.
   const isSubstitute = route.backend.startsWith(substitutePrefix)
   const backend = route.backend === defaultBackendName ? 1 : isSubstitute ? 2 : 0
   const flags = (isNotSecured ? 1 : 0) + (isOpen ? 2 : 0) + (route.ingress === undefined ? 4 : 0) + 8 * backend
   const hasTarget = featureOf(features, rewrite).target !== undefined
+  // Without Lua, directives name the backend, and an extension's families may read anything. The key must then include
+  // the host, path and backend.
   const isAny = !hasLua(options) || options.extraFamilies.length > 0
   const isPlainServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) === undefined
   if (!hasTarget && isPlainServer && !isAny) return flags
@@ -225,6 +230,7 @@ function withRouteOf(
 ): readonly ConfigNode[] {
   if (hasLua(model.options)) return withRoute(route, settings, routeVariables, neighbour)
   const sets = routeVariables.map(({ name, of }) => {
+    // Without Lua, this variable selects the upstream, so it must contain the choice between a backend and its canary.
     const isUpstream = name === 'proxy_upstream_name'
     return directive('set', `$${name}`, isUpstream ? upstreamArgument(route.backend, backends) : literal(of(route)))
   })
@@ -243,8 +249,8 @@ function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
 }
 
 /**
- * Renders the directives of the settings part in slot order. Those that could be inherited from `http` are still
- * included.
+ * Renders the directives of the settings part, ordered by "slot" (a section of the location, such as `auth` or
+ * `proxy`). Directives that could be inherited from `http` are still included.
  */
 function renderSettings(placed: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
   const bySlot = new Map<Slot, ConfigNode[]>(slots.map((slot) => [slot, []]))

@@ -39,6 +39,7 @@ export function renderErrorLog({ settings, options }: Model, paths: ConfigPaths)
   return directive('error_log', target, options.debugLog ? 'debug' : settings['error-log-level'])
 }
 
+/** Applies the overrides of `paths`, which replace only standard output and the default log file. */
 function accessLogPath(path: string, paths: ConfigPaths): string {
   if (isStdout(path)) return paths.stdout ?? '/dev/stdout'
   if (path !== '/var/log/nginx/access.log') return path
@@ -48,6 +49,7 @@ function accessLogPath(path: string, paths: ConfigPaths): string {
 function errorLogPath(settings: Model['settings'], paths: ConfigPaths): string {
   const path = settings['error-log-path']
   if (isStdout(path)) return paths.stdout ?? '/dev/stdout'
+  // `/dev/stderr` becomes the keyword `stderr`, with which nginx uses its inherited descriptor and opens no path.
   if (path === '/dev/stderr' && paths.stdout !== undefined) return 'stderr'
   return path === '/var/log/nginx/error.log' ? (paths.errorLog ?? path) : path
 }

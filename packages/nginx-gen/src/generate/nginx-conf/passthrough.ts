@@ -18,6 +18,7 @@ import { renderHeadlessPass } from './stream-script.ts'
 import { renderChoice, renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
 
+/** A host whose TLS connections are passed through to `target`, the `address:port` of its backend. */
 interface PassedHost {
   readonly host: string
   readonly target: string
@@ -37,6 +38,7 @@ export function renderPassthrough(
   recordsSessions: boolean,
 ): readonly ConfigNode[] {
   const { options, settings, servers } = model
+  // The HTTPS server, which terminates TLS for all names that are not passed through.
   const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
   // The socket is named after its target, so that after a reload the old workers still reach the same backend through
   // it.
@@ -45,12 +47,14 @@ export function renderPassthrough(
     ({ host, passthrough, passthroughBackend: backend, locations }): readonly PassedHost[] => {
       if (passthrough === undefined) return []
       const target = joinHostPort(passthrough.address, passthrough.port)
+      // `passthroughBackend` is set only for a headless Service, whose endpoints nginx must balance itself.
       if (backend !== undefined) {
         if (streamScript !== undefined)
           return [{ host, target, pass: [connectTimeout, ...renderHeadlessPass(backend, options)], nodes: [] }]
         const { value, nodes } = renderChoice([{ weight: 1, backend }], options)
         return [{ host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }]
       }
+      // Locations are sorted longest first, so the last is `/`. A DNS lookup counts against its namespace's quota.
       const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
       const pass =
         parseIp(passthrough.address) === undefined
@@ -65,6 +69,7 @@ export function renderPassthrough(
     hosts.map(({ host }) => host),
   ))
     if (!entries.has(name)) entries.set(name, terminate)
+  // Adds the TLSRoutes of Gateways that have no ports of their own, and therefore share this first hop.
   for (const one of model.gateway?.passthrough ?? [])
     if (one.own === undefined) for (const { hostname } of one.hosts) entries.set(hostname, secondHop(one, streamDir))
   const isProxied = settings['use-proxy-protocol']
@@ -116,6 +121,7 @@ export function renderPassthrough(
         noted.pass,
       ],
     ),
+    // The second hops: one server for each distinct target.
     ...[...new Map(hosts.map(({ target, pass }) => [target, pass]))]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([target, pass]) =>

@@ -5,8 +5,8 @@
 // makes two attempts: the "first try" uses the server's directives, just after the request is read, and the "second
 // try" uses the location's, before the access checks. A port with two possible sources uses one attempt for each.
 //
-// The "hop" is the stream server that accepts all HTTPS connections when SSL passthrough is enabled (see
-// passthrough.ts).
+// With SSL passthrough, a stream server (the "hop", see passthrough.ts) accepts all HTTPS connections. It forwards them
+// to the HTTPS server over loopback, with the address of its own peer in a PROXY header.
 
 import { parseCidrSloppy } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -31,8 +31,8 @@ export interface ClientSource {
 }
 
 /**
- * The source addresses from which the first hop connects. The choice tells the HTTPS server whether the hop's peer is a
- * trusted proxy, whose forwarding header may be used.
+ * The loopback addresses from which the hop connects to the HTTPS server. It uses `trusted` if its own peer is a
+ * trusted proxy, whose forwarding header may be used, and `untrusted` otherwise. `both` is the range of the two.
  */
 const hop = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
@@ -63,13 +63,15 @@ export function gatewaySource(
   const shared = sharedSource(model)
   const { trustedProxies, usesProxyProtocol = shared.usesProxyProtocol } = parameters
   if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol) return { ...shared, isBehindHop }
+  // A Gateway uses one source only: the PROXY protocol if it is enabled, or else X-Forwarded-For from its proxies.
   const header = trustedProxies === undefined || usesProxyProtocol ? undefined : 'X-Forwarded-For'
   return { trusted: trustedProxies ?? [], usesProxyProtocol, header, isBehindHop }
 }
 
 /**
- * Reports whether a request without a trusted forwarding header keeps the hop's loopback address as its client address
- * until the second try.
+ * Reports whether the hop can hide the client's address until the second try. On such a port the first try reads the
+ * forwarding header. A request without a trusted header keeps the hop's loopback address, until the second try reads
+ * the hop's PROXY header.
  */
 export function isHiddenByHop({ isBehindHop, header, usesProxyProtocol }: ClientSource): boolean {
   return isBehindHop && header !== undefined && !usesProxyProtocol
@@ -158,14 +160,17 @@ export function renderHopSource(
   }
 }
 
+/** Reports whether the port takes the client's address from both the PROXY protocol and a forwarding header. */
 function usesBoth({ header, usesProxyProtocol }: ClientSource): boolean {
   return usesProxyProtocol && header !== undefined
 }
 
+/** Returns the peers whose PROXY header is trusted. They include the hop, which by default connects from 127.0.0.1. */
 function proxiesOf({ trusted, isBehindHop }: ClientSource): readonly string[] {
   return isBehindHop ? [...trusted, '127.0.0.1'] : trusted
 }
 
+/** Renders the realip directives of one attempt. Without `header`, the address comes from the PROXY protocol. */
 function renderTry(header: string | undefined, trusted: readonly string[]): readonly ConfigNode[] {
   return [
     directive('real_ip_header', literal(header ?? 'proxy_protocol')),

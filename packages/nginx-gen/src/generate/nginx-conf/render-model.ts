@@ -24,23 +24,27 @@ export interface RenderModel {
   readonly paths: ConfigPaths
   readonly filePath: (name: string) => string
   readonly backends: ReadonlyMap<string, Backend>
+  /** The request headers that nginx sends to every backend. */
   readonly headers: readonly RequestHeader[]
   /**
    * Whether the directives of a location without annotations are written once in `http`, instead of in every location.
    */
   readonly hoists: boolean
   /**
-   * The form of nginx.conf being rendered. It is a form with a routing table only while settings classes (named
-   * locations shared by all routes with equal settings) are rendered, and not for a host that keeps its own server
-   * block.
+   * How much of the configuration is moved into Lua (see read/flags/form.ts). The forms with a routing table apply only
+   * while settings classes (named locations shared by all routes with equal settings) are rendered. A host that keeps
+   * its own server block is rendered without them.
    */
   readonly form: ConfigForm
   /** The location defaults that are written in the `http` block. */
   readonly defaults: readonly ConfigNode[]
+  /** An index of the hoisted `defaults`, with which a location omits the directives that it inherits unchanged. */
   readonly inherited: Inherited
   /** Caches the settings part of locations, first by annotation values and then by the other inputs. */
   readonly rendered: WeakMap<FeatureValues, Map<SettingsKey, RenderedSettings>>
+  /** Caches the rendered server blocks. */
   readonly servers: WeakMap<Server, RenderedServer>
+  /** Caches the previous location, whose `set` directives the next one can often reuse. */
   readonly neighbour: LastLocationCache
 }
 
@@ -79,6 +83,7 @@ export function renderModelOf(
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
   if (before?.hoists === hoists && hasSameGlobalInputs(before, model, paths)) {
+    // Without Lua, a location's directives depend on the endpoints of its backend, so most cached results may be stale.
     if (!hasLua(model.options))
       return {
         ...before,
@@ -130,6 +135,7 @@ function unchangedServers(
   backends: RenderModel['backends'],
 ): RenderModel['servers'] {
   const isSameBackend = (name: string): boolean => deepEqual(before.backends.get(name), backends.get(name))
+  // Thousands of locations share a few feature objects, so each pair of them is compared only once.
   const isSameFeatures = oncePerObject((now: FeatureValues) =>
     oncePerObject((old: FeatureValues) => deepEqual(old, now)),
   )
@@ -157,6 +163,7 @@ function unchangedServers(
 
 function hasSameGlobalInputs(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
   const globalInputs = (one: Model, where: ConfigPaths): unknown => [
+    // The dictionary sizes change with the amount of data, but no server or location depends on them.
     { ...where, sharedDicts: undefined },
     one.options,
     one.settings,
@@ -193,6 +200,7 @@ function defaultDirectives(
       .flatMap((family) => family.render?.(featureOf(model.defaults, family), context) ?? [])
       .flatMap((one) => (one.kind === 'location' && inheritedSlots.has(one.slot) ? one.nodes : []))
   })
+  // The two renderings have most directives in common, so duplicates are removed.
   const seen = new Set<string>()
   return nodes.filter((node) => {
     // `proxy_redirect default` refers to a `proxy_pass`, so it is invalid outside a location.

@@ -58,6 +58,7 @@ export function createRenderer(): Renderer {
  * `own` contains only the hosts that keep a server block.
  */
 export function renderTree(render: RenderModel, router?: Router, own: RenderModel = render): ConfigTree {
+  // Some proxy setups need realip directives in every location, to determine the client's address (see real-ip.ts).
   const http = withSecondTry([renderHttp(own, router)], sharedSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }
@@ -68,6 +69,7 @@ function renderMain({ model, paths }: RenderModel): ConfigNode[] {
     ...(hasLua(model.options) ? ['ndk_http_module', 'ngx_http_lua_module'] : []),
     'ngx_http_headers_more_filter_module',
     'ngx_stream_module',
+    // The `main-snippet` may already load the njs module, and nginx rejects a module that is loaded twice.
     ...(paths.streamScript === undefined || /^[^#\n]*ngx_stream_js_module/m.test(settings['main-snippet'])
       ? []
       : ['ngx_stream_js_module']),

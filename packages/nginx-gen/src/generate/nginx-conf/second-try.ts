@@ -10,19 +10,24 @@ import { oncePerTerms } from '../../read/model/once-per-object.ts'
 import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
 
 /**
- * Returns the nodes with the second try added to each location. If the SSL passthrough hop hides the client's address,
- * `$remote_addr` is also replaced by `$kubewire_remote_addr`, which is correct even before the second try.
+ * Returns the nodes with the second try added to each location.
+ *
+ * With SSL passthrough, HTTPS connections arrive through a stream server on loopback (the "hop"), so `$remote_addr` can
+ * be the hop's address until the second try. In that case, `$remote_addr` is also replaced by `$kubewire_remote_addr`,
+ * which is the client's address in every phase.
  */
 export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource): readonly ConfigNode[] {
   const added = renderSecondTry(source)
   if (added.length === 0) return nodes
   const isHidden = isHiddenByHop(source)
   const complete = (node: ConfigNode): readonly ConfigNode[] => {
+    // A snippet is raw text. It is parsed only if it may contain something to change, and kept if it does not parse.
     if (node.kind === 'raw' && /\b(?:location|geo|remote_addr)\b/.test(node.text)) {
       const { value, problems } = parseConfig(node.text)
       return problems.length === 0 ? value.flatMap(complete) : [node]
     }
     if (node.kind !== 'block') return [isHidden ? replaceTexts(node, renamed) : node]
+    // The blocks that define the `$kubewire_*` variables must keep reading the real `$remote_addr`.
     if (isOwnVariable(node.args.at(-1))) return [node]
     if (!isHidden && node.children.some((child) => child.kind === 'raw' && sets(child, 'real_ip_header'))) {
       // A snippet here sets its own `real_ip_header`. It relies on the ConfigMap's trusted proxies unless it lists its
@@ -31,6 +36,8 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
       const proxies = hasProxies ? [] : added.filter((one) => sets(one, 'set_real_ip_from'))
       return [{ ...node, children: [...node.children, ...proxies] }]
     }
+    // A `geo` block with one argument implicitly tests the connection's address. That source is made explicit, so that
+    // it can be replaced below. A block with a single entry, its default, tests no address.
     const isByConnection = node.name === 'geo' && node.args.length === 1 && node.children.length > 1
     const args = [...(isByConnection ? [word('$remote_addr')] : []), ...node.args]
     // nginx rejects a location that has these directives twice.
@@ -59,6 +66,7 @@ function isOwnVariable(argument: Argument | undefined): boolean {
   return argument?.kind === 'word' && argument.text.startsWith('$kubewire_')
 }
 
+/** Reports whether a node is one of the named directives, or a snippet that contains one. */
 function sets(node: ConfigNode, ...names: readonly string[]): boolean {
   const directives = node.kind === 'raw' ? snippetDirectives(node.text) : [node]
   return directives.some((one) => 'name' in one && names.includes(one.name))

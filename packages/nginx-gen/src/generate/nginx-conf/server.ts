@@ -34,6 +34,7 @@ export function renderServer(server: Server, render: RenderModel): RenderedServe
 
 function renderServerUncached(server: Server, render: RenderModel): RenderedServer {
   const { model } = render
+  // If the CA Secret for client certificates is unusable, the server fails closed and returns 403 to every request.
   const isDenied = server.clientAuth?.kind === 'denied'
   const locations = isDenied ? [] : server.locations.map((location) => renderLocation(location, server, render))
   const children = [
@@ -111,6 +112,8 @@ function renderClientAuth(auth: ClientAuth | undefined, { filePath, model }: Ren
   ]
   if (auth.crlFile !== undefined) nodes.push(directive('ssl_crl', literal(filePath(auth.crlFile))))
   if (auth.errorPage !== undefined) {
+    // 495 and 496 are nginx's codes for an invalid and a missing client certificate. A server with its own `error_page`
+    // inherits none, so the global ones are repeated.
     nodes.push(directive('error_page', 495, 496, '=', interpolated(auth.errorPage)))
     nodes.push(...globalErrorDirectives(model.settings))
   }

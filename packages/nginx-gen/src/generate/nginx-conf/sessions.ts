@@ -67,7 +67,9 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
     '$kubewire_request',
   ]
   const record = at('variables', directive('set', '$kubewire_session', interpolated(fields.join('\t'))))
+  // Under `satisfy any`, only one check has to pass, so the record must also say which one did.
   if (admission.satisfiesAny && admission.logins.length > 0) return [record, ...renderUsedAuthMethod(admission)]
+  // If the address is not final yet, it is omitted above. A value in `$kubewire_login` tells Lua to read it later.
   return isAddressLate ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
 }
 
@@ -86,9 +88,11 @@ function mayChangeAddress(context: RenderContext): boolean {
 }
 
 /**
- * Lists the access rules of a location as tokens for the session record. Source ranges that are stored in the routing
- * table get no token, because changing them must not change the shared location and cause a reload. No snippet affects
- * those ranges, and Lua interprets them as the controller does.
+ * Lists the access rules of a location as tokens for the session record.
+ *
+ * Source ranges that are stored in the routing table get no token. The token is a hash of the ranges and is written to
+ * nginx.conf, so every change of the ranges would cause a reload. Those ranges need no token, because no snippet
+ * affects them and Lua interprets them as the controller does.
  */
 function listApplied(admission: AccessRequirements, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
@@ -152,6 +156,7 @@ function passedNames({ servers, gateway, options }: Model): ReadonlyMap<number, 
   const add = (port: number, name: string, origin: string): void =>
     void byPort.set(port, (byPort.get(port) ?? new Map()).set(name, origin))
   for (const { host, passthrough, locations } of options.sslPassthrough ? servers : []) {
+    // Locations are sorted longest first, so the last is `/`, whose Service gets the connections.
     const root = locations.at(-1)?.route
     if (passthrough !== undefined && root?.ingress !== undefined)
       add(options.httpsPort, host, printOrigin(root.ingress, [serviceOf(root)]))

@@ -39,6 +39,10 @@ export function withSnippetContext(body: readonly ConfigNode[]): readonly Config
   })
 }
 
+/**
+ * Reports whether a generated directive must be dropped if a snippet has one of the same name. The `proxy_redirect` and
+ * cookie directives may be repeated, so only their one-argument forms, such as `off`, are dropped.
+ */
 function yieldsToSnippet({ name, args }: Directive): boolean {
   return singleValued.test(name) || (/^proxy_(?:redirect|cookie_path|cookie_domain)$/.test(name) && args.length === 1)
 }
@@ -74,6 +78,7 @@ export function overridesHsts(server: Server, { settings, global }: Model): bool
   const outer = [server.snippet, settings['server-snippet'], settings['http-snippet']].flatMap(snippetDirectives)
   return (
     global.responseHeaders.some(([name]) => isHsts(name)) ||
+    // A directive with an option such as `-s 404` applies only to some responses, so it does not count.
     outer.some(
       ({ name, args }) =>
         /^more_(?:set|clear)_headers$/.test(name) && args.some(isHsts) && !args.some((arg) => arg.startsWith('-')),

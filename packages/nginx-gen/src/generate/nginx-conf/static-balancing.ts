@@ -76,6 +76,10 @@ export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
   return [host, ...[...backends.values()].flatMap((backend) => renderChoice(backend, backends))]
 }
 
+/**
+ * Renders the maps that set `$upstream_ID` to a backend or its canary. The header decides first, then the cookie, then
+ * the weight: each map uses the result of the next rule as its default.
+ */
 function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] {
   const found = canaryOf(main.name, backends)
   if (found === undefined) return []
@@ -90,9 +94,11 @@ function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] 
   const byHeader = renderSwitch('header', header, undecided, headerKeys(policy), names)
   const chosen = byHeader === undefined ? undecided : word(`$canary_header_${id}`)
   const nodes = [byWeight, byCookie, byHeader].filter((node) => node !== undefined)
+  // This map has only a default, so its source is irrelevant. It serves to define the variable.
   return [...nodes, block('map', ['$request_id', `$upstream_${id}`], [directive('default', chosen)])]
 }
 
+/** The two upstreams to choose between (`alternative` is the canary), and the suffix of their variable names. */
 interface Choice {
   readonly id: string
   readonly main: TextArgument
@@ -144,6 +150,7 @@ function cookieVariable(name: string | undefined): string | undefined {
   return name !== undefined && /^[A-Za-z0-9_]+$/.test(name) ? `$cookie_${name}` : undefined
 }
 
+/** Returns a backend's first canary, or `undefined` if there is none or it has no endpoints. */
 function canaryOf(
   name: string,
   backends: Backends,

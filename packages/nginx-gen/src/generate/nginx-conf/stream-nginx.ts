@@ -53,6 +53,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, maxAutomaticWorkers) }
   const settings = { ...model.settings, 'max-worker-connections': streamConnectionsOf(model) }
+  // Closing the sessions that newer access rules deny needs the njs script to record them, and Lua to close them.
   const isWatched = hasNjs && watchesSessions(options)
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
@@ -66,6 +67,8 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   const defaults = streamSnippetsOf(model)
     .flatMap(statementsOf)
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
+  // Without the script, the hostnames of TLS listeners are keys of `map` blocks, whose hash tables must be large
+  // enough.
   const names = (model.gateway?.streams ?? []).flatMap(({ protocol, hosts }) =>
     protocol === 'TLS' ? hosts : [],
   ).length

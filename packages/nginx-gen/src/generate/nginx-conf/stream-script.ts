@@ -26,9 +26,12 @@ export function headlessBackends({ servers, gateway }: Model): readonly StreamBa
 }
 
 /**
- * Renders the `stream` directives that load the script, and a small DNS server that the script implements (see
- * `withSpares` in stream-tables.ts). Each nginx has its own DNS server, on the UDP port with the same number as one of
- * its reserved TCP ports.
+ * Renders the `stream` directives that load the script, and a small DNS server on loopback that the script implements.
+ *
+ * nginx fails over to another endpoint only if a DNS name resolves to several addresses. So the script picks a name
+ * that encodes a group of endpoints, and this server decodes it (see `withSpares` in stream-tables.ts).
+ *
+ * @param dnsPort - the UDP port of the DNS server; each of the two nginx processes needs its own
  */
 export function renderScript(
   { file, tables }: NonNullable<ConfigPaths['streamScript']>,
@@ -74,6 +77,7 @@ export function renderScriptedPass(
 export function renderHeadlessPass(backend: StreamBackend, options: ControllerOptions): readonly ConfigNode[] {
   return [
     directive('set', '$stream_backend', tableName(backend)),
+    // This runs in the HTTP nginx, whose script serves DNS on the UDP port with the number of the default server.
     ...renderScriptedPass(options, options.defaultServerPort),
   ]
 }

@@ -26,12 +26,14 @@ import { tableName } from './stream-script.ts'
 /** Maps file names to contents. A backend's file comes before the files of the ports that refer to it. */
 export type StreamTables = ReadonlyMap<string, string>
 
+/** One weighted target of a hostname. `backend` and `origin` are file names; an empty `backend` means no endpoints. */
 interface Share {
   readonly weight: number
   readonly backend: string
   readonly origin?: string
 }
 
+/** The exclusive upper bound of the random number that the script draws for each session. */
 const draws = 1e9
 /** The number of IPv6 addresses that fit into one DNS name (see `withSpares`). */
 const groupSize = 6
@@ -51,6 +53,7 @@ export function renderStreamTables(
   headless: readonly StreamBackend[],
 ): StreamTables {
   const tables = new Map<string, string>()
+  // Adds a backend's file and returns its name, or an empty string if the backend has no usable endpoint.
   const addBackend = (name: string, isUdp: boolean, listed: readonly BackendEndpoint[]): string => {
     if (tables.has(name)) return name
     const endpoints = listed
@@ -110,6 +113,7 @@ function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonl
     const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
     return { first: keyOf(value & ~hosts), last: keyOf(value | hosts) }
   })
+  // The end of the last range that was kept. The keys have a fixed width, so they can be compared as text.
   let covered = ''
   return spans
     .sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
@@ -164,6 +168,7 @@ function hexOf(address: string): string {
   return (parseIp(address)?.value ?? 0n).toString(16).padStart(address.includes(':') ? 32 : 8, '0')
 }
 
+/** Pads all rows to the same length, so that the script can seek to any of them. */
 function printRows(rows: readonly string[]): string {
   const width = rows.reduce((widest, { length }) => Math.max(widest, length), 0)
   return rows.map((row) => `${row.padEnd(width)}\n`).join('')

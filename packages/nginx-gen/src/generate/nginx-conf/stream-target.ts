@@ -33,6 +33,7 @@ export interface PassTarget {
 /** Renders an `upstream` block. If there are no endpoints, the upstream closes every connection. */
 export function renderUpstream(name: string, endpoints: readonly BackendEndpoint[]): ConfigNode {
   const servers = endpoints.map(({ address, port }) => directive('server', literal(joinHostPort(address, port))))
+  // nginx requires at least one `server`. The address of one that is marked `down` is never used.
   return block('upstream', [name], servers.length > 0 ? servers : [directive('server', '0.0.0.1:1', 'down')])
 }
 
@@ -84,6 +85,7 @@ export function renderChoice(
     return hundredths === 0 ? [] : directive(`${(hundredths / 100).toFixed(2)}%`, literal(address))
   })
   const variable = `$split_${hashText(JSON.stringify(shares)).slice(0, 24)}`
+  // `split_clients` hashes this key. It differs for each session, so the choice is effectively random.
   const key = interpolated('$remote_addr $remote_port $connection $msec')
   return {
     value: interpolated(variable),
@@ -102,6 +104,10 @@ function targetOf({ backend }: StreamTarget, options: ControllerOptions): PassTa
   return { address, upstream: renderUpstream(address, backend.endpoints) }
 }
 
+/**
+ * Formats an endpoint as `host:port`. If the controller resolves names for nginx, a DNS name is encoded with its port
+ * and namespace, so that the controller can reject forbidden addresses (see read/destinations/query-name.ts).
+ */
 function addressOf({ address, port }: BackendEndpoint, namespace: string, { host }: ControllerOptions): string {
   const isChecked = host?.hasResolver === true && parseIp(address) === undefined
   return joinHostPort(isChecked ? destinationName(address, port, 'endpoint', namespace) : address, port)

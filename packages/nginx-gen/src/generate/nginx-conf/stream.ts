@@ -76,6 +76,7 @@ export function renderMapSizes(names: number): readonly ConfigNode[] {
 export function renderStreamServers(model: Model, paths: ConfigPaths, mode: StreamMode): readonly ConfigNode[] {
   const streams = model.gateway?.streams ?? []
   if (model.stream.length + streams.length === 0) return []
+  // No `upstream` blocks are needed if the njs script picks the endpoints.
   const listed = mode.isScripted
     ? []
     : model.stream.filter((service) => !isResolvedPerConnection(service, model, paths))
@@ -90,12 +91,13 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
 }
 
 /**
- * Reports whether a stream log setting must be written even without stream ports. The controller can quarantine
- * (ignore) an invalid setting only if this nginx.conf fails `nginx -t`, even though the streams run in the TCP/UDP
- * nginx.
+ * Reports whether the ConfigMap changes a stream log setting, in which case the `stream` block is written even without
+ * stream ports. The streams run in the TCP/UDP nginx, but the controller detects and ignores an invalid setting only by
+ * running `nginx -t` on the HTTP nginx's configuration.
  */
 function hasLogToTest({ settings, options }: Model): boolean {
   const keys = ['log-format-stream', 'stream-access-log-path'] as const
+  // `options.host` is set only in a running controller.
   return options.host !== undefined && keys.some((key) => settings[key] !== settingTable[key].fallback)
 }
 

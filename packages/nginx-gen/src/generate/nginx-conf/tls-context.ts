@@ -25,6 +25,8 @@ interface Rendering {
 export function renderTlsContext(server: Server, { model, paths }: Rendering): readonly ConfigNode[] {
   const isDefault = server.host === catchAllHost
   if (!isDefault && !ownsTlsContext(server, model)) return []
+  // Without Lua, nginx reads the host's certificate from a file. With Lua, the default certificate is a placeholder
+  // that the hook replaces.
   const hasFile = !hasLua(model.options) && hasOwnPair(server)
   const file = literal(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
@@ -68,13 +70,15 @@ export const hasTenantDefaultContext: (model: Model) => boolean = oncePerObject(
   model.servers.some((server) => server.host === catchAllHost && hasTlsSettings(server, model)),
 )
 
+/** Matches a snippet that contains any `ssl_*` directive or variable. */
 const namesTls = /\bssl_/
 
+/** Reports whether every server needs its own TLS context, instead of sharing that of the default server. */
 function needsEveryContext(model: Model): boolean {
   const { settings, options } = model
   if (hasTenantDefaultContext(model)) return true
-  // With such an nginx version, Lua looks for the ClientHello hook in the server that matches the name, and only a
-  // server with a context can have one.
+  // From nginx 1.29.2, the server is selected by SNI before Lua gets the ClientHello. The hook must then be in each
+  // server, and only a server with its own context can have one.
   if (choosesServerByHello(options) && hasLua(options)) return true
   // The ClientHello hook is too early for OCSP stapling, and later hooks are looked up in the server that matches the
   // name.

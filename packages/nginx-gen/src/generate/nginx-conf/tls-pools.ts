@@ -42,8 +42,10 @@ export function withTlsPool(
     snippetDirectives,
   )
   const ofServer = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
+  // All `proxy_ssl_*` or `grpc_ssl_*` directives that apply. Locations may share a pool only if these are equal.
   const identity = [...outer, ...plainTree([...ofServer, ...body])].filter(({ name }) => name.startsWith(prefix))
   if (identity.length === 0) return { body, http: [] }
+  // Returns the body with `upstream` as its target, and with those `defaults` that no existing directive sets.
   const passTo = (upstream: string, defaults: readonly Directive[]): readonly ConfigNode[] => [
     ...body.map((node) => (node === pass ? directive(pass.name, `${scheme}://${upstream}`) : node)),
     ...defaults.filter((node) => !identity.some(({ name }) => name === node.name)),
@@ -52,6 +54,7 @@ export function withTlsPool(
   // If the TLS settings contain a variable, they can differ between requests, so connections must not be reused.
   const isVariable = text.includes('$')
   const withoutReuse = renderWithoutReuse(model.options, isVariable)
+  // Without Lua, each backend and canary gets a second upstream, `tls~NAME`, which never reuses connections.
   if (!hasLua(model.options)) {
     const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
     return {
@@ -67,14 +70,16 @@ export function withTlsPool(
   const keepalive = isVariable ? withoutReuse : renderKeepalive(model)
   const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
   return {
+    // nginx's default for the TLS server name is the name of the upstream, so the name of the shared one is restored.
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
     http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],
   }
 }
 
 /**
- * Renders the directives that disable connection reuse. No `keepalive` setting works in every nginx version, so if the
- * version is unknown, a variable identity gets `keepalive_requests 1`, which all versions accept.
+ * Renders the directives that disable connection reuse in an upstream. Old nginx versions reject `keepalive 0`, and new
+ * ones need it. So if the version is unknown and the TLS settings contain a variable, `keepalive_requests 1` is used,
+ * which all versions accept.
  */
 function renderWithoutReuse(options: ControllerOptions, isVariable: boolean): readonly ConfigNode[] {
   if (isVariable && options.nginxVersion === undefined) return [directive('keepalive_requests', 1)]

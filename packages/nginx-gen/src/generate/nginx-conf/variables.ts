@@ -60,6 +60,7 @@ function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
     trusts
       ? map('$http_x_forwarded_port', '$pass_server_port', ['default', '$http_x_forwarded_port'], ['', port])
       : map(port, '$pass_server_port', ['default', port]),
+    // Backends are told port 443 for HTTPS, regardless of the port on which nginx listens inside the Pod.
     map(
       '$pass_server_port',
       '$pass_port',
@@ -150,6 +151,7 @@ function map(source: string, name: string, ...entries: readonly (readonly [strin
   return block(
     'map',
     [source, name],
+    // A value with a comma is a list such as `$a, $b`, which must be quoted with its variables still expanded.
     entries.map(([key, value]) => directive(key, value.includes(',') ? literalOrVariables(value) : argumentOf(value))),
   )
 }
