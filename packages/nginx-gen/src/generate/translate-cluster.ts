@@ -83,6 +83,8 @@ export function translateWith(
   const { selected, invalid, problems: ofSelection } = ownIngresses(context)
   const read = selected.map((ingress) => reader(ingress))
   const problems = [...base.settingProblems, ...ofSelection, ...read.flatMap((one) => one.problems)]
+  // A rejected Ingress with access rules is replaced by a "denial", which answers 503 on the same paths. Otherwise its
+  // requests could fall through to another Ingress that lacks those rules.
   const denials = [...invalid, ...read.filter((one) => one.isRefused).map((one) => one.ingress)]
     .flatMap((ingress) => denialOf(ingress, context) ?? [])
     .map((denial) => reader(denial))
@@ -90,10 +92,12 @@ export function translateWith(
     .filter((one) => !one.isRefused)
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
   const gateways = steps?.readGateways(context, reader)
+  // Decides which namespace may use each host name. Without `--host-ownership`, only aliases can be rejected.
   const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
   const ownership = hostOwnership
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
     : decideAliases(claimants)
+  // Enforces `--max-server-blocks` for each namespace.
   const wanting = groupBy(
     readings.filter((one) => needsServerBlocks(one, annotationsPrefix)),
     (one) => one.namespace,
@@ -147,6 +151,7 @@ function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): T
   return translateBase(snapshot, { ...defaultExtendedOptions, ...definedOptions(options) }, data)
 }
 
+/** Returns the Ingresses of this controller's class: those that are selected, and those that selection rejects. */
 function ownIngresses({ snapshot, options }: TranslationBase['context']): {
   readonly selected: readonly Ingress[]
   readonly invalid: readonly Ingress[]

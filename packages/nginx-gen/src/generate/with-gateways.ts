@@ -40,12 +40,14 @@ export function withGateways<T extends WithProblems<Model>>(
   if (options.gateway === undefined) return translation
   const { value: model } = translation
   const lost = rejectedListeners(rejected)
+  // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
   const wanted =
     lost.length === 0 ? written : createResolverWithout(lost)(snapshot, resolveOptions(context, reader, extensions))
   const attachments = new Set(claimants.flatMap(attachmentKeys))
   const sharedHttp = wanted.gateways
     .flatMap((one) => listenersBySocket(one).get('http') ?? [])
     .filter(({ fault }) => fault === undefined)
+  // Applies host ownership to a route, and lets an ACME solver route answer challenges for hosts of Ingresses.
   const allowed = oncePerObject((route: ResolvedRoute) => {
     const key = printRef(route.ref)
     const own = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
@@ -74,6 +76,8 @@ export function withGateways<T extends WithProblems<Model>>(
     resources.addRoute(route, extensions)
   const { features, loaded } = resources
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
+  // Adds the route conditions: hosts that an Ingress serves, incompatible access rules, and ties that a GRPCRoute
+  // loses.
   const marked = withAllConflicts(withShadowedHosts(resolved, ports, model), ports, features, model.settings)
   const resolution = withAllLostTies(marked, ports, features)
   const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, ({ routes }) => routes)
@@ -84,6 +88,7 @@ export function withGateways<T extends WithProblems<Model>>(
     ({ routes }) => routes,
     (name) => hasIngressHost(model, name),
   )
+  // Reading an empty Ingress gives a `denied` message only if an access restriction in the ConfigMap cannot be applied.
   const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))

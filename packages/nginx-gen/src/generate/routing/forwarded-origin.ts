@@ -35,8 +35,9 @@ export function renderForwardedOrigin(
   ]
   return {
     http: renderMaps(id, source, readsProxyPort),
-    // Without the Gateway's `usesForwardedProto` parameter, `use-forwarded-headers` only changes the scheme that
-    // backends are sent, unless the Gateway is assumed to share the address.
+    // By itself, `use-forwarded-headers` changes only the scheme that is sent to backends. Redirects also use the
+    // forwarded values if the Gateway sets `usesForwardedProto`, or if an offline tool assumes that it shares the
+    // address of the Ingresses.
     router: [
       directive('set', '$pass_access_scheme', `$gateway_scheme_${id}`),
       ...(hasParameter || isAssumedShared ? forRedirects : []),
@@ -44,6 +45,7 @@ export function renderForwardedOrigin(
   }
 }
 
+/** A regex that matches the numbers 1 to 65535. */
 const portNumber = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5][0-9]{4}|[1-9][0-9]{0,3}'
 
 /**
@@ -56,6 +58,8 @@ function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): 
   const isTrusted = `$gateway_trusts_${id}`
   const isPeerTrusted = `$gateway_trusts_peer_${id}`
   const proxyPort = `$gateway_proxy_port_${id}`
+  // Each map's key joins several variables with colons, so that one regex can test them together. In a key, `1` means
+  // that the sender is trusted.
   const map = (key: string, variable: string, ...entries: readonly ConfigNode[]): ConfigNode =>
     block('map', [interpolated(key), variable], entries)
   const ofProxyHeader = map(

@@ -1,6 +1,6 @@
-// Renders the "frame" of a configuration with dynamic routing: all of nginx.conf except the settings classes, which are
-// the named locations that routes with equal settings share. Any change of the frame needs a reload. Called by the
-// controller's pipeline and by render-routed.ts.
+// Renders the base configuration for dynamic routing: all of nginx.conf except the settings classes, which are the
+// named locations that routes with equal settings share. Any change of the base configuration needs a reload. Called by
+// the controller's pipeline and by render-routed.ts.
 //
 // Most hosts are "routed": they have no server block, and a Lua router looks them up in the routing table.
 
@@ -38,8 +38,8 @@ import { challengesOf, withChallengeLocations } from './solver-routes.ts'
 import type { RouteTable } from './table.ts'
 
 /**
- * A rendered frame, with the routing table for the hosts of its model. `hash` identifies the frame, and `treeWith`
- * returns nginx.conf with the given settings classes inserted.
+ * A rendered base configuration, with the routing table for the hosts of its model. `hash` identifies it, and
+ * `treeWith` returns nginx.conf with the given settings classes inserted.
  */
 export interface BaseConfig {
   readonly hash: string
@@ -51,8 +51,8 @@ export interface BaseConfig {
 }
 
 /**
- * Renders the frame of a model. The router serves Ingress hosts and Gateways if possible, otherwise only Gateways,
- * otherwise it is omitted.
+ * Renders the base configuration of a model. The router serves Ingress hosts and Gateways if possible, otherwise only
+ * Gateways, otherwise it is omitted.
  */
 export function renderBaseConfig(routing: Routing): BaseConfig {
   const hosts = planModel(routing)
@@ -62,8 +62,8 @@ export function renderBaseConfig(routing: Routing): BaseConfig {
 }
 
 /**
- * Returns the complete configuration. Its first line is a comment with the frame's hash, from which a restarted
- * controller learns which frame nginx is running.
+ * Returns the complete configuration. Its first line is a comment with the hash of the base configuration (called
+ * "frame" there), from which a restarted controller learns what nginx is running.
  */
 export function withClasses({ hash, treeWith, used }: BaseConfig, classes: readonly SettingsClass[]): ConfigTree {
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
@@ -71,6 +71,9 @@ export function withClasses({ hash, treeWith, used }: BaseConfig, classes: reado
 
 type RenderedParts = Pick<BaseConfig, 'treeWith' | 'table' | 'used'>
 
+/**
+ * Renders the variant in which the router serves Ingress hosts. Returns `undefined` if it is impossible or unneeded.
+ */
 function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { model } = render
@@ -79,10 +82,14 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   const routed = model.servers.filter((_, at) => hosts[at]?.kind === 'routed')
   const own = model.servers.filter((_, at) => hosts[at]?.kind !== 'routed')
   const [asServers, asRoutes] = areRedirectsServers(model) ? [model.wwwRedirects, []] : [[], model.wwwRedirects]
+  // The routed names that a server block could otherwise match. An additional server lists them in `server_name`.
   const names = listedNames([...namesOfHosts(routed, asRoutes), ...otherNames(model)], own, asServers)
+  // The router is nginx's default server, unless the catch-all host needs a server block.
   const isDefault = routed.some(({ host }) => host === catchAllHost)
   if (!isDefault && names.length === 0 && !model.gateway?.ports.length) return undefined
   const rest = { ...render, model: { ...model, servers: own, wwwRedirects: asServers } }
+  // nginx rejects a request for a host with client certificates over another host's connection (421) only if the SNI
+  // name matched some `server_name`. So the router must then match every name.
   const matchesEverySni = own.some(
     ({ clientAuth, snippet }) => clientAuth !== undefined || snippet?.includes('ssl_verify_client'),
   )
@@ -125,7 +132,7 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
 }
 
 /**
- * Renders the frame in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
+ * Renders the variant in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
  * Ingresses on the hosts of their routes.
  */
 function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
@@ -176,6 +183,7 @@ function solversBesideRoutes(model: Model): readonly Server[] {
   if (whyNoGateways(model) !== undefined) return []
   const names = otherNames(model)
   const isNamed = createOverlapTest(names)
+  // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
   const takesAll = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
   const isCovered = createOverlapTest(blockPatterns(model.servers).filter(({ match }) => match === 'one-label'))
   return model.servers.filter((server) => {

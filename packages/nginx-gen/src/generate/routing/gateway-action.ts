@@ -35,6 +35,7 @@ export function actionOf(
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
     redirect: redirect && target,
+    // False becomes `undefined` here and below, so that the field is omitted from the JSON.
     redirectsLate: redirectsLate(filters, features) || undefined,
     path: path && pathOf(path),
     request: unlessEmpty(
@@ -47,8 +48,10 @@ export function actionOf(
     ),
     requestTimeout: secondsOf(rule.requestTimeoutMs),
     backendTimeout: secondsOf(rule.backendTimeoutMs),
+    // A rule with a timeout but no `retry` still fails over to two more endpoints, but not after a timeout.
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
+    // If a redirect filter precedes the ExternalAuth filter, the request is redirected without authentication.
     auth:
       filters.externalAuth && filters.externalAuth.before?.redirect === undefined
         ? authOf(filters.externalAuth, managed, settings)
@@ -65,6 +68,7 @@ function authOf(
   managed: readonly RequestHeader[],
   settings: Settings,
 ): AuthEntry {
+  // `before` has the effects of the filters that precede the ExternalAuth filter in the rule.
   const { requestHeaders: changes = [], rewrite } = before ?? {}
   // A route must not be able to choose the client address that its Gateway's source ranges check. A change to one of
   // these headers, and every later change, is therefore applied after the access checks.
@@ -92,8 +96,8 @@ export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
 }
 
 /**
- * Replaces a timeout of 0 (disabled) and caps longer ones. nginx cannot disable a timeout, and stores milliseconds in
- * 31 bits.
+ * The timeout that replaces 0 (disabled) and any longer value. nginx cannot disable a timeout, and stores milliseconds
+ * in 31 bits.
  */
 const longestTimeoutMs = 2 ** 31 - 1000
 
@@ -101,6 +105,7 @@ function secondsOf(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : Math.min(ms || longestTimeoutMs, longestTimeoutMs) / 1000
 }
 
+/** Percent-encodes a replacement path and gives it a leading slash. Escapes that it already has are kept. */
 function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRewrite['path']>): ActionEntry['path'] {
   const escaped = escapePath(replaceFullPath ?? replacePrefixMatch)
     .replaceAll(/%25(?=[0-9a-f]{2})/gi, '%')

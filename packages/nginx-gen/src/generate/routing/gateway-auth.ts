@@ -65,10 +65,15 @@ export function renderAuth(
   return {
     body: [directive('auth_request', path)],
     server: [block('location', ['=', path], children)],
+    // The empty maps declare the variables in which Lua passes the common request headers to the auth service.
     http: [pool.node, ...usualAuthHeaders.map((name) => block('map', [literal(''), `$${sentVariable(name)}`], []))],
   }
 }
 
+/**
+ * Returns the headers of the auth subrequest: the filter's `allowed` headers, the common ones that Lua fills on demand,
+ * `Authorization`, and the counter that detects proxy loops. `managed` are the headers that nginx sets itself.
+ */
 function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]): readonly RequestHeader[] {
   const names = new Set(['authorization', 'x-ingress-hops', ...allowed.map((name) => name.toLowerCase())])
   const passed = [...names]

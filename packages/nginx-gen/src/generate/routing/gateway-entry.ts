@@ -60,6 +60,7 @@ export function partKey(key: string, part: number): string {
  */
 export function partOf(path: string): number {
   let sum = 0
+  // A simple string hash. 65,521 is the largest prime below 2¹⁶.
   for (let at = 0; at < path.length; at++) sum = (sum * 31 + path.charCodeAt(at)) % 65_521
   return 1 + (sum % partCount)
 }
@@ -74,6 +75,7 @@ export interface MatchEntry extends IndexedRoute {
   readonly exact?: string
   readonly prefix?: string
   readonly pattern?: string
+  /** The required end of the path: `/Method`, for a match on a gRPC method of any service. */
   readonly suffix?: string | undefined
   readonly method?: string | undefined
   readonly headers?: readonly ValueEntry[] | undefined
@@ -101,7 +103,8 @@ export interface TargetEntry extends RouteEntry {
   readonly isSticky?: boolean
   readonly action?: ActionEntry | undefined
   /**
-   * The `sharedKey` of the list of request headers that nginx sets, which clients must not send in another spelling.
+   * The `sharedKey` of the list of request headers that nginx sets. Lua drops a client's header that differs from one
+   * of them only by underscores, such as `X_Real_IP`.
    */
   readonly reserved?: string
   /** The `ssl-client-*` headers. Set on every listener of a route with client certificate validation. */
@@ -213,11 +216,13 @@ export function printRulesEntry(
     const { exact, prefix, pattern } = chain[0] as StoredMatch
     if (pattern !== undefined) paths.push({ start: '', pattern, route })
     else paths.push({ match: exact === undefined ? 'prefix' : 'exact', path: exact ?? `${prefix}/`, route })
+    // Each match is already JSON text, so `next` is inserted before its closing brace.
     for (const [at, { text }] of chain.entries())
       routes.push(at + 1 < chain.length ? `${text.slice(0, -1)},"next":${route + at + 1}}` : text)
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
-  // `classesIn` finds the settings classes of an entry through `needs`.
+  // The controller finds the settings classes (shared named locations) that an entry needs by searching its text for
+  // `"class"` fields, in `classesIn`.
   const needs = classes.map((one) => ({ class: one }))
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return `${head.slice(0, -1)},"routes":[${routes.join()}]}`
@@ -231,6 +236,7 @@ export interface StoredTargets extends Pick<MatchEntry, 'source'> {
   readonly targets: readonly (Omit<TargetEntry, 'action'> & { readonly action: string | undefined })[]
 }
 
+/** An entry as it is stored. `parts` is the number of further parts, and `targets` is a `sharedKey`. */
 interface PrintedEntry extends Omit<RulesEntry, 'routes'> {
   readonly parts?: number
   readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path?: string; readonly targets: string })[]
@@ -259,6 +265,7 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
   const [exact, prefix, routes] = [{ ...head.exact }, { ...head.prefix }, head.routes.map(complete)]
   for (let part = 1; part <= parts; part++) {
     const one = { ...emptyParts, ...read<PrintedEntry>(partKey(entryKey, part)) }
+    // Each part counts its routes from 0, so its indexes are shifted when the parts are merged.
     const offset = routes.length
     for (const [path, at] of Object.entries(one.exact)) exact[path] = offset + at
     for (const [path, at] of Object.entries(one.prefix)) prefix[path] = offset + at

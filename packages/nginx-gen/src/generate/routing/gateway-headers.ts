@@ -16,8 +16,9 @@ import type { SettingsClass } from './settings-class.ts'
 type Admitted = readonly [underscores: boolean, longLines: boolean]
 
 /**
- * Returns the additional kinds of header that a Gateway's own ports accept. Underscores stay disabled if a snippet may
- * read a header before the router runs, or may change one.
+ * Returns the additional kinds of header that a Gateway's own ports accept. A kind is false if the ConfigMap already
+ * configures it. Underscores also stay disabled if a snippet may read a header before the router runs, or may change
+ * one.
  */
 export function admittedHeaders({ settings }: Model): Admitted {
   const snippet = settings['server-snippet']
@@ -26,6 +27,7 @@ export function admittedHeaders({ settings }: Model): Admitted {
     /input_headers|req\.\w+_header/.test([settings['http-snippet'], snippet, settings['location-snippet']].join())
   return [
     !settings['enable-underscores-in-headers'] && !isUnguarded,
+    // `4 8k` is the default, so the administrator has not chosen a limit.
     settings['large-client-header-buffers'] === '4 8k' && !snippet.includes('client_header_buffer'),
   ]
 }
@@ -36,7 +38,9 @@ export function admittedHeaders({ settings }: Model): Admitted {
  */
 function admittedOnShared(model: Model): Admitted {
   const { settings, options } = model
+  // Gateways use this address if they get no Services of their own, or if `--shared-gateways` names some.
   const isShared = options.gateway?.serviceType === undefined || (options.gateway.shared?.length ?? 0) > 0
+  // A server in the `http-snippet` could listen on this address, and would not get the hook that restores the defaults.
   const isOpen = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
   const [underscores, longLines] = admittedHeaders(model)
   return [
@@ -75,6 +79,7 @@ export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree
     if (node.name === 'http') return { ...node, children: node.children.map(restore) }
     const own = node.children.map((one) => (one.kind === 'raw' ? one.text : 'name' in one ? one.name : '')).join(' ')
     if (node.name !== 'server' || !/\bserver_name\b/.test(own) || own.includes('server_rewrite_by_lua')) return node
+    // A setting is restored only if the server does not configure it itself.
     const args = [underscores && !/underscores_in|ignore_invalid/.test(own), longLines && !/header_buffer/.test(own)]
     const hook = lua('server_rewrite_by_lua_block', `kubewire.restore_defaults(${args})`)
     return args.includes(true) ? { ...node, children: [...node.children, hook] } : node

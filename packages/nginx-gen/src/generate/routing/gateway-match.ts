@@ -77,10 +77,12 @@ export function matchEntries(
   isUnknown: (header: string) => boolean,
 ): GatewayMatch | undefined {
   const names = coveringHostnames(request.host)
+  // The ACME pseudo-socket has its own rules, but uses the listeners of `http`.
   const listening = socket === challengeSocket ? 'http' : socket
   const listener = names.find((name) => hasEntry(listenerKey(listening, name)))
   if (listener === undefined) return undefined
   const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
+  // A host of a rejected Gateway must not fall through to rules that name no host, in either the listener or the route.
   const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)
   const isClosed = !isNamed && names.some((name) => hasEntry(closedKey(socket, name)))
   if (isClosed) return undefined
@@ -103,6 +105,8 @@ export function matchEntries(
         query.every((one) => isSatisfied(one, parameters.get(one.name) ?? undefined)),
     )
   const [first] = matches
+  // On the shared address (`http` or `https`), a route without hostnames must not serve a host that another namespace
+  // owns. `source[1]` is the route's namespace.
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
   const isForeign =
     isHostless && socket.startsWith('http') && names.some((name) => hasEntry(foreignKey(first.source[1], name)))
@@ -115,6 +119,7 @@ export function matchEntries(
   }
 }
 
+/** Reports whether JavaScript and nginx's PCRE could disagree about whether the pattern matches the text. */
 function cannotEvaluate(pattern: string, text: string): boolean {
   return compilePattern(pattern, false) === undefined || mayHitMatchLimit(pattern, text) || text.includes('\n')
 }

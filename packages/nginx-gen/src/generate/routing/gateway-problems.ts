@@ -39,6 +39,7 @@ import { conflictOf } from './target-features.ts'
 export function gatewayFaults(model: Model): readonly ObjectFault[] {
   if (model.gateway === undefined) return []
   const { resolution, denied } = model.gateway
+  // `denied` is a message, set if an access restriction in the ConfigMap cannot be applied.
   const message = whyNoGateways(model) ?? denied
   const unserved = resolution.gateways.flatMap(({ ref }): readonly ObjectFault[] =>
     message === undefined
@@ -75,6 +76,7 @@ export function gatewayProblem(condition: ObjectFault, options?: GatewayOptions)
   }
 }
 
+/** Describes the consequence of a condition. The text follows the condition's message in the problem. */
 function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   if (type === shadowedCondition) return 'the route gets no requests for it until the Ingress is removed'
   if (type === lostTieCondition) return 'the rule does not get them'
@@ -154,9 +156,12 @@ export function withShadowedHost(
   hasCatchAll = false,
 ): ResolvedRoute {
   const notices = new Map<string, Condition>()
+  // Each hostname overwrites the notice of its parent, so the reverse order makes the message name the first
+  // conflict.
   for (const { ref, hostname } of listeners)
     for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
       const owner = ownerOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
+      // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
       if (owner === undefined || route.challenges?.some((one) => one.host === host)) continue
       const message = `${owner.ingress} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
       notices.set(printRef(ref), {
@@ -184,6 +189,8 @@ export function withShadowedHosts(
   model: Model,
   hasCatchAll = false,
 ): GatewayResolution {
+  // Collects the listeners on the address shared with Ingresses: TLS passthrough listeners, and those of ports without
+  // a `localPort`.
   const passing = resolution.gateways
     .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
     .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))

@@ -67,6 +67,7 @@ export function commonClasses(
   split: SplitTarget,
   settings: Settings,
 ): readonly SettingsClass[] {
+  // The key `''` has the settings of a rule without ExtensionRef filters.
   const plain = gateway.features[''] as FeatureValues
   const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, plain)
   return commonTransports
@@ -76,17 +77,20 @@ export function commonClasses(
 
 /** Renders every match of a route, and collects the shared entries and settings classes that the matches need. */
 export function renderRoute(route: RestrictedRoute, context: RulesContext): RenderedRoute {
+  // `foreignHosts` are hostnames of other namespaces, which a route without hostnames must not serve.
   const { ref, rules, foreignHosts = [], hasClientValidation } = route
   const shared = new Map(foreignHosts.map((name) => [foreignKey(ref.namespace ?? '', name), '{}']))
   const classes = new Set<SettingsClass>()
   const keys = new Map<string, string>()
+  // Adds a value to the shared entries and returns its key.
   const store = (text: string): string => {
     const key = keys.get(text) ?? sharedKey(text)
     keys.set(text, key)
     shared.set(key, text)
     return key
   }
-  // Cached, because a class may reserve thousands of headers, and a route has up to 2,048 pairs of a match and a
+  // Stores the list of headers that nginx sets for a target, and that clients must not send with underscores instead of
+  // hyphens. Cached, because a list may have thousands of headers, and a route has up to 2,048 pairs of a match and a
   // target.
   const reserved = new Map<string, string>()
   const reservedOf = (settingsClass: SettingsClass, { action, key }: StoredAction): string => {
@@ -108,6 +112,8 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
           const { route: entry, settingsClass, data } = splitTarget(ref, rule, match, target, action, context, change)
           classes.add(settingsClass)
           if (data !== undefined) shared.set(data.key, data.text)
+          // `set` alternates names and values. `location_path` is removed because it is stored with the match, so that
+          // all matches of a rule can share one list of targets.
           const set = entry.set.toSpliced(
             entry.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
             2,
@@ -120,14 +126,19 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
           ...{ weight, backend: backend && targetBackendName(backend, target.features), action: key },
           ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, target.features) }),
           ...(featureOf(target.features, affinity).isOn && { isSticky: true }),
+          // An h2c backend needs a second settings class with HTTP/1.1, because nginx can upgrade only that to a
+          // WebSocket.
           ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
+          // gRPC calls are not mirrored, because a mirror would wait for the end of the stream.
           ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
         }
       })
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
+      // The value of `$location_path`. It is omitted if it equals the prefix.
       const path = conditions.prefix ? undefined : match.path || '/'
       const entry = { ...conditions, path, targets: store(JSON.stringify(stored)) }
       const { exact, prefix, pattern, headers = [] } = conditions
+      // A hostname with many routes is split into parts by path. Regexes stay in the main entry, part 0.
       const part = pattern === undefined ? partOf(match.path) : 0
       const rendered = (fields: object, forCalls?: RenderedMatch): RenderedMatch => {
         const text = JSON.stringify(fields)
@@ -135,6 +146,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
         return { match, route: ref, hasAccessRules: isGuarded, text, exact, prefix, pattern, part, forCalls }
       }
       if (ref.kind !== 'GRPCRoute') return rendered(entry)
+      // A gRPC match gets a copy that accepts only gRPC calls, which can be ranked before a tied HTTPRoute match.
       return rendered(entry, rendered({ ...entry, method: 'POST', headers: [...headers, grpcContentType] }))
     })
   })
@@ -162,6 +174,7 @@ function actionsOf(
         filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
     )
     const create = (): StoredAction => {
+      // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
       const action =
         context.gateway.denied === undefined ? actionOf(rule, one, ref.kind === 'GRPCRoute', context) : { status: 503 }
       const text = JSON.stringify(action ?? null)
@@ -195,6 +208,7 @@ function conditionsOf({
   }
 }
 
+/** Splits a target into its settings class and its table entry. `change` overrides parts of its transport settings. */
 function splitTarget(
   ref: ObjectRef,
   rule: ResolvedRule,

@@ -36,7 +36,9 @@ export function renderGatewayHttp(
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): readonly ConfigNode[] {
+  // Only Gateways with their own Service have a `localPort`. The others share the address of the Ingresses.
   const own = ports.filter(({ localPort }) => localPort !== undefined)
+  // The default server's directives, without its listeners and certificate hooks, which each Gateway has its own of.
   const shared = routerParts(render).head.filter(
     (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
   )
@@ -69,6 +71,7 @@ export function renderGatewayHttp(
     ]
     return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], source)]
   })
+  // Lua keeps per-request state in these variables, and each map declares one of them.
   const state = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
   const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port'].map((name) =>
     block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
@@ -76,6 +79,8 @@ export function renderGatewayHttp(
   // Lua can set only variables that some directive reads, so this unused map reads them.
   const written = [...state.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
   const reader = block('map', [interpolated(written.join('')), '$gateway_state'], [])
+  // The variables of headers with the client's address are maps, because `set` would read the address before the realip
+  // module has replaced it.
   const addresses = render.headers
     .filter(hasClientAddress)
     .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
@@ -101,6 +106,7 @@ export function renderSharedServers(
   const shared = ports.filter(({ localPort }) => localPort === undefined)
   return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
     const names = serverNames(group, render.model)
+    // Keeps the `listen` directives of this scheme only, and drops the template's `server_name`.
     const isKept = (node: ConfigNode): boolean => {
       if (node.kind !== 'directive') return true
       const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
@@ -162,6 +168,7 @@ function gatewayServer(
   ).server
 }
 
+/** Reports whether the realip directives of the `http` block already suit this port. */
 function isInherited(source: ClientSource, model: Model): boolean {
   return deepEqual(source, { ...sharedSource(model), isBehindHop: false })
 }
@@ -187,6 +194,7 @@ function renderListen(
   ]
 }
 
+/** Renders client certificate validation. If it is optional, a request with an invalid certificate is still routed. */
 function renderValidation(
   validation: GatewayPort['clientValidation'],
   head: readonly ConfigNode[],

@@ -28,6 +28,7 @@ import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 /** The properties of a rule's target that need directives in nginx.conf, and therefore select its settings class. */
 export interface TargetTransport {
   readonly isHttp2: boolean
+  /** Whether the target has an "action": filters, timeouts or retries that Lua applies from the routing table. */
   readonly hasAction: boolean
   /** The number of `mirror` directives. Lua ends the subrequests of those that a rule does not use. */
   readonly mirrorSlots: number
@@ -47,6 +48,7 @@ export function mirrorSlots(count: number): number {
 }
 
 /** The transports whose classes are always in nginx.conf, so that adding a typical route or filter needs no reload. */
+/** - */
 export const commonTransports: readonly TargetTransport[] = [false, true].flatMap(listCommonTransports)
 
 function listCommonTransports(isHttp2: boolean): readonly TargetTransport[] {
@@ -64,6 +66,7 @@ export type SplitTarget = (route: Route, features: FeatureValues, transport: Tar
 
 /** Creates a `SplitTarget` function that renders each distinct set of settings only once. */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
+  // The ConfigMap's `hsts` applies only to Ingresses.
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
   // A target with an action takes the standard request headers from variables, so that a filter can change them.
   const plain: RenderModel = { ...base, model, rendered: new WeakMap() }
@@ -84,6 +87,7 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
     const key = JSON.stringify(transport)
     const known = knownTransports(common)
     const settings = known.get(key) ?? withTransport(common, transport, given, base)
+    // Bounds the cache, which can outlive many versions of the routes.
     if (known.size >= 256) known.clear()
     known.set(key, settings)
     return splitLocation(location, settings, defaultServer, plain, splitOnce)
@@ -104,6 +108,7 @@ export function isGatewaySettingsClass({ http }: SettingsClass): boolean {
   )
 }
 
+/** Sets the backend protocol to `GRPC`, because nginx's gRPC module is the one that speaks HTTP/2 to a backend. */
 const overHttp2 = oncePerObject(
   (features: FeatureValues): FeatureValues => ({
     ...features,
@@ -143,6 +148,7 @@ function withTransport(
   return {
     redirects: [],
     data: common.data,
+    // Omits directives that the ConfigMap's `location-snippet` sets too, because nginx rejects duplicates.
     body: withoutDirectives(body, snippetSettings(settings)),
     server: [...common.server, ...mirrors.server, ...auth.server],
     http: [...common.http, ...mirrors.http, ...auth.http, ...pass.http],
@@ -175,8 +181,10 @@ function renderPass(
   if (retryCodes === undefined) body.push(directive(`${module}_next_upstream_tries`, nextUpstreamTries))
   else {
     body.push(directive(`${module}_next_upstream`, 'error', 'timeout', ...retryCodes.map((code) => `http_${code}`)))
+    // 0 removes nginx's limit, because Lua counts the attempts.
     body.push(directive(`${module}_next_upstream_tries`, 0))
   }
+  // Otherwise Lua would change the underscores in a response header's name to hyphens.
   if (hasAction) body.push(directive('lua_transform_underscores_in_response_headers', 'off'))
   if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', headerBuffer))
   // In a bidirectional gRPC stream, the request body may be idle for as long as the response.
@@ -204,6 +212,11 @@ function withHeaderBuffer(features: FeatureValues, render: RenderModel): Feature
   return { ...features, [proxy.name]: { ...featureOf(features, proxy), bufferSize: headerBuffer } }
 }
 
+/**
+ * Reports whether no setting or snippet changes the buffer sizes. nginx validates them against each other, so a larger
+ * header buffer is safe only then. The temporary file size must be 0 or in megabytes or more, so that it exceeds the
+ * buffer.
+ */
 function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boolean {
   const { bufferSize, busyBuffersSize, maxTempFileSize } = featureOf(features, proxy)
   const isDefault = bufferSize === '4k' && busyBuffersSize === '' && /^0$|[mg]$/i.test(maxTempFileSize)

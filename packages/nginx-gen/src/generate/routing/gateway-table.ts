@@ -63,6 +63,7 @@ export function renderGatewayTable(
         for (const one of splitEntry(key, routes.map(rendered))) entries.set(one.key, entryOf(one))
     }
   }
+  // Passthrough hostnames get a listener entry on the HTTPS port too. `own` is absent on the shared address.
   for (const { own, hosts, port } of gateway.passthrough ?? [])
     for (const { hostname: name } of hosts)
       entries.set(
@@ -75,6 +76,7 @@ export function renderGatewayTable(
     const text = JSON.stringify({ name: listener.hostname, port: listener.object.port })
     if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, text)
   }
+  // "Closed" listeners are the invalid ones on the address shared with Ingresses. The hosts of their routes answer 503.
   for (const listener of closedListeners(gateway))
     for (const route of listener.routes)
       for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
@@ -90,6 +92,7 @@ type Listening = Pick<GatewayModel, 'resolution' | 'ports'>
 function idleListeners({ resolution, ports }: Listening): readonly { listener: ResolvedListener; socket: string }[] {
   const names = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
   return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
+    // `heldSocket` is the port on which the listener reserves its hostname, even while it is invalid.
     const socket = names.get(listener.heldSocket)
     const isIdle = listener.fault !== undefined || listener.object.protocol === 'TLS'
     return isIdle && socket !== undefined ? { listener, socket } : []
@@ -160,6 +163,7 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
   const classes = [...used].sort()
   if (routes.length <= maxRoutesInEntry) return [{ key, routes, classes }]
   const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
+  // Adds each route once to every part in which it has a match.
   for (const route of routes)
     for (const { part } of route.matches) if (parts[part]?.at(-1) !== route) parts[part]?.push(route)
   return parts.map((some, part) => ({ key: partKey(key, part), routes: some, classes, part }))
@@ -169,6 +173,7 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
 export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
   const matches = routes.flatMap((route) => route.matches.filter((match) => part === undefined || match.part === part))
   matches.sort((a, b) => compareMatches(a.match, b.match))
+  // The last word of the key is the route hostname (see `rulesKey`).
   const hostname = key.slice(key.lastIndexOf(' ') + 1)
   return printRulesEntry(hostname, withCallsFirst(matches), classes, part === 0 ? partCount : undefined)
 }

@@ -48,6 +48,7 @@ export function renderBackendTls(
   return [
     ssl('verify', 'on'),
     ssl('verify_depth', 5),
+    // Without a CA bundle, the policy asks for the system's certificate authorities.
     ssl('trusted_certificate', literal(caFile === undefined ? '/etc/ssl/certs/ca-certificates.crt' : filePath(caFile))),
     ssl('server_name', 'on'),
     ssl('name', literal(hostname)),

@@ -58,6 +58,8 @@ export function withCallsFirst<T extends Contender & { readonly forCalls?: T | u
 ): readonly T[] {
   if (sorted.every(({ forCalls }) => forCalls === undefined)) return sorted
   const byPath = httpMatchesByPath(sorted)
+  // Groups the winning gRPC matches by the first HTTPRoute match that they tie with. All others get the key
+  // `undefined`.
   const moved = groupBy(sorted, (one) => {
     const tiedMatches = one.forCalls === undefined ? [] : tiedHttpMatches(one.match, byPath)
     return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, one.route)) ? tiedMatches[0] : undefined
@@ -137,6 +139,7 @@ function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedL
     })
 }
 
+/** Reports whether an HTTPRoute match lets a tied GRPCRoute in `namespace` have the gRPC calls. */
 function yieldsTo(httpMatch: Contender, { namespace }: ObjectRef): boolean {
   return httpMatch.route.namespace === namespace && !httpMatch.hasAccessRules
 }

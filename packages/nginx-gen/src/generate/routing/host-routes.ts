@@ -39,6 +39,7 @@ export function hostRoutes(
     const route = numbers[at] ?? 0
     return match === 'regex' ? patternOf(location, route) : { match, path, route }
   })
+  // Set only if the host has nothing but ACME challenge paths. Gateway API routes may then serve its other paths.
   const challenges = solverPaths(server)
   return {
     locations,
@@ -67,8 +68,8 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
 }
 
 /**
- * Adds the paths that nginx answers itself, such as the health check, to an entry. They match as plain string prefixes,
- * with or without a trailing slash. A path that the entry already has as a prefix is skipped.
+ * Adds the paths that nginx answers itself, such as the health check, to an entry. They go into the field `odd`, the
+ * prefixes that need not end in a slash. A path that the entry already has as a prefix is skipped.
  */
 export function withBuiltInPaths(
   entry: HostRoutes,

@@ -30,6 +30,7 @@ const maxUnused = 64
 
 /** Creates a `ClassKeeper` with an empty cache. */
 export function createClassKeeper(): ClassKeeper {
+  // Each class is stored with the `http` maps that existed when it was last used.
   const known = new Map<string, { readonly one: SettingsClass; readonly maps: readonly ConfigNode[] }>()
   return (used, running, { model, paths }) => {
     const maps = renderVariables(model)
@@ -46,6 +47,7 @@ export function createClassKeeper(): ClassKeeper {
       const text = JSON.stringify(old.one)
       // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
       const lost = old.maps.filter((map) => !defined.has(variableOf(map)) && text.includes(variableOf(map)))
+      // A class that the running routes still use is always kept, together with any such map.
       if (entered.has(name)) return [{ ...old.one, http: [...old.one.http, ...lost] }]
       // An unused class that refers to a file is dropped, because unused files are deleted after the reload.
       return lost.length === 0 && !text.includes(paths.filesDir) && room-- > 0 ? [old.one] : []

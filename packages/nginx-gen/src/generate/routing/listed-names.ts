@@ -40,11 +40,15 @@ export function namesOfRoute(hostnames: readonly string[], listener: string): re
  */
 export function sharedListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
   if (gateway === undefined) return []
+  // A port without a `localPort` is on the shared address.
   const serving = gateway.ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : []))
   return [...serving, ...closedListeners(gateway)]
 }
 
-/** Returns the names of the Gateway API routes on the shared address, together with the model's `tableNames`. */
+/**
+ * Returns the names in the routing table that are not hosts of this model's servers: those of Gateway API routes on the
+ * shared address, and `tableNames`, which has the rest of the cluster if the model is only a part of it.
+ */
 export function otherNames({ gateway, tableNames = [] }: Model): readonly TableName[] {
   const shared = sharedListeners(gateway)
   return [
@@ -60,6 +64,8 @@ export function blockPatterns(blocks: readonly Server[]): readonly NamePattern[]
 
 /** Returns a function that reports whether a server block with one of these patterns could take requests for a name. */
 export function createNeedsListing(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
+  // `unclaimed` is the catch-all pattern. A default server could take any name, and the catch-all itself is never
+  // listed.
   const overlaps = patterns.some(({ match }) => match === 'unclaimed') ? () => true : createOverlapTest(patterns)
   return (name) => name.match !== 'unclaimed' && overlaps(name)
 }
@@ -89,6 +95,7 @@ export function listedNames(
 export function namesUnderAliases(model: Model): readonly string[] {
   const wildcards = Object.keys(model.tls.hosts).filter((name) => name.startsWith('*.'))
   const hosts = new Set(wildcards.length === 0 ? [] : model.servers.map(({ host }) => host))
+  // A wildcard that has a certificate but is not the host of a server is an alias.
   const masks = wildcards.filter((name) => !hosts.has(name))
   if (masks.length === 0) return []
   const isMask = new Set(masks)

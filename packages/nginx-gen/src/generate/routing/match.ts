@@ -45,6 +45,7 @@ export interface RoutedRequest {
 export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMatch {
   const entry = hostOf(lookup, request.host)
   if (entry === undefined) return { kind: 'none' }
+  // `moved` is a host that only redirects to its name with or without `www.`.
   if (entry.kind === 'moved') return redirectTo(entry.status, entry.target, request)
   const answer = entry.redirects.find(({ path }) => path === request.uri)
   if (answer !== undefined) return redirectTo(answer.status, answer.target, request)
@@ -72,7 +73,9 @@ export function variablesOf(
 ): { readonly [name: string]: string } {
   const set: { [name: string]: string } = { route_host: entry.name }
   const [label = ''] = request.host.split('.', 1)
+  // For a wildcard host, `$subdomain` is the label that `*` matched.
   if (entry.name === `*${request.host.slice(label.length)}`) set['subdomain'] = label
+  // `route.set` is a flat list of alternating names and values.
   for (let at = 0; at < route.set.length; at += 2) set[route.set[at] ?? ''] = route.set[at + 1] ?? ''
   if (route.data !== undefined) set['route_data'] = route.data
   const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)
@@ -80,6 +83,7 @@ export function variablesOf(
   for (const { variable: name, parts } of route.fill ?? []) {
     set[name] = fillTemplate(parts, variable, (number) => groups?.[number] ?? '')
   }
+  // These two variables make the settings class answer at once, with 413 or with a redirect that adds the slash.
   if (route.maxBody !== undefined && (request.bodyBytes ?? 0) > route.maxBody) set['route_too_large'] = '1'
   if (lacksSlash) set['route_slash'] = `${route.slash}${request.args === '' ? '' : `?${request.args}`}`
   return set

@@ -8,11 +8,16 @@ import type { HostRoutes, PathPattern } from './route.ts'
 
 /** The fields of a route that the lookup reads. */
 export interface IndexedRoute {
+  /** The redirect target for a URI that lacks only the trailing slash. Absent if the route does not redirect. */
   readonly slash?: string
   /** The index of the next route to try if this route's conditions are not met. */
   readonly next?: number | undefined
 }
 
+/**
+ * The lookup tables. `prefix` has the prefixes that end in a slash, and `longest` is the length of its longest key.
+ * `odd` has the other prefixes, such as `/healthz`, longest first.
+ */
 type Paths = Pick<HostRoutes, 'exact' | 'prefix' | 'longest' | 'odd' | 'patterns'>
 
 /** A list of routes, with lookup tables from paths to positions in that list. */
@@ -66,17 +71,20 @@ export function* candidateRoutes<R extends IndexedRoute>(
   uri: string,
 ): Generator<RouteCandidate<R>> {
   const { routes, exact, prefix } = index
+  // Yields the route at an index, and then the routes that are chained to it by `next`.
   function* from(first: number | undefined): Generator<RouteCandidate<R>> {
     for (let route = routes[first ?? -1]; route !== undefined; route = routes[route.next ?? -1])
       yield { route, lacksSlash: false }
   }
   yield* from(own(exact, uri))
   const odd = index.odd.find(([path]) => uri.startsWith(path))
+  // As in nginx, `/a` is redirected to a location `/a/` before regexes are tried, unless `/a` is a location itself.
   const slashed = routes[own(prefix, `${uri}/`) ?? own(exact, `${uri}/`) ?? -1]
   if (slashed?.slash !== undefined && odd?.[0] !== uri) yield { route: slashed, lacksSlash: true }
   for (const { pattern, route } of index.patterns)
     if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* from(route)
   const path = index.isBySegment ? `${uri}/` : uri
+  // Tries only the prefixes that are at least as long as the matching `odd` prefix, which comes last.
   for (let end = path.length; end >= (odd?.[0].length ?? 1); end--)
     if (path[end - 1] === '/') yield* from(own(prefix, path.slice(0, end)))
   yield* from(odd?.[1])

@@ -76,6 +76,7 @@ const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettin
     if (node.kind === 'raw') return readsCaptures(node.text)
     if (node.kind === 'block') return node.children.some(reads)
     if (node.kind !== 'directive' || node.name === 'rewrite') return false
+    // A `carrier` marks an argument that is stored with the route in the routing table, instead of in nginx.conf.
     return node.args
       .flatMap((arg) => (arg.kind === 'list' && arg.items[0]?.carrier ? arg.items : arg))
       .some(

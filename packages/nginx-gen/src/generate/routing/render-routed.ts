@@ -56,6 +56,7 @@ export function createRoutedRenderer(): RoutedRenderer {
       routing = routingOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, routing)
       const baseConfig = renderBaseConfig(routing)
       const { hash, table, hosts, used } = baseConfig
+      // No class is in use only if the configuration has no router, so there is no place for old classes either.
       const kept = used.size === 0 ? [] : keeper(used, { all: keep, entered }, routing.render)
       const all = [...used.values(), ...kept]
       const rendered = all.map(({ name }) => name).sort()
@@ -80,8 +81,9 @@ export function renderRouted(model: Model, paths: Partial<ConfigPaths> = {}): Ro
 }
 
 /**
- * Reads the frame hash and the names of the settings classes from the text of an nginx.conf. Returns `undefined` if the
- * text was not rendered with dynamic routing.
+ * Reads the hash of the base configuration (`frame`, everything except the settings classes) and the names of the
+ * settings classes from the text of an nginx.conf. Returns `undefined` if the text was not rendered with dynamic
+ * routing.
  */
 export function readFrame(text: string): { readonly frame: string; readonly classes: readonly string[] } | undefined {
   const baseConfig = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]

@@ -52,7 +52,9 @@ export function routerServer(
   const children = [
     ...head,
     ...(matchesEverySni ? [directive('server_name', regex('~.'))] : []),
+    // The body size is unlimited here, because the router applies the limit of the matched route.
     block('location', ['/'], [directive('client_max_body_size', 0), ...router]),
+    // Shortly before a reload, the router restarts HTTP/1 requests in this location, which disables keep-alive.
     block('location', ['@drain'], [directive('keepalive_timeout', 0), directive('client_max_body_size', 0), ...router]),
     renderDeclarations(),
     ...unique(sorted.flatMap(({ server }) => server)),
@@ -83,6 +85,7 @@ function ownPath(node: ConfigNode): string | undefined {
   return path.startsWith('/') ? path : undefined
 }
 
+/** Converts a built-in location into a settings class and a route that leads to it. */
 function ownLocation(node: ConfigNode, path: string): RouterParts['own'][number] {
   const children = node.kind === 'block' ? node.children : []
   const name = `@class-${hashText(JSON.stringify([path, children]))}`

@@ -24,7 +24,9 @@ export interface Routing {
   readonly render: RenderModel
   /** The variant of `render` that is used to render settings classes. */
   readonly ofClasses: RenderModel
+  /** Splits the settings of an Ingress location into a settings class and per-route values, with a cache. */
   readonly splitOnce: SplitOnce
+  /** Does the same for the target of a Gateway API rule. */
   readonly splitTarget: SplitTarget
   /** Returns the rendered settings of a server's locations and, if the server needs its own block, the reason. */
   readonly inspectServer: (server: Server) => {
@@ -37,7 +39,9 @@ export interface Routing {
  * Prepares a model for dynamic routing. The caches of `before` are reused if the options and settings are unchanged.
  */
 export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
+  // `false` keeps the location defaults out of `http`, so that each settings class has all its own directives.
   const render = renderModelOf(model, paths, before?.render, false)
+  // Settings classes have their own cache of rendered settings, which is valid as long as that of `render` is.
   const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
   const ofClasses = { ...render, rendered, form: chooseForm(model.options, 'data') }
   const inspectServer = oncePerObject((server: Server) => {
@@ -72,6 +76,7 @@ export function routesOf(
     const { entry, classes, locations } = hostRoutes(server, inspectServer(server).settings, ofClasses, splitOnce)
     for (const { data } of locations) if (data !== undefined) shared.set(data.key, data.text)
     for (const one of classes) used.set(one.name, one)
+    // Only the catch-all host has built-in paths, such as the health check.
     if (server.host !== catchAllHost) return { server, entry }
     const { own } = routerParts(render)
     for (const { settingsClass } of own) used.set(settingsClass.name, settingsClass)

@@ -59,10 +59,13 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   const carried: CarriedText[] = []
   // A snippet may change any variable after the router has run, so texts with variables must then stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
+  // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || usesUnsettledPattern(settings)
+  // `carrier` marks an argument that may be stored with the route. Its kind is `matched` for the regex of a `rewrite`.
   const replaceCarried = (text: TextArgument): TextArgument => {
     const { carrier } = text
     if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return bare(text)
+    // The router has already matched the regex, so the class needs only a pattern that always matches.
     if (carrier.kind === 'matched') return regex('^')
     if (setsVariables && text.kind === 'interpolated') return bare(text)
     const { name, pattern } = carrier
@@ -71,6 +74,7 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   }
   const body = settings.body.map((node) => replaceTexts(node, replaceCarried))
   const server = settings.server.map((node) => replaceTexts(node, replaceCarried))
+  // Each empty map declares a variable that the router sets.
   const declared = carried.map(({ variable }) =>
     block('map', [literal(''), `$${variable}`], [directive('default', literal(''))]),
   )
@@ -131,6 +135,7 @@ function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boole
   return carrier.pattern === undefined ? !isSettled(text) : keepsPatterns
 }
 
+/** Returns the argument without its `carrier` mark. */
 function bare({ kind, text }: TextArgument): TextArgument {
   return { kind, text }
 }

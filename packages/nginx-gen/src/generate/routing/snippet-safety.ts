@@ -15,6 +15,9 @@ const laterPhases = [
   /^(?:allow|deny|satisfy|auth_request_set|access_log)$/,
 ]
 
+/**
+ * Directives of the rewrite phase. In a location they work as usual, but at server level they run before the router.
+ */
 const rewritePhase = /^(?:if|set|return)$/
 
 /** Definitions and connection settings in `http`, which do not depend on the location. */
@@ -53,6 +56,7 @@ export function whyServerBlocks({ settings, options }: Model): string | undefine
     return 'the server-snippet of the ConfigMap may read the server name before the route is known'
   }
   const ports = [options.httpPort, options.httpsPort, options.passthroughProxyPort]
+  // A server in the snippet is a problem only if it listens on one of the router's ports.
   const unsafe = snippetDirectives(settings['http-snippet']).find((node) =>
     node.name === 'server'
       ? listenPorts(node).some((port) => ports.includes(port))

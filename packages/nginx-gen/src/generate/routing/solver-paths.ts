@@ -8,6 +8,7 @@ import { catchAllHost, type Server } from '../../read/model/server.ts'
 /** Returns the challenge paths of a host that has no other paths, or `undefined` for any other host. */
 export function solverPaths({ host, aliases, locations, passthrough }: Server): readonly string[] | undefined {
   const isPlain = host !== catchAllHost && !host.startsWith('*') && aliases.length === 0 && passthrough === undefined
+  // Ignores the `/` location that every server gets by default, unless the Ingress has its own default backend.
   const own = locations.filter(
     ({ isDefaultBackend, route }) => !isDefaultBackend || route.backend !== defaultBackendName,
   )

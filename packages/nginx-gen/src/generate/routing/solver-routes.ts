@@ -28,8 +28,8 @@ export interface SolverContext {
 }
 
 /**
- * Returns a key for each combination of a route's hostnames and the other namespaces whose Gateway or ListenerSet it
- * attaches to. Hostnames that are claimed only for a challenge are skipped.
+ * Returns a key for each pair of a hostname of the route and another namespace whose Gateway or ListenerSet the route
+ * attaches to. Hostnames that the route uses only for an ACME challenge are skipped.
  */
 export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
   const others = parents.filter((parent) => parent !== namespace)
@@ -43,9 +43,11 @@ function attachmentKey(namespace: string, name: string, parent: string): string 
 }
 
 /**
- * Adds to a solver route the challenges that it may answer for hosts of Ingresses. The route must be in the Ingress's
- * namespace, or in the namespace of a Gateway to which the Ingress's namespace has attached a route for that host. That
- * Gateway will get the host's requests anyway.
+ * Adds to a solver route the challenges that it may answer for hosts of Ingresses. A solver is trusted in two cases:
+ *
+ * - It is in the namespace of the Ingress.
+ * - The Ingress's namespace has attached a route for that host to a Gateway in the solver's namespace. That Gateway
+ *   will get the host's requests anyway.
  */
 export function withChallenges(
   route: RestrictedRoute,
@@ -86,6 +88,7 @@ export function withChallengeLocations(
     if (node.kind !== 'block') return node
     if (node.name === 'http')
       return { ...node, children: withChallengeLocations(node.children, challenges, classes, model) }
+    // Only the router's servers have the location `@route-variables`, and they need no additions.
     if (node.name !== 'server' || hasArgument(node.children, 'location', '@route-variables')) return node
     const paths = challenges.filter((one) => needsLocation(node.children, one)).map(({ path }) => path)
     if (paths.length === 0) return node
@@ -111,6 +114,10 @@ function hasArgument(nodes: readonly ConfigNode[], name: string, text: string): 
   )
 }
 
+/**
+ * Returns a server's directives with a location for each challenge path, and with the settings classes (named locations
+ * shared by routes with equal settings) that those locations jump to.
+ */
 function withLocations(
   server: readonly ConfigNode[],
   paths: readonly string[],

@@ -73,6 +73,7 @@ function routeOf(
 ): RouteEntry {
   const set: string[] = []
   for (const { name: variable, of } of routeVariables) set.push(variable, of(route))
+  // `carried` has the values that are stored with the route. Constants go into `set`, and templates into `fill`.
   for (const { variable, text } of carried) if (!isTemplate(text)) set.push(variable, text.text)
   const filled = carried.filter(({ text }) => isTemplate(text))
   const pattern = filled.find((one) => one.pattern !== undefined)?.pattern

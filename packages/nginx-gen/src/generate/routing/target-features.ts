@@ -46,12 +46,14 @@ export function serveTarget(
   const failure = conflictOf(context, namespace, target)
   if (failure !== undefined) {
     const denying = { weight: target.weight, filters: target.filters, failure }
+    // The key `''` has the settings of a rule without ExtensionRef filters.
     return { target: denying, features: context.features[''] as FeatureValues, isExempt: false }
   }
   const own = ownFeatures(context, namespace, target)
   const whole = policy === undefined ? own : underPolicy(policy)(own)
   if (redirectsLate(target.filters, whole) && !isSolver(rule, target))
     return { target, features: forRedirects(whole), isExempt: false }
+  // An ExternalAuth filter replaces the ConfigMap's `global-auth-url`.
   const features = target.filters.externalAuth === undefined ? whole : withoutGlobalAuth(whole)
   const exempt = isSolver(rule, target) ? forChallenges(context.settings)(features) : features
   return { target, features: exempt, isExempt: exempt !== features }
@@ -109,6 +111,7 @@ export function conflictOf(
   return undefined
 }
 
+/** Returns the settings that the target's own ExtensionRef filters give, without the Gateway's policy. */
 function ownFeatures(
   { features }: TargetContext,
   namespace: string | undefined,
@@ -121,12 +124,14 @@ function satisfiesAny(features: FeatureValues): boolean {
   return featureOf(features, sourceRanges).satisfy === 'any'
 }
 
+/** Returns a cached function that combines a route's settings with a Gateway's policy. */
 const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
   oncePerObject((own: FeatureValues): FeatureValues => {
     // The Gateway's authentication must ignore `no-auth-locations`. That setting matches the path of a rule, which the
     // route's author chooses and can rewrite.
     const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
       isGiven(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
+    // If the Gateway has opted out of `global-auth-url`, its routes do too, unless they configure it themselves.
     const dropsGlobalAuth =
       featureOf(features, externalAuth) === undefined && !isGiven(own, 'auth-url', 'enable-global-auth')
     return {
@@ -172,7 +177,8 @@ function intersection(a: readonly string[], b: readonly string[]): readonly stri
   const ordered = [...parse(a).map((cidr) => ({ cidr, side: 0 })), ...parse(b).map((cidr) => ({ cidr, side: 1 }))].sort(
     ({ cidr: x }, { cidr: y }) => x.family - y.family || Number(x.first - y.first) || x.bits - y.bits,
   )
-  // In this order, each CIDR comes after all those that contain it.
+  // In this order, each CIDR comes after all those that contain it. `widest` has the current outermost CIDR of each
+  // list, and a CIDR is in the intersection if that of the other list contains it.
   const widest: (Cidr | undefined)[] = []
   return ordered.flatMap(({ cidr, side }) => {
     const contains = (outer: Cidr | undefined): boolean => outer?.family === cidr.family && outer.last >= cidr.last

@@ -45,6 +45,7 @@ export type ResolveName = (name: string) => readonly string[]
 export function dynamicData(model: Model, resolve: ResolveName = () => [], routes: RouteTable = {}): DynamicData {
   const certificates = model.tls.certificates.map((one) => [one.id, pemOf(one)] as const)
   const servers = Object.entries(model.tls.hosts).map(([host, id]) => [host.toLowerCase(), id] as const)
+  // The value is a placeholder: only the presence of the key matters.
   for (const name of namesUnderAliases(model)) servers.push([`C ${name}`, 'claimed'])
   for (const port of model.gateway?.ports ?? []) {
     for (const [hostname, id] of Object.entries(port.certificates))
@@ -71,11 +72,14 @@ export function backendTexts(
 ): { readonly [name: string]: string } {
   return Object.fromEntries(
     backends.flatMap((one) => {
+      // A backend without DNS names does not depend on `resolve`, so its JSON can be cached.
       const isFixed = one.endpoints.every(({ address }) => isAddress(address))
       const entry = [
         one.name,
         isFixed ? fixedText(one) : JSON.stringify(backendData(resolved(one, resolve, options))),
       ] as const
+      // Two Services can have the same backend name, such as `shop/eu-api` and `shop-eu/api`. Their backends then have
+      // a suffix, and an `ambiguous` entry under the plain name tells Lua to add the route's namespace and Service.
       const name = backendLabel(one.name)
       return name === one.name ? [entry] : [entry, [name, JSON.stringify({ name, ambiguous: true })] as const]
     }),
@@ -98,7 +102,8 @@ function backendData(backend: Backend): { readonly [key: string]: unknown } {
   return {
     name: backendLabel(backend.name),
     algorithm,
-    // Only the backends of Gateway API routes have an underscore in their name.
+    // Selects the balancer of lua/kubewire/failover.lua for Gateway API routes. Only their backends have an underscore
+    // in the name.
     failover: (algorithm === 'round_robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,

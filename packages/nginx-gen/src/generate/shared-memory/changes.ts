@@ -91,9 +91,12 @@ export function reloadCauses(before: Model, after: Model): readonly ReloadCause[
 }
 
 function gatewayPortsOf({ gateway }: Model): unknown {
-  return gateway?.ports
-    .filter(({ localPort }) => localPort)
-    .map(({ localPort, scheme, clientValidation }) => [localPort, scheme, clientValidation])
+  return (
+    gateway?.ports
+      // Only Gateways with their own Service have a `localPort`, and with it a server block in nginx.conf.
+      .filter(({ localPort }) => localPort)
+      .map(({ localPort, scheme, clientValidation }) => [localPort, scheme, clientValidation])
+  )
 }
 
 function serverReasons(before: readonly Server[], after: readonly Server[]): ReloadCause[] {

@@ -33,6 +33,7 @@ export function grownDictionaries(
   const grown: Record<string, string> = {}
   for (const [kind, name] of Object.entries(dictionaryOf)) {
     const configured = bytesOf(sizes[name] ?? '0')
+    // The 16 pages leave room for the allocator's own data and its partly filled pages.
     const minimum = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
     const current = bytesOf(before[name] ?? '0')
     const needed = 8 * minimum < current ? minimum : Math.max(minimum, current)
