@@ -56,6 +56,7 @@ export function planAddition(running: Reported, added: Reported): DataChange | u
     // A canary without a main Ingress might belong to one of the new Ingresses.
     running.problems.every(({ code }) => code !== 'NGX_CANARY') &&
     added.problems.every(({ object }) => object.kind !== 'Ingress') &&
+    // The running nginx.conf must already have every settings class (shared named location) that the new routes use.
     added.classes.every((name) => running.rendered.includes(name)) &&
     model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length === 0 &&
     model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running)) &&
@@ -71,6 +72,7 @@ export function planAddition(running: Reported, added: Reported): DataChange | u
   }
 }
 
+/** Reports whether a host can be added without affecting a host that nginx already serves. */
 function isNewHost({ host, aliases, passthrough, locations }: Server, { model, data }: NginxState): boolean {
   if (host === catchAllHost) return locations.every(({ route }) => route.ingress === undefined)
   if (
@@ -83,6 +85,7 @@ function isNewHost({ host, aliases, passthrough, locations }: Server, { model, d
   return !model.servers.some((server) => server.host === host)
 }
 
+/** Reports whether a backend is new, or identical to the running backend of the same name. */
 function isCompatible({ name, service }: Backend, running: NginxState, data: DynamicData): boolean {
   if (name === defaultBackendName || !Object.hasOwn(running.data.backends, backendLabel(name))) return true
   const known = running.model.backends.find((one) => one.name === name)

@@ -13,6 +13,8 @@ import type { NginxState } from '../generate/shared-memory/changes.ts'
  * @deprecated Since 0.2.0. There is no public successor.
  */
 export function foundState<S extends NginxState>(text: string, wanted: S): S {
+  // `frame` identifies nginx.conf without its settings classes (the named locations that routes share). Without a
+  // routing table, it is the whole text.
   const { frame, classes } = readFrame(text) ?? { frame: text, classes: [] }
   return { ...wanted, text, frame, rendered: classes }
 }

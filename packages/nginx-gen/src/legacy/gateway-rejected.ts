@@ -23,6 +23,7 @@ export async function findRejectedObjects(
   { loaded }: GatewayModel,
   test: (rejected: Rejected) => Promise<Rejection | undefined>,
 ): Promise<Rejected> {
+  // Each suspect is one version of a Secret or ConfigMap that a Gateway uses.
   const suspects = loaded.map(versionKey)
   const rejection = suspects.length === 0 ? undefined : await test({})
   if (rejection === undefined) return {}

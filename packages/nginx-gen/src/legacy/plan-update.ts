@@ -40,6 +40,8 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
     certificates: changedEntries(running.data.certificates, wanted.data.certificates),
     routes: changedEntries(running.data.routes, wanted.data.routes),
   }
+  // `rendered` lists the settings classes in nginx.conf, and `classes` those that routes use. `frame` identifies the
+  // rest of nginx.conf.
   const runningClasses = new Set(running.rendered)
   const isNew = (name: string): boolean => !runningClasses.has(name)
   if (running.frame !== wanted.frame || wanted.classes.some(isNew)) {
@@ -135,6 +137,7 @@ function reasonsOf(running: NginxState, wanted: NginxState, isNew: (name: string
   const isServer = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
   const serversOf = (state: NginxState): Model => ({ ...state.model, servers: state.model.servers.filter(isServer) })
   const waiting = Object.entries(wanted.data.routes).filter(
+    // A key that starts with `P` is a part of a large entry, and would repeat its host.
     ([host, text]) => !host.startsWith('P') && running.data.routes[host] !== text && classesIn(text).some(isNew),
   )
   const news = waiting.slice(0, maxReasons).map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)

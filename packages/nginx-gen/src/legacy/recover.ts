@@ -54,6 +54,7 @@ export async function recoverState<R extends Rejection>(
   let rejection: R | undefined = first
   while (rejection !== undefined) {
     const served = [...state.served.values()]
+    // Try each remedy in turn, and stop at the first that finds something.
     const isFound: boolean =
       (await rejectSetting(parts, served)) ||
       (await rejectInvalid(parts, served)) ||
@@ -102,6 +103,7 @@ async function rejectSetting<R extends Rejection>(
   if (found === undefined || value === undefined || (isRepeated && !parts.renderer.goodSettings[found.item])) {
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
   }
+  // The value was already replaced by its last valid one, so nginx has now rejected that too.
   if (isRepeated) parts.renderer.forgetSetting(found.item)
   parts.leftOut.set(found.item, value)
   parts.onSetting(found.item, found.refusal)

@@ -201,6 +201,7 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
     const bytes = (kind: keyof typeof data): number =>
       Object.entries(data[kind]).reduce((sum, [key, text]) => sum + storedBytes(key, text), 0)
     sharedDicts = grownDictionaries(bytes, model.settings, sharedDicts)
+    // If the data has outgrown the shared dictionaries, render again with their new sizes.
     if (!deepEqual(sharedDicts, paths.sharedDicts)) return render(model, extension, classes)
     return { ...form, model, data, files: [...model.files, certificate] }
   }
@@ -225,6 +226,7 @@ function printTransformed(tree: ConfigTree, extension: Extension | undefined, mo
   return printConfig(extension?.transform?.(tree, model) ?? tree)
 }
 
+/** Returns the served Ingresses by key, beginning with those that nginx has already accepted. */
 function servedOf(
   snapshot: ClusterSnapshot,
   accepted: readonly ObjectRef[],

@@ -84,8 +84,11 @@ export function planRouteChange(
         .map((name) => rulesKey(socketName(port), hostname, name)),
     ),
   )
+  // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks.
   if (keys.some((key) => classesIn(data.routes[key] ?? '').some((name) => !running.rendered.includes(name))))
     return undefined
+  // Keys that start with `S` hold values that routes share. A large entry is also split into parts, which have their
+  // own keys.
   const shared = Object.keys(data.routes).filter((key) => key.startsWith('S'))
   const parts = keys
     .flatMap((key) => Array.from({ length: partCount }, (_, at) => partKey(key, at + 1)))

@@ -48,6 +48,7 @@ end
 -- init_worker: seeds the random numbers, activates this configuration's routing table, and starts the timers and
 -- metrics.
 function _M.init_worker(max_batch_size)
+  -- The process ID gives workers that start together different seeds.
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
   route_tables.activate()
   if ngx.worker.id() == 0 then

@@ -30,8 +30,10 @@ export function readOid(element: DerElement | undefined): string {
   const parts: number[] = []
   let value = 0
   for (const byte of bytes) {
+    // Each number is in base 128, and a set top bit means that more bytes follow.
     value = value * 128 + (byte & 0x7f)
     if (byte & 0x80) continue
+    // The first number encodes two components, as 40 * first + second.
     if (parts.length === 0)
       parts.push(Math.min(Math.floor(value / 40), 2), value - Math.min(Math.floor(value / 40), 2) * 40)
     else parts.push(value)
@@ -53,12 +55,16 @@ export function readTime(element: DerElement | undefined): number {
   const match = /^([0-9]{2,4})([0-9]{2})([0-9]{2})([0-9]{2})([0-9]{2})([0-9]{2})Z$/.exec(text)
   if (match === null) return Number.NaN
   const [, year = '', month, day, hour, minute, second] = match
+  // RFC 5280, 4.1.2.5.1: a two-digit year below 50 is in the 21st century.
   const fullYear = year.length === 4 ? Number(year) : Number(year) + (Number(year) < 50 ? 2000 : 1900)
   return Date.UTC(fullYear, Number(month) - 1, Number(day), Number(hour), Number(minute), Number(second))
 }
 
+/** Returns the offsets of the content of the element that begins at `at`. */
 function readHeader(bytes: Uint8Array, at: number): { readonly start: number; readonly end: number } {
   const first = bytes[at + 1] ?? 0x80
+  // If the top bit is set, the other bits count the length bytes that follow. 0x80 alone means an indefinite length,
+  // which DER forbids.
   const lengthBytes = first & 0x80 ? first & 0x7f : 0
   let length = first & 0x7f
   if (lengthBytes > 0) {

@@ -6,7 +6,8 @@ export function byteLength(text: string): number {
   let bytes = text.length
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
-    // The two halves of a surrogate pair take four bytes together.
+    // Add the bytes beyond the first: one below U+0800, and otherwise two. Each half of a surrogate pair adds one,
+    // which gives four bytes for the pair.
     if (code > 0x7f) bytes += code < 0x800 || (code >= 0xd800 && code <= 0xdfff) ? 1 : 2
   }
   return bytes

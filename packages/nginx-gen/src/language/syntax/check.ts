@@ -29,6 +29,7 @@ export function checkConfig(tree: ConfigTree): readonly Problem[] {
 const maxArgumentBytes = 4096
 
 interface Parent {
+  /** The nginx context as a letter, such as `M` for main or `L` for location (see directives.ts). */
   readonly place: NginxContext
   readonly name: string
   /**
@@ -48,6 +49,7 @@ function checkChildren(nodes: ConfigTree, parent: Parent, problems: Problem[]): 
 function checkNode(node: Directive | Block, parent: Parent, problems: Problem[]): void {
   const report = (message: string): number => problems.push(problemAt(node, message, parent.origin))
   checkArguments(node, parent.name, report)
+  // The entries of `map` and similar blocks are not directives.
   if (hasKeys(parent.name)) return
   // `server` is a block in `http` and `stream`, but a simple directive in an upstream (contexts `U` and `W`).
   const rule = node.name === 'server' && 'UW'.includes(parent.place) ? upstreamServer : directiveRule(node.name)
@@ -82,6 +84,7 @@ function checkArguments(node: Directive | Block, parent: string, report: (m: str
     if (byteLength(text) >= maxArgumentBytes) report(`argument of ${node.name} is longer than nginx reads (4 KiB)`)
     if (text.includes('\0')) report(`argument of ${node.name} holds a NUL character`)
     const isPattern = node.name.startsWith('proxy_cookie_') && text.startsWith('~')
+    // Report a `$` without a variable name, or a `${` that is not closed. In a cookie regex, `$` is an anchor.
     if (
       scripted.has(node.name) &&
       !isPattern &&

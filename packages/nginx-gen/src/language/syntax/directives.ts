@@ -40,6 +40,7 @@ export function directiveRule(name: string): DirectiveRule | undefined {
  * safe because `$` is then escaped.
  */
 export function expandsVariables({ directive, index, parent }: ArgumentPosition): boolean {
+  // Among the key-value blocks, only `map` expands variables, and only in an entry's value.
   if (keyedBlocks.has(parent)) return parent === 'map' && directive !== 'default' ? index === 0 : parent === 'map'
   const plain = plainArguments[directive]
   return plain === undefined || (plain !== 'all' && !plain.includes(index))

@@ -70,6 +70,7 @@ function lexBare(text: string, from: number): LexedToken {
   for (; at < text.length; at++) {
     const c = text[at] as string
     if (c === '\\') at++
+    // The `{` of `${name}` does not open a block.
     else if (c === '$' && text[at + 1] === '{') at++
     else if (/[ \t\r\n;{]/.test(c)) break
   }

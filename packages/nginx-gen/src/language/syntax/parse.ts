@@ -19,6 +19,7 @@ export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems
   const nodes: ConfigNode[] = []
   for (;;) {
     const { children, isClosed } = parseChildren(state)
+    // The depth stays above the limit once it was exceeded, and the whole tree is then discarded.
     if (state.depth > maxDepth) return { value: [], problems: state.problems }
     for (const node of children) nodes.push(node)
     if (!isClosed) return { value: nodes, problems: state.problems }
@@ -30,6 +31,7 @@ interface ParserState {
   readonly text: string
   readonly fileName: string
   readonly problems: Problem[]
+  /** The offset at which each line starts. */
   readonly lines: readonly number[]
   at: number
   depth: number
@@ -120,6 +122,7 @@ function lineStarts(text: string): number[] {
   return starts
 }
 
+/** Converts an offset into a line and column, by binary search. */
 function positionAt(state: ParserState, offset: number): ConfigPosition {
   let low = 0
   let high = state.lines.length - 1

@@ -102,6 +102,7 @@ function printLines(text: string, indent: string): string {
     .join('')
 }
 
+/** Prints a node's name and arguments, without the `;` or `{` that follows. */
 function printHead(node: Directive | Block, parent: string): string {
   const { name, args } = node
   if (name === 'if' && node.kind === 'block') {

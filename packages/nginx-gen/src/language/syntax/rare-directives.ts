@@ -1,5 +1,9 @@
 // The `http` directives of nginx 1.22 and its Lua module that only snippets use. They extend the table in
-// directives.ts, which explains the format of the keys.
+// directives.ts.
+//
+// Each key is the syntax that the listed directives share: the allowed contexts (`H` http, `S` server, `L` location,
+// `J` and `I` an `if` in a server or location, `U` upstream), the number of arguments (`1-` is one or more, `flag` is
+// `on` or `off`), and `{` for a block.
 
 const namesByRule: { readonly [rule: string]: string } = {
   'H 0 {': 'ssl_session_fetch_by_lua_block ssl_session_store_by_lua_block',

@@ -21,7 +21,9 @@ export function snippetNode(text: string): Raw {
   let copied = 0
   for (let at = 0; at < text.length; ) {
     const { kind, words, start, next } = lexStatement(text, at)
+    // With one argument, the directive transforms the variable in place.
     const [name = '', target, source = target] = words
+    // Skip the code of a Lua block, and always advance by at least one character.
     at = Math.max(next, at + 1, kind === 'open' && name.endsWith('_by_lua_block') ? endOfLua(text, next) : 0)
     const expression = expressions.get(name)
     if (kind !== 'simple' || expression === undefined || target === undefined || source === undefined) continue

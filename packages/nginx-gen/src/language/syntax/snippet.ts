@@ -22,6 +22,8 @@ export function nestedDirectives(nodes: readonly PlainNode[]): readonly PlainNod
 
 /** Returns the names of the variables that a snippet defines, in lower case and without `$`. */
 export function definedVariables(text: string): readonly string[] {
+  // `geoip2` defines one variable for each entry, `map` and `geo` define their last argument, and directives such as
+  // `set` and `auth_request_set` define their first.
   const targets = nestedDirectives(snippetDirectives(text)).flatMap(({ name, args, children = [] }) => {
     if (name === 'geoip2') return children.map((child) => child.name)
     if (hasKeys(name)) return args.slice(-1)

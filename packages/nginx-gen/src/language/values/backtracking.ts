@@ -22,11 +22,15 @@ interface Part {
   readonly ways: (follow: Characters) => Ways
 }
 
+/** Maps the length of the subject to the number of different matches that the engine may have to try. */
 type Ways = (length: number) => number
 
 const oneWay: Ways = () => 1
 const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => oneWay }
 
+/**
+ * Splits a pattern into back references, escapes, character classes, group openers, quantifiers and single characters.
+ */
 const token =
   /\\k<\w+>|\\[1-9]\d*|\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\c[a-z]|\\.|\[(?:\\.|[^\]\\])*\]|\(\?(?:<?[=!]|<\w+>|:)|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gis
 
@@ -37,6 +41,8 @@ const token =
 export function backtrackingSteps(source: string): (length: number) => number {
   const tokens = source.match(token) ?? []
   let at = 0
+  // Parses tokens up to the next `)`, and returns one part for each alternative. A group opener that ends in `=` or `!`
+  // is a look-around.
   const alternatives = (): Part[] => {
     const options: Part[][] = [[]]
     for (let text = tokens[at++]; text !== undefined && text !== ')'; text = tokens[at++]) {
@@ -52,9 +58,12 @@ export function backtrackingSteps(source: string): (length: number) => number {
   const options = alternatives()
   const ways = choice(options).ways(endOfPattern)
   const isAnchored = tokens[0] === '^' && options.length === 1
+  // Each attempt scans the subject, and an unanchored pattern is retried at every position. The last factor grows with
+  // the size of the pattern.
   return (length) => ways(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
 }
 
+/** Parses a quantifier, such as `*` or `{2,5}`. Returns `undefined` for any other token. */
 function countsOf(text: string): readonly [min: number, max: number] | undefined {
   if (/^[*+?]/.test(text)) return [text[0] === '+' ? 1 : 0, text[0] === '?' ? 1 : Infinity]
   const [, min, comma, max] = /^\{(\d+)(,?)(\d*)\}/.exec(text) ?? []
@@ -65,6 +74,7 @@ function atom(text: string): Part {
   if (text === '^' || text === '\\b' || text === '\\B') return empty
   // A back reference.
   if (/^\\(?:[1-9]|k<)/.test(text)) return { first: anyCharacter, mayBeEmpty: true, ways: () => (length) => length + 1 }
+  // `$` also matches before a final newline (character 10).
   const first = text === '$' ? endOfSubject | (1n << 10n) : charactersOf(text)
   return { first, mayBeEmpty: false, ways: () => oneWay }
 }
@@ -87,6 +97,7 @@ function bitOf(code: number): Characters {
   return 1n << BigInt(Math.min(code, 128))
 }
 
+/** Returns the characters that can come next when `follow` comes after the part. */
 function startOf({ first, mayBeEmpty }: Part, follow: Characters): Characters {
   return mayBeEmpty ? first | follow : first
 }
@@ -98,6 +109,7 @@ function sequence(items: readonly Part[]): Part {
     ways: (follow) => {
       const factors: Ways[] = []
       let next = follow
+      // Go from right to left, because each item needs the characters that may follow it.
       for (const item of items.toReversed()) {
         factors.push(item.ways(next))
         next = startOf(item, next)
@@ -141,10 +153,12 @@ function repeat(body: Part, [min, max]: readonly [number, number]): Part {
     mayBeEmpty: min === 0 || body.mayBeEmpty,
     ways: (follow) => {
       const inner = body.ways(max > 1 ? body.first | follow : follow)
+      // The number of repetitions is ambiguous if the next character could either repeat the body or continue after it.
       const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
       return (length) => {
         const rounds = Math.min(max, Math.max(min, length))
         const each = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
+        // An ambiguous count alone costs linear work. An ambiguous body multiplies the work in every round.
         return each === 1 ? (hasChoice ? rounds + 1 : 1) : each ** rounds * (hasChoice ? 2 : 1)
       }
     },

@@ -24,6 +24,7 @@ export function compiles(pattern: string): boolean {
   }
 }
 
+/** Syntax that JavaScript accepts but PCRE2 rejects, such as `\x` without a hex digit or `\c` without a letter. */
 const lenientInJavaScript: readonly RegExp[] = [
   /\(\?<[=!][^)]*[*+{?]/, // a look-behind of variable length
 

@@ -9,6 +9,7 @@ export const imageCoreRulesVersion = '3.3'
 /** The message with which `kubewire audit` describes the difference from ingress-nginx. */
 export const coreRulesDifference: string = `the image has core rule set ${imageCoreRulesVersion}, which gets no more fixes and blocks less than ingress-nginx's 4.22; the chart value controller.coreRuleSet mounts version 4`
 
+/** Matches the configuration variables that only version 4 reads. `version3Variable` does the same for version 3. */
 const version4Variable =
   /\btx\.(?:(?:blocking|detection)_paranoia_level|crs_skip_response_analysis|early_blocking|enable_default_collections|reporting_level|restricted_headers_(?:basic|extended))\b/gi
 

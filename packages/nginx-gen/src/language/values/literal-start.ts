@@ -9,6 +9,7 @@ export function literalStart(pattern: string): string {
   if (hasTopLevelChoice(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
   const [plain = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
   const next = pattern[plain.length] ?? ''
+  // A quantifier such as `?` makes the last literal character optional.
   const isOptional = next !== '' && '?*{'.includes(next)
   return (isOptional ? plain.slice(0, -1) : plain).toLowerCase()
 }
@@ -20,6 +21,7 @@ export function literalStart(pattern: string): string {
 export function literalEnd(pattern: string): string {
   // Inline options, comments, verbs, quoting and unusual character classes could hide a `|` from `hasTopLevelChoice`.
   if (hasTopLevelChoice(pattern) || /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/.test(pattern)) return ''
+  // Take the literal characters before the final `$`. Only the last 256 characters are searched, to bound the work.
   const [, backslash, plain = ''] = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/.exec(pattern.slice(-256)) ?? []
   // After a backslash, or if the pattern was truncated, the first label may be the rest of an escape sequence.
   const whole = backslash === '' && pattern.length <= 256 ? plain : plain.replace(/^[\w-]*/, '')

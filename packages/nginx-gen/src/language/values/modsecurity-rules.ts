@@ -14,5 +14,6 @@ export function enforcesRules(rules: string): boolean {
  */
 export function quotedText(text: string): string | null {
   const { words, next, kind } = lexStatement(`'${text}';`, 0)
+  // The statement must cover the whole input: the text, two quotes and the semicolon.
   return kind === 'simple' && words.length === 1 && next === text.length + 3 ? (words[0] ?? '') : null
 }

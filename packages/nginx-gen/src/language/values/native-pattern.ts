@@ -26,6 +26,8 @@ export function nativePattern(pattern: string, ignoresCase: boolean): NativePatt
 }
 
 function compile(pattern: string, ignoresCase: boolean): NativePattern {
+  // If the whole pattern ignores case and never turns that off, `(?i)` changes nothing. Remove it, because JavaScript
+  // has no inline flags.
   const isRedundant = ignoresCase && !pattern.includes('(?-')
   const rewritten = pcreSource(isRedundant ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
   if (rewritten === undefined) return unknown

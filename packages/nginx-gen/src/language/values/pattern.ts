@@ -18,6 +18,7 @@ export interface Pattern {
   test(subject: string): boolean
 }
 
+/** Up to this bound on its steps, a match runs on JavaScript's engine. */
 const maxNativeSteps = 1e8
 /** Above this bound the work is probably exponential, and PCRE would stop at its match limit. */
 const maxPcreSteps = 1e13
@@ -57,6 +58,7 @@ export function capturesOf(match: PatternMatch): ReadonlyMap<string, string> {
   return captures
 }
 
+/** Chooses the engine for a subject: JavaScript's, RE2, or `undefined` if neither gives a reliable result. */
 function engineOf({ regex, steps }: NativePattern, { length }: string): Pick<Pattern, 'exec'> | undefined {
   if (regex === undefined || steps(length) <= maxNativeSteps) return regex
   return steps(length) <= maxPcreSteps || length <= shortSubject ? linearEngine(regex) : undefined

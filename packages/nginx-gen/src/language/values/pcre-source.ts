@@ -49,26 +49,31 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   let flags = ''
   let isExact = true
   let isValid = true
+  // Returns a substitute with valid syntax for a feature that JavaScript lacks, and marks the result as inexact.
   const inexact = (text: string): string => {
     isExact = false
     return text
   }
   const rewriteEscape = (text: string): string => {
     if (text.startsWith('\\Q')) return text.slice(2).replace(/\\E$/, '').replaceAll(/\W/g, '\\$&')
+    // Reject unknown escapes, and Unicode properties other than the general categories.
     if (/^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/.test(text)) isValid = false
     return escapes[text] ?? (/^\\(?:[pPKRXGvVE]|x\{)/.test(text) ? inexact('.') : text)
   }
   const rewriteClass = (text: string): string => {
     // PCRE2 rejects a POSIX class name outside a class, a collating element, and an unterminated class.
     if (/^\[([:.=]).*\1\]$|\[([.=])[^\]]*\2\]|^\[\^?\]$/s.test(text)) isValid = false
-    return text
-      .replace(/^(\[\^?)\]/, '$1\\]')
-      .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, not?: string, name?: string) => {
-        if (name === undefined) return /[pPhHvVQEea]/.test(part) ? inexact(part) : part
-        const members = posixClasses.get(name)
-        if (members === undefined) isValid = false
-        return not === '' ? (members ?? '') : complementOf(members ?? '')
-      })
+    return (
+      text
+        // PCRE2 takes a `]` at the start of a class literally, but JavaScript needs it escaped.
+        .replace(/^(\[\^?)\]/, '$1\\]')
+        .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, not?: string, name?: string) => {
+          if (name === undefined) return /[pPhHvVQEea]/.test(part) ? inexact(part) : part
+          const members = posixClasses.get(name)
+          if (members === undefined) isValid = false
+          return not === '' ? (members ?? '') : complementOf(members ?? '')
+        })
+    )
   }
   const rewriteGroup = (text: string, at: number): string => {
     if (text === '(?P<') return '(?<'
@@ -83,11 +88,13 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   const source = pattern.replaceAll(token, (text, at: number) => {
     if (text[0] === '\\') return rewriteEscape(text)
     if (text[0] === '[') return rewriteClass(text)
+    // The remaining token is a possessive quantifier, such as `*+`, which loses its `+`.
     return text[0] === '(' ? rewriteGroup(text, at) : inexact(text.slice(0, -1))
   })
   return isValid ? { source, flags, isExact } : undefined
 }
 
+/** Returns the contents of a character class that matches everything except `members`. */
 function complementOf(members: string): string {
   const inside = new RegExp(`[${members}]`)
   const codes = Array.from({ length: 128 }, (_, code) => code).filter((code) => !inside.test(String.fromCharCode(code)))

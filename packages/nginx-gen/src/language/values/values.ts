@@ -313,6 +313,7 @@ export const snippet: ValueParser<string> = {
 export function hostOfUrl(text: string): string | undefined {
   const match =
     /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:?#@[\] ]+)(?::(?:[0-9]{1,5}(?:\$[a-z_]+)?|\$[a-z_]+))?(?:[/?].*)?$/i.exec(text)
+  // In `http://host$request_uri`, the variable is the path and not part of the host.
   const host = match?.[1]?.replace(/\$(?:request_)?uri\b.*/, '')
   return !host || host.toLowerCase() === 'unix' || host.includes('..') || text.includes(' ') ? undefined : host
 }

@@ -25,6 +25,7 @@ local function range_of(cidr)
   local address = assert(parse(text), "failed to parse a source range")
   local first, last = {}, {}
   for i = 1, #address do
+    -- The number of values of this byte that the prefix leaves free.
     local size = 2 ^ math.min(math.max(8 * i - (tonumber(bits) or 128), 0), 8)
     first[i] = address:byte(i) - address:byte(i) % size
     last[i] = first[i] + size - 1
@@ -74,6 +75,7 @@ function _M.admits(rules, text)
   local address = parse(text)
   if not address then
     return false
+  -- Like nginx, treat an IPv4-mapped address as IPv4, unless the only rules are IPv6 denials.
   elseif #address == 16 and address:sub(1, 12) == mapped_ipv4 and (rules.allowed or rules.denied[4][1]) then
     address = address:sub(13)
   end

@@ -43,6 +43,7 @@ local function is_wanted(settings)
     return false
   end
   local served = ngx.var.serving_name or ngx.var.server_name
+  -- "_" is the catch-all server.
   local host = served == "_" and "_" or ngx.var.host
   local paths = locations[host] or locations[(host:gsub("^[^.]+%.", "*.", 1))]
   if not paths then

@@ -60,6 +60,7 @@ end
 -- Drops the cached backends that are no longer in the dictionary.
 function _M.forget_deleted()
   for name in pairs(known) do
+    -- A TTL of 0 means a live entry. A removed one is missing or expiring.
     if dict:ttl("backend:" .. name) ~= 0 then
       known[name] = nil
     end

@@ -9,8 +9,8 @@ local _M = {}
 
 local no_timeouts = {}
 
--- Applies even if the configuration allows more attempts. When connections fail immediately, the worker serves nothing
--- else until the last one.
+-- The hard limit on attempts, whatever the configuration allows. When connections fail immediately, the worker serves
+-- nothing else until the last attempt.
 local most_tries = 32
 
 -- Returns the set of endpoint keys that have already failed for this request.

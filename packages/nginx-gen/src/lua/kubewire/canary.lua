@@ -6,6 +6,8 @@ local backends = require("kubewire.backends")
 
 local _M = {}
 
+-- Returns true for the canary, false for the main backend, or nil to let the next rule decide. So does
+-- `cookie_decides`.
 local function header_decides(policy)
   if not policy.header or policy.header == "" then
     return nil

@@ -14,6 +14,7 @@ local parsed = lrucache.new(2000)
 
 local _M = {}
 
+-- Returns the certificate ID of an Ingress host, by its name or else by its wildcard.
 local function id_of(host)
   host = host:lower():gsub("%.$", "")
   local id = hosts:get(host)

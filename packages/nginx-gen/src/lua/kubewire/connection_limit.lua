@@ -21,6 +21,7 @@ local own_slot
 
 local _M = {}
 
+-- Registers this worker in the first free slot, unless it has one. Returns false if the dictionary is full.
 local function take_slot(pid)
   if own_slot and counts:get(own_slot) == pid then
     return true
@@ -94,6 +95,7 @@ function _M.release(id)
   end
 end
 
+-- Signal 0 only tests whether the process exists.
 local function has_ended(pid)
   return ffi.C.kill(pid, 0) ~= 0 and ffi.errno() == ESRCH
 end

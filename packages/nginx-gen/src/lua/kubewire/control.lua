@@ -120,6 +120,7 @@ local function refused_patterns(patterns)
   return refused
 end
 
+-- The push handlers by path. Each returns an error message, or nil.
 local takers = {
   ["/configuration/backends"] = take_backends,
   ["/configuration/routes"] = stage_routes.take,

@@ -15,6 +15,7 @@ function _M.load()
     file:close()
   end
   expected = token and #token >= 32 and ngx.sha1_bin("Bearer " .. token) or nil
+  -- If nginx already has an owner when this code first runs, that controller is from a release without tokens.
   if configuration:add("authenticates", true) and configuration:get("owner") then
     configuration:set("has_tokenless_owner", true)
   end

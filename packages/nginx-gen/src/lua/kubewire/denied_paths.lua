@@ -46,6 +46,7 @@ function _M.denies_location()
     return false
   end
   local var = ngx.var
+  -- The Lua router sets $route_host, and has already checked its requests.
   if (var.route_host or "") ~= "" then
     return false
   end

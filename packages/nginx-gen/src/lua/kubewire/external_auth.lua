@@ -20,6 +20,7 @@ function _M.ask()
   if answer.status ~= ngx.HTTP_OK then
     return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
   end
+  -- Record the passed authentication, for re-authorizing a long-running request later.
   if var.kubewire_login then
     var.kubewire_login = "external"
   end

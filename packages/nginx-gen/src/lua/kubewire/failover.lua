@@ -4,6 +4,7 @@
 
 local round_robin = require("kubewire.round_robin")
 
+-- Shares the dictionary of ewma.lua, under its own key prefix.
 local failures = ngx.shared.balancer_ewma_last_touched_at
 
 local _M = {}
@@ -16,6 +17,7 @@ function _M.new(peers, data)
   return setmetatable({ turns = round_robin.new(peers), prefix = "failed " .. data.name .. " " }, _M)
 end
 
+-- Stores when the wait ends. The entry's flags hold the wait's length, and it expires 10 minutes after the wait.
 local function avoid(key, seconds)
   failures:set(key, ngx.now() + seconds, seconds + 600, seconds)
 end
@@ -33,6 +35,7 @@ function _M:pick(failed)
       return peer
     end
   end
+  -- Every endpoint is being avoided, so probe the next one anyway.
   ngx.ctx.kubewire_probed = self.turns:pick(failed)
   return ngx.ctx.kubewire_probed
 end
@@ -50,6 +53,7 @@ function _M:after(peer)
   if not is_probed and ngx.status < ngx.HTTP_BAD_GATEWAY then
     return
   end
+  -- A final connect time that is a number means that the last attempt connected.
   if (ngx.var.upstream_connect_time or ""):find("%d$") then
     failures:delete(self.prefix .. peer.key)
   elseif ngx.status >= ngx.HTTP_BAD_GATEWAY and not ngx.ctx.kubewire_timed_out then

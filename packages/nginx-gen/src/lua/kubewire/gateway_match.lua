@@ -34,6 +34,8 @@ local function ingress_part(host, version)
   return { is_ingress = false, challenges = challenges }
 end
 
+-- Reports whether the table has an entry for one of the hostnames. A key's first letter gives its kind: L for a
+-- listener, R for rules, X for a host on an invalid listener, O for a host of another namespace.
 local function has_entry(prefix, names, version)
   for _, name in ipairs(names) do
     if routes.get(prefix .. " " .. name, version) then
@@ -101,6 +103,7 @@ function _M.site(socket, host, version)
   if not site then
     site = read_site(socket, host, version)
     of_socket[host] = site
+    -- 600 bytes is an estimate for one site's tables.
     site_bytes = site_bytes + #host + 600
   end
   return site

@@ -24,6 +24,7 @@ local function value_of(values, name, joins)
   if type(found) == "table" then
     found = joins and table.concat(found, ",") or found[1]
   end
+  -- A query parameter without a value is `true`.
   return found == true and "" or found
 end
 
@@ -122,6 +123,7 @@ local function fit_of_path(entry, kind, path, uri)
   return first_fit(entry, entry[kind][path], uri)
 end
 
+-- Returns the route of the first matching regex. `start` is the regex's literal prefix, which is cheaper to test.
 local function first_pattern(entry, uri)
   local patterns = entry.patterns
   local low, flags = uri:lower(), entry.isCaseSensitive and "sjo" or "ijo"
@@ -141,6 +143,7 @@ end
 local function longest_prefix(entry, uri, odd)
   local path = entry.isBySegment and #uri < entry.longest and uri .. "/" or uri
   for i = math.min(#path, entry.longest), odd and #odd[1] or 1, -1 do
+    -- Byte 47 is "/".
     local route = byte(path, i) == 47 and fit_of_path(entry, "prefix", sub(path, 1, i), uri)
     if route then
       return route
@@ -155,6 +158,7 @@ function _M.find(entry, uri)
   if route then
     return route
   end
+  -- `entry.odd` lists the prefixes that do not end in a slash, longest first, as { path, route index }.
   local odd
   for i = 1, #entry.odd do
     local one = entry.odd[i]

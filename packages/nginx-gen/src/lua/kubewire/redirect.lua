@@ -12,6 +12,7 @@ function _M.to_https(version)
   if not wish or wish == "off" or wish == "false" or wish == "" or var.pass_access_scheme ~= "http" then
     return
   end
+  -- "tls" redirects only hosts that have a certificate.
   if wish == "tls" and not certificates.is_registered(var.host, version) then
     return
   end

@@ -21,6 +21,7 @@ function _M.restore_defaults(drops_underscores, limits_size)
       ngx.req.clear_header(name)
     end
     if type(value) == "string" then
+      -- The 4 bytes are ": " and CRLF.
       total, longest = total + #name + #value + 4, math.max(longest, #name + #value + 4)
     else
       for i = 1, #value do

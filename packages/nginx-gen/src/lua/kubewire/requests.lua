@@ -14,6 +14,7 @@ local known
 
 local _M = {}
 
+-- Returns the fourth field of `text`, which identifies the connection.
 local function socket_of(request)
   return request.text:match("^[^\t]*\t[^\t]*\t[^\t]*\t([^\t]*)") or ""
 end
@@ -52,6 +53,7 @@ function _M.begin(backend)
   if headers[id] then
     request.headers, headers[id] = headers[id], nil
   end
+  -- After an internal redirect, keep both rules. `doubt` has the session re-authorized.
   if first and ngx.req.is_internal() and socket_of(first) == socket_of(request) then
     first.redirected = request
     known:doubt(first)

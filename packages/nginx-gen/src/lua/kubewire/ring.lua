@@ -23,6 +23,7 @@ for byte = 0, 255 do
   crc_table[byte] = crc
 end
 
+-- Advances a CRC-32 by one byte.
 local function shift_out(crc)
   return bxor(crc_table[band(crc, 255)], rshift(crc, 8))
 end

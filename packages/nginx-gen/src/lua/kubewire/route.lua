@@ -23,6 +23,7 @@ local function redirect(answer)
   return ngx.redirect(template.fill(answer.target), answer.status)
 end
 
+-- Sets the variables whose values are templates, which may use the capture groups of the route's regex.
 local function fill(var, route, uri)
   local groups, err
   if route.pattern then
@@ -37,8 +38,8 @@ local function fill(var, route, uri)
   end
 end
 
--- Sets only the $route_* variables. In a server block, an early response would see a location's directives, which these
--- stand in for, but not its variables.
+-- Sets only the $route_* variables, which replace per-path directives. An early response in a real location would see
+-- those directives, but not the location's other variables.
 local function set_carried(var, set)
   for i = 1, #set, 2 do
     if set[i]:find("^route_") then
@@ -85,6 +86,7 @@ function _M.route()
   if not entry then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   end
+  -- A from-to-www redirect.
   if entry.kind == "moved" then
     return redirect(entry)
   end
@@ -108,6 +110,7 @@ function _M.route()
     end
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
+  -- Byte 42 is "*": a wildcard host exposes the matched label.
   if label and byte(entry.name, 1) == 42 then
     var.subdomain = label
   end
@@ -121,6 +124,7 @@ local function is_misdirected(var, socket, site, version)
     or name and gateway_match.site(socket, hostnames.normalize(name), version).listener ~= site.listener
 end
 
+-- Returns the target's WebSocket or gRPC variant, if it has one and the request needs it.
 local function by_protocol(var, target)
   local upgrade = target.websocket and (var.http_upgrade or ""):lower()
   if upgrade and (upgrade == "websocket" or upgrade:find("^spdy/")) then

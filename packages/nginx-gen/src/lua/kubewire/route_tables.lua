@@ -66,6 +66,7 @@ function _M.load()
         return number < current
       end)
     end
+    -- If the table still does not fit, drop the current one too.
     if not is_filled and not fill(file, prefix_of(own)) then
       drop(function(number)
         return number ~= own

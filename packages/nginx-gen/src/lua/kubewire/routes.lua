@@ -55,6 +55,7 @@ end
 local function read_from(staged, settled, version)
   local text, stamp = dict:get(staged)
   if text and stamp <= version then
+    -- An empty staged text is a removal.
     return text ~= "" and text or nil, stamp
   end
   return dict:get(settled)
