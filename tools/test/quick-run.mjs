@@ -14,6 +14,7 @@ export const cheapIntegrationTests = [
   'test/conformance/run-cases.test.ts',
   'test/deploy/query-names.test.ts',
   'test/e2e/e2e.test.ts',
+  'test/generated-output/generated-output.test.ts',
   'test/ingress/lua-access.kernel.ts',
   'test/ingress/lua-and-simulator.kernel.ts',
   'test/ingress/lua-manifest.test.ts',

@@ -1,10 +1,9 @@
 // hosts, acl and rewrite parse their own lines, so their syntax in the reference is written by hand. This test compares it
 // with the keywords that their parsers test for.
 
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { pluginExamples } from '../../packages/dns-core/src/plugins/examples.ts'
-import { pluginRegistry } from '../../packages/dns-core/src/plugins/registry.ts'
+import { pluginExamples } from './examples.ts'
+import { pluginRegistry } from './registry.ts'
 
 /** The files that parse each plugin's directive, and the strings compared there that are not keywords. */
 const parsers = {
@@ -12,6 +11,12 @@ const parsers = {
   acl: { files: ['acl.ts'], otherStrings: [] },
   rewrite: { files: ['rewrite/rewrite-config.ts', 'rewrite/rewrite-edns.ts'], otherStrings: ['owner', 'udp'] },
 }
+
+const sources = import.meta.glob(['./acl.ts', './hosts/*.ts', './rewrite/*.ts'], {
+  query: '?raw',
+  import: 'default',
+  eager: true,
+})
 
 /** The lower-case words in `case` labels, in comparisons and in lists of strings. */
 function comparedWords(source) {
@@ -28,7 +33,7 @@ it('checks every plugin that has no table of properties', () => {
 })
 
 it.each(Object.entries(parsers))('the syntax of %s has exactly the keywords of its parser', (name, parser) => {
-  const read = (file) => readFileSync(new URL(`../../packages/dns-core/src/plugins/${file}`, import.meta.url), 'utf8')
+  const read = (file) => sources[`./${file}`]
   const { syntax } = pluginRegistry.find((plugin) => plugin.name === name)
   expect(sortedSet(documentedWords(`${syntax}\n${pluginExamples[name].syntax}`), [name])).toEqual(
     sortedSet(parser.files.map(read).flatMap(comparedWords), parser.otherStrings),
