@@ -37,7 +37,6 @@ function optionsOf(texts: readonly string[] = []): EdnsOption[] {
 }
 
 /** Encodes the query of a test case in wire format. RD is the only header flag that is set. */
-/** - */
 export function questionBytes(query: DnsCaseQuery, id: number): Uint8Array {
   const [name = '.', typeText = 'A', classText = 'IN'] = query.q.split(/\s+/)
   const type = typeNumber(typeText)

@@ -69,6 +69,7 @@ function rulesOfLine(input: ConfigureInput, { name, args }: Directive): FlagRule
   })
 }
 
+/** Applies a rule to a query. A query has no AA or RA flag, so only RD has an effect. */
 function applyToQuery(query: Query, { flag, value }: FlagRule): Query {
   return flag === 'rd' ? { ...query, recursionDesired: value } : query
 }

@@ -33,6 +33,7 @@ import { fallsThrough, fallthroughZones, plainInteger, zonesOrBlock } from './sh
 
 interface ExternalConfig {
   readonly zones: readonly Name[]
+  /** The label below each zone under which its name server lives, as in `ns1.dns.ZONE`. It is not the zone's apex. */
   readonly apex: string
   readonly ttlSeconds: number
   readonly hasHeadless: boolean
@@ -112,6 +113,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
       if (isUnder(`${config.apex}.${zone}`, name)) return serverReply(config, query, name, zone, soa, servers(source))
       return namesReply(source, config, query, name, zone, soa, context)
     },
+    // COMPAT: an IXFR client whose serial is newer than the zone's counts as up to date.
     takesLaterSerials: true,
     transfer(zone) {
       if (source === undefined || !config.zones.includes(zone)) return undefined
@@ -140,6 +142,7 @@ function soaOf({ index }: ExternalSource, { apex, ttlSeconds }: ExternalConfig, 
   return { name: zone, type: rrType.SOA, class: rrClass.IN, ttlSeconds, data }
 }
 
+/** Answers a query for the zone's own name, which has only SOA and NS records. */
 function apexReply(
   config: ExternalConfig,
   query: Query,

@@ -50,6 +50,7 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
       const queryZone = query.name.slice(query.name.length - zone.length)
       return replied(zoneReply(query.name, name, zone, queryZone, query.type))
     },
+    // Other names pass unchanged, so the server may bypass this plugin with pre-encoded responses for them.
     isTransparent: true,
   }),
 })
@@ -60,6 +61,9 @@ function localhostReply(owner: Name, type: number): Reply {
   return { ...emptyReply, authority: [soa(owner)] }
 }
 
+/**
+ * Answers a name in one of the zones. `owner` and `queryZone` are `name` and `zone` in the letter case of the query.
+ */
 function zoneReply(owner: Name, name: Name, zone: Name, queryZone: Name, type: number): Reply {
   if (name === zone) {
     if (type === rrType.SOA) return { ...emptyReply, answer: [soa(owner)] }

@@ -21,11 +21,14 @@ export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = d
       for (const source of sources) source.metadata?.(query, labels)
     }
     return {
+      // Once all plugins of the block exist, remember those that provide labels.
       join(plugins) {
         const others = plugins.filter(({ name }) => name !== 'metadata')
         sources = others.flatMap(({ plugin }) => (plugin.metadata === undefined ? [] : [plugin]))
       },
+      // The server calls this when it chooses a block, so that `view` can read labels before the chain runs.
       metadata: collect,
+      // Queries and replies pass unchanged, so the server may bypass this plugin with pre-encoded responses.
       isTransparent: true,
       isWrapper: true,
       treatsAlike: () => true,

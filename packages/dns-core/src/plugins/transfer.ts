@@ -44,6 +44,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TransferRul
   const to = (directive.block ?? []).filter((line) => line.name.text === 'to').flatMap((line) => line.args)
   if (to.length === 0) input.fail("'to' is required", directive.end)
   for (const { text } of to) {
+    // An address may have a port, as in `192.0.2.1:53` or `[2001:db8::1]:53`. Only the address is compared.
     const host = /^\[(.*)\](?::[0-9]+)?$/.exec(text)?.[1] ?? text.replace(/^([0-9.]+):[0-9a-z]+$/, '$1')
     if (text !== '*' && parseGoIp(host) === undefined) input.failPlain(`must specify an IP address: \`${host}'`)
   }
@@ -60,6 +61,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TransferRul
 function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
   let sources: readonly Plugin[] = []
   return {
+    // Once all plugins of the block exist, remember those that can list a zone.
     join(plugins) {
       sources = plugins.flatMap(({ plugin }) => (plugin.transfer === undefined ? [] : [plugin]))
     },
@@ -90,6 +92,7 @@ function ruleFor(rules: readonly TransferRule[], name: Name): TransferRule | und
   return rules.find((rule) => zone !== undefined && rule.zones.includes(zone))
 }
 
+/** Returns the transfer of a zone. With `takesLaterSerials`, a client with a newer serial also counts as up to date. */
 function sendZone(records: readonly DnsRecord[], query: Query, ports: Ports, takesLaterSerials: boolean): Outcome {
   const [soa] = records
   if (soa?.data.kind !== 'soa') return failed(rcode.SERVFAIL, 'zone without SOA')
@@ -118,6 +121,7 @@ function sendZone(records: readonly DnsRecord[], query: Query, ports: Ports, tak
 
 const scratch = new Uint8Array(65_535)
 
+/** Splits records into messages. Each record is encoded into `scratch` only to measure it. */
 function batches(records: readonly DnsRecord[]): DnsRecord[][] {
   const out: DnsRecord[][] = []
   let batch: DnsRecord[] = []

@@ -18,6 +18,7 @@ export const whoami: PluginDefinition<null> = definePlugin({
       const address = { ...addressRecord(query.name, 0, query.client.address), class: query.class }
       const transport = query.transport === 'udp' ? 'udp' : 'tcp'
       const owner = query.name === '.' ? `_${transport}.` : `_${transport}.${query.name}`
+      // The port is reported in an SRV record named `_udp.NAME` or `_tcp.NAME`.
       const port = { ...srvRecord(owner, 0, 0, query.client.port, '.'), class: query.class }
       return replied(authoritativeReply([], [address, port]))
     },

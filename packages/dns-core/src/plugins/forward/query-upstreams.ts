@@ -58,12 +58,14 @@ export async function queryUpstreams(
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let attempts = 0
   let failovers = 0
+  // These two count the upstreams in the current round that were unhealthy, or had no memory for the query.
   let downs = 0
   let fulls = 0
   const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let last = noAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && (maxAttempts === 0 || attempts < maxAttempts); i++) {
     if (i % list.length === 0) {
+      // Give up after a whole round in which no upstream could take the query, and at least one lacked memory.
       if (fulls > 0 && fulls + downs >= list.length) return last === noAttempt ? noRoom : last
       downs = 0
       fulls = 0
@@ -71,6 +73,7 @@ export async function queryUpstreams(
     let upstream = list[i % list.length]
     if (upstream === undefined) break
     if (upstream.isDown()) {
+      // Skip an unhealthy upstream. If all are unhealthy, try a random one anyway, unless `failsFast` is set.
       if (++downs < list.length) continue
       ports.metrics.add('coredns_forward_healthcheck_broken_total', [])
       if (config.failsFast) break
@@ -78,6 +81,8 @@ export async function queryUpstreams(
     }
     progress.upstream = upstream
     let result: ExchangeResult | undefined
+    // Repeat with the same upstream after a truncated reply under `prefer_udp` (now over TCP), or after a reused
+    // connection turned out to be closed (`wasCached`).
     for (let stale = 0; ; ) {
       const startMs = ports.nowMs()
       result = await upstream.exchange(query, useTcp, acceptsEncoded, bytes)
@@ -93,6 +98,7 @@ export async function queryUpstreams(
       if (config.maxFails > 0) upstream.startProbing()
       attempts++
     } else if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }
+    // A `failover` code moves on to the next upstream, until each has had its turn.
     else if (!config.failoverRcodes.includes(result.reply.rcode) || ++failovers >= list.length)
       return { result, upstream }
     else last = { result, upstream }

@@ -17,10 +17,12 @@ const joinedQueryBytes = 3072
 
 interface Exchange {
   readonly startMs: number
+  /** The upstream that is currently being queried. `queryUpstreams` sets it. */
   upstream: UpstreamHealth | undefined
   /**
-   * Both promises are cleared when the exchange ends, because V8 keeps a Map's outgrown tables alive until a full
-   * garbage collection.
+   * `attempt` is the result for the first query, and `joined` the result for those that joined. Both are cleared when
+   * the exchange ends, so that their replies can be freed: V8 keeps a Map's outgrown tables, and with them this object,
+   * alive until a full garbage collection.
    */
   attempt: Promise<Attempt> | undefined
   joined: Promise<Attempt> | undefined
@@ -57,6 +59,7 @@ export class SharedExchanges {
     return attempt
   }
 
+  /** Returns the shared result, or `undefined` if the exchange can no longer be joined or the memory budget is full. */
   private join(
     exchange: Exchange,
     leftMs: number,
@@ -69,6 +72,7 @@ export class SharedExchanges {
     const claim = upstream.memory?.claim(joinedQueryBytes)
     if (upstream.memory !== undefined && claim === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])
+    // Use the first exchange's result, or the reply of a second exchange that starts when the join window ends.
     exchange.joined ??= new Promise((resolve, reject) => {
       const cancel = group.ports.schedule(leftMs, () => {
         queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((again) => {

@@ -38,6 +38,7 @@ export function createUpstreamHealth(
   const target = tlsServerName === undefined ? upstream : { serverName: tlsServerName, ...upstream }
   const label = joinHostPort(upstream.address, upstream.port)
   const probe = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
+  // Build the four combinations of options once, so that no query has to allocate its own.
   const variants = [false, true].flatMap((useTcp) =>
     [false, true].map((acceptsEncoded) => ({ ...options, useTcp, acceptsEncoded })),
   )
@@ -83,7 +84,8 @@ export function createUpstreamHealth(
         const succeed = (result: ExchangeResult): void => {
           claim.release()
           if (result.kind === 'reply') replies++
-          // A timeout does not mark the upstream as failing if it answered other queries in the meantime.
+          // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it.
+          // A timeout sets it, unless the upstream answered other queries in the meantime.
           if (result.kind === 'reply' || result.isTimeout) memory.isFailing = replies === repliesBefore
           resolve(result)
         }

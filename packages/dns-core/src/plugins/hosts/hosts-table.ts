@@ -29,6 +29,7 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
   let hasWildcards = false
   for (const line of text.split('\n')) {
     const [first = '', ...fields] = line.replace(/#.*$/s, '').trim().split(/\s+/)
+    // The zone of an IPv6 address, as in `fe80::1%eth0`, is dropped.
     const address = first.length > maxFieldBytes ? undefined : parseGoIp(first.replace(/%.*$/, ''))
     if (address === undefined) continue
     for (const field of fields) {
@@ -67,6 +68,7 @@ export function countEntries({ v4, v6, names }: HostsTable): number {
 export function mayHaveNamesUnder({ endings }: HostsTable, suffix: Name): boolean {
   if (endings.size === 0) return false
   const labels = labelsOf(suffix)
+  // Only the last three labels of each name are stored, so a shorter suffix cannot be ruled out.
   return labels.length < 3 || endings.has(endingOf(suffix)) || endings.has(`*.${labels.slice(-2).join('.')}`)
 }
 

@@ -129,7 +129,10 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
+    // `ignores` and `treatsAlike` let the server bypass this plugin with pre-encoded responses of later plugins.
     ignores: (query) => answerFrom(tables, config, query).kind === 'next',
+    // All names below `suffix` pass through if they are outside the zones, or if they fall through and none has an
+    // entry.
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, config.zones) &&
       (longestZone(config.zones, suffix) === undefined ||
@@ -166,6 +169,7 @@ function answerFrom(tables: readonly HostsTable[], config: HostsConfig, query: Q
   if (longestZone(config.zones, name) === undefined) return next
   const addresses = { v4: addressesOf(tables, 'v4', name), v6: addressesOf(tables, 'v6', name) }
   if (addresses.v4.length === 0 && addresses.v6.length === 0) {
+    // Without `fallthrough`, an unknown name gets SERVFAIL, because the plugin has no SOA for an NXDOMAIN.
     return fallsThrough(config.fallthrough, name) ? next : failed(rcode.SERVFAIL)
   }
   const isAddressType = query.type === rrType.A || query.type === rrType.AAAA

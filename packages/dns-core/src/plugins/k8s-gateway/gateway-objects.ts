@@ -43,6 +43,7 @@ const dnsEndpoints = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsen
  */
 const endpointSlices: PluginWatch = {
   kind: 'EndpointSlice',
+  // `trim` reduces each object before it is stored. Watches with the same `id` are shared.
   trim: { id: 'k8s_gateway', apply: readyAddresses },
   onlyFor: { kind: 'Service', when: usesEndpoints },
 }
@@ -76,19 +77,24 @@ export function serviceHostnames(service: Service): readonly string[] {
   if (service.spec?.type !== 'LoadBalancer' && !usesEndpoints(service)) return []
   const { name, namespace, annotations = {} } = service.metadata ?? {}
   const listed = (key: string): readonly string[] | undefined => annotations[key]?.replaceAll(' ', '').split(',')
-  // k8s_gateway 1.8 ignores the stable annotation, so that annotation only adds names and never replaces one.
+  // `coredns.io/hostname` replaces all other names. Otherwise the alpha annotation replaces the default
+  // `NAME.NAMESPACE`. The stable annotation only adds names, because k8s_gateway 1.8 ignores it and its names must keep
+  // working.
   return (
     listed(ownHostname) ?? [...(listed(alphaHostname) ?? [`${name}.${namespace}`]), ...(listed(stableHostname) ?? [])]
   )
 }
 
+/** Returns a watch that keeps only the Services that have a hostname or that a `controllerService` setting names. */
 function services(controllers: readonly string[]): PluginWatch {
   const isRead = (service: Service): boolean =>
     serviceHostnames(service).length > 0 || controllers.includes(keyOf(service))
   const apply = (service: Service): Service | undefined => (isRead(service) ? pick(service, serviceFields) : undefined)
+  // The id includes the Service keys, so that watches that keep different Services are not shared.
   return { kind: 'Service', trim: { id: `k8s_gateway ${controllers}`, apply } }
 }
 
+/** Trims a slice to its metadata and one endpoint that lists all ready addresses. */
 function readyAddresses(slice: EndpointSlice): EndpointSlice {
   const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
   return { ...pick(slice, { metadata }), endpoints: [{ addresses: ready.flatMap(({ addresses = [] }) => addresses) }] }

@@ -58,6 +58,7 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
     admits(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
   const controller = controllerTargets(cluster, config, kind)
+  // With `controllerService`, that Service's cluster IPs replace the addresses in the object's status.
   return (hostname) => find(hostname).flatMap((ingress) => controller() ?? loadBalancerTargets(ingress, config))
 }
 
@@ -142,6 +143,7 @@ function controllerTargets(
   }
 }
 
+/** Indexes a kind's objects by hostname, except those with the label `k8s-gateway.dns/ignore: "true"`. */
 function indexHostnames<T extends KubeObject>(
   cluster: PluginCluster,
   kind: string,

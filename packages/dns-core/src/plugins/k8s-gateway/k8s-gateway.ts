@@ -66,6 +66,7 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
   const { config, zone, query } = lookup
   const name = foldName(query.name)
   const [primary] = config.nameServers
+  // The primary name server's own name resolves to its Service, and no name exists below it.
   if (name === joinName(primary, zone)) {
     if (!addressTypes.includes(query.type)) return denial(lookup)
     return whenReady(nameServerAddresses(lookup, primary, query), (records) => recordsOrDenial(lookup, records))
@@ -86,8 +87,8 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
 }
 
 /**
- * Returns the targets of a name. An exact match takes precedence over a wildcard, and then the first kind with a target
- * is used. An object's hostname may omit the zone.
+ * Returns the targets of a name. An exact match takes precedence over a wildcard. For each of the two, the kinds are
+ * tried in the order of `resources`, and the first with a target is used. An object's hostname may omit the zone.
  */
 function targetsOf({ sources, zone }: ServedZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)
@@ -147,6 +148,7 @@ function recordsOrDenial(lookup: Lookup, answer: readonly DnsRecord[]): Outcome 
   return answer.length > 0 ? dns.reply({ answer }) : denial(lookup)
 }
 
+/** Returns a negative response with the zone's SOA: NODATA by default, or NXDOMAIN. */
 function denial(lookup: Lookup, code: number = rcode.NOERROR): Outcome {
   return dns.reply({ rcode: code, authority: [soaRecord(lookup)] })
 }
@@ -154,6 +156,7 @@ function denial(lookup: Lookup, code: number = rcode.NOERROR): Outcome {
 function soaRecord({ config, zone }: Lookup): DnsRecord {
   const mname = joinName(config.nameServers[0], zone)
   const times = { refreshSeconds: 7200, retrySeconds: 1800, expireSeconds: 86_400, minimumSeconds: apexTtlSeconds }
+  // The serial is a constant, because the zone cannot be transferred.
   const data = { kind: 'soa', mname, rname: `hostmaster.${mname}`, serial: 12_345, ...times } as const
   return { name: zone, type: rrType.SOA, class: rrClass.IN, ttlSeconds: apexTtlSeconds, data }
 }

@@ -39,6 +39,7 @@ export function resolveTargets(
 ): Eventually<ResolvedTargets> {
   const given = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const named = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
+  // The distinct hostnames, each with the IP address of its status entry as a fallback.
   const hostnames = [...new Map(named.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(
     0,
     maxHostnames,
@@ -49,6 +50,7 @@ export function resolveTargets(
   return whenReady(allReady(lookups), (results) => {
     const addresses = [...given, ...results.flatMap((found) => found ?? [])]
     if (given.length > 0 || results.some((found) => found !== undefined)) return { addresses }
+    // Nothing resolved, so offer a CNAME. A name in the plugin's own zones would only lead the client back here.
     const [alias] = hostnames.find(([name]) => resolving.ownTargets(name) === undefined) ?? []
     return { addresses, ...(alias && { alias }) }
   })
@@ -72,8 +74,9 @@ function resolveHostname(resolving: ResolveContext, name: Name): Eventually<read
   const own = ownTargets(name)
   const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
-  // The plugin's zone shadows public DNS. So the later plugins are queried for a name that is its own target, or that
-  // no object has.
+  // The plugin's zone hides the same names in public DNS. In two cases the later plugins, such as `forward`, are
+  // therefore queried directly: if the hostname's target is the hostname itself, which would loop, and if the hostname
+  // is in the zone but no object has it.
   const isOwnTarget = own?.some(({ value }) => foldName(absoluteName(value)) === name)
   const replied = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
     isOwnTarget || (own?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? queryLaterPlugins() : reply,

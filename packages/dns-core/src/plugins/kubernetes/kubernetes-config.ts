@@ -22,7 +22,9 @@ import {
 export interface KubernetesConfig {
   readonly options: ZoneOptions
   readonly fallthrough: readonly Name[]
+  /** The cluster to connect to, and the objects to watch in it. */
   readonly watch: WatchRequest
+  /** False with `noendpoints`. */
   readonly hasEndpoints: boolean
 }
 
@@ -128,6 +130,7 @@ function watchedKinds(settings: {
 }): WatchRequest['kinds'] {
   const scope = (labelSelector: string, fieldSelector = ''): WatchScope => ({ labelSelector, fieldSelector })
   const running = 'status.phase!=Succeeded,status.phase!=Failed,status.phase!=Unknown'
+  // A label name without a value selects the slices that have that label.
   const imported = settings.labels === '' ? importedServiceLabel : `${settings.labels},${importedServiceLabel}`
   return {
     Service: scope(settings.labels),
@@ -199,6 +202,7 @@ function selectorOf(input: ConfigureInput, line: Directive | undefined, name: st
   const text = line.args.map((arg) => arg.text).join(' ')
   const prefix = `unable to parse ${name} selector value: '${text}': `
   const selector: Selector | undefined = parseSelector(text)
+  // The API accepts `!=`, `<` and `>` in selectors, but CoreDNS rejects them.
   if (text.includes('!=')) input.failPlain(`${prefix}"!=" is not a valid label selector operator`)
   else if (/[<>]/.test(text))
     input.failPlain(`${prefix}"${text.includes('>') ? 'gt' : 'lt'}" isn't supported in label selectors`)

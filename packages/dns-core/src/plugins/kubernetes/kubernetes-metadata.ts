@@ -31,6 +31,7 @@ export function kubernetesMetadata(index: ZoneIndex, options: ZoneOptions, query
   set('port-name', service?.port ?? '')
   set('protocol', service?.protocol ?? '')
   set('endpoint', service?.endpoint ?? '')
+  // For a Pod name, the `service` label contains the Pod's part of the name.
   set('service', request.kind === 'service' ? request.service : request.kind === 'pod' ? request.pod : '')
   set('namespace', request.kind === 'apex' ? '' : request.namespace)
   set('kind', request.kind === 'apex' ? '' : request.kind === 'namespace' ? request.tree : kindOf(request.kind))

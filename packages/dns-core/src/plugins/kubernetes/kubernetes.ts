@@ -49,8 +49,10 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     handle(query, context) {
       const zone = longestZone(options.zones, foldName(query.name))
       if (zone === undefined) return next
+      // The zone in the letter case of the query, which the names in the reply keep.
       const queryZone = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
       const { lookup, answeredBy } = context
+      // Record CNAME targets, so that the cache evicts the reply when one of them changes.
       const onAlias = (target: Name): void => {
         answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
       }
@@ -58,6 +60,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       return whenReady(lookupZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, config, query))
     },
     isReady: () => index.hasSynced(),
+    // For `autopath @kubernetes`: the search path of the client's Pod. The final `''` stands for the bare name.
     searchPath(query) {
       const zone = longestZone(options.zones, foldName(query.name))
       if (zone === undefined || options.podMode !== 'verified') return []
@@ -73,6 +76,8 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     },
     metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
     close: () => watch.close(),
+    // The server may bypass this plugin with pre-encoded responses. One NXDOMAIN may cover all names below a suffix
+    // only if no zone begins below it, and none of its names falls through.
     isTransparent: true,
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, options.zones) &&
@@ -103,6 +108,7 @@ function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: Kuberne
       return soa()
     case 'nxdomain': {
       if (fallsThrough(config.fallthrough, query.name)) return next
+      // Until the initial lists have arrived, a name may exist without being in the index yet.
       const code = zoneLookup.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
       return replied({ ...soa().reply, rcode: code })
     }

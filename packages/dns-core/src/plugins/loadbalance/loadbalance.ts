@@ -39,8 +39,8 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     }
     const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
-      // Pre-encoded responses can only rotate addresses, so they may not bypass the plugin if it has weights or
-      // preferences.
+      // The server's pre-encoded responses, and replies in wire format, can only rotate their addresses. That stands in
+      // for round robin, but not for weights or preferences.
       isTransparent: isRoundRobin,
       acceptsEncoded: isRoundRobin,
       isWrapper: true,
@@ -51,6 +51,7 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
         return editReply(context.next(query), (reply) => {
           if (reply.rcode !== rcode.NOERROR || query.type === rrType.AXFR || query.type === rrType.IXFR) return reply
           const { encoded } = reply
+          // The records are still in wire format. Choose a random address to write first instead of shuffling.
           if (encoded !== undefined) {
             return {
               ...reply,

@@ -29,7 +29,9 @@ type Field = (entry: LogEntry) => string | number | boolean
 /** Compiles a format into a function. A missing value prints as `-`, and an unknown placeholder is left unchanged. */
 export function compileLogFormat(format: string): (entry: LogEntry) => string {
   const parts = format.split(/\{([^{}]*)\}/).map((text, i): string | Field => {
+    // `split` puts literal text at even indexes, and placeholder names at odd ones.
     if (i % 2 === 0) return text
+    // `{/PLUGIN/NAME}` is a metadata label.
     if (text.startsWith('/')) return ({ metadata }) => metadata.get(text.slice(1))?.() ?? '-'
     return Object.hasOwn(fields, text) ? fields[text as keyof typeof fields] : `{${text}}`
   })

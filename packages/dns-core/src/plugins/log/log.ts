@@ -46,10 +46,12 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
         return outcome
       })
     },
-    // A format with metadata (`{/label}`) cannot be bypassed, because metadata exists only while the chain runs.
+    // Pre-encoded responses may bypass this plugin, because `loggerFor` logs them. That does not work for a format with
+    // metadata (`{/label}`), which exists only while the chain runs.
     ignores: (query) => ruleFor(rules, query)?.format.includes('{/') !== true,
     isWrapper: true,
     acceptsEncoded: true,
+    // One pre-encoded response may cover all names below `suffix`, unless another rule applies to some of them.
     treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
@@ -63,6 +65,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
       return repeatLogger(rule, header, wholeLength(query, reply) - nameBytes(query.name), ports)
     },
     metadata(_query, labels) {
+      // Placeholders, which `writeLine` replaces once the reply is known.
       for (const label of ['log/type', 'log/class']) labels.set(label, () => '')
     },
   }),
@@ -173,6 +176,7 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
  * it and strips the options that are not echoed, which shrinks the query (request.SizeAndDo).
  */
 function loggedBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
+  // The bytes of the query apart from its header, question and OPT record.
   const others = query.sizeBytes - questionBytes(query)
   const { edns } = rewrittenQuery
   if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')

@@ -60,6 +60,7 @@ type MatchKind = 'exact' | 'prefix' | 'suffix' | 'substring' | 'regex'
 
 const matchKinds: readonly string[] = ['exact', 'prefix', 'suffix', 'substring', 'regex']
 
+/** Parses `name [KIND] FROM TO [metadata] [answer …]`. */
 function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length < 2) throw new RuleError('too few arguments for a name rule')
   const kind = args.length === 2 ? 'exact' : (args[0] ?? '').toLowerCase()
@@ -75,6 +76,8 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
     )
   }
   const rename = hasMetadata ? metadataRenamer(from, to) : renamer(kind as MatchKind, from, to)
+  // Names in the reply are renamed back for every `exact` rule, and for other rules with `answer auto`. A suffix rule
+  // swaps the suffix back in all names. The other kinds map the rewritten name to the original one.
   const suffixes = kind === 'suffix' && answers.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
   const isAuto = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
   return {
@@ -132,6 +135,7 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
  */
 function metadataRenamer(from: string, to: string): (name: Name, meta: (label: string) => string) => Name | undefined {
   const pattern = patternOf(from, '')
+  // `split` puts literal text at even indexes, and placeholders at odd ones.
   const parts = normalized(to).split(/(\{[^}]*\}?)/)
   for (const [i, part] of parts.entries()) {
     if (i % 2 === 0) {
@@ -213,6 +217,7 @@ function remapUndo(from: Name, to: Name): readonly ReplyRule[] {
   ]
 }
 
+/** Returns reply rules that replace the suffix `from` with `to`, in both owner names and record data. */
 function suffixUndo(from: string, to: string): readonly ReplyRule[] {
   const [suffix, original] = [foldName(from), foldName(to)]
   const rewrite = (name: Name): Name =>
@@ -223,6 +228,7 @@ function suffixUndo(from: string, to: string): readonly ReplyRule[] {
   ]
 }
 
+/** Parses `type FROM TO` or `class FROM TO`. */
 function numberRule(
   mode: Mode,
   args: readonly string[],
@@ -241,8 +247,10 @@ function numberRule(
   }
 }
 
+/** Parses `ttl [KIND] NAME SECONDS|MIN-MAX`. Either end of a range may be omitted. */
 function ttlRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length < 2) throw new RuleError(`too few (${args.length}) arguments for a ttl rule`)
+  // With too many arguments the range is empty, and is rejected below.
   const range = args.length <= 3 ? (args[args.length - 1] ?? '') : ''
   const match = /^(?:([0-9]+)|([0-9]*)-([0-9]*))$/.exec(range)
   const [, fixed, low = '', high = ''] = match ?? []
@@ -276,6 +284,7 @@ function replyRule(mode: Mode, args: readonly string[], rule: ReplyRule): Rewrit
   if (kind === 'regex' && 'error' in compileGoRegexp(from)) {
     throw new RuleError(`invalid regex pattern in a ${rule.kind} rule: ${from}`)
   }
+  // Only whether the name matches is used, so the replacement is arbitrary.
   const matches = renamer(kind as MatchKind, from, '.')
   return {
     mode,
@@ -313,6 +322,7 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
   }
 }
 
+/** Compiles the pattern `from`, and checks that the replacement `to` does not use more groups than it has. */
 function patternOf(from: string, to: string, where = ''): GoRegexp {
   const pattern = compileGoRegexp(from)
   if ('error' in pattern) throw new RuleError(`${where}invalid regex matching pattern: ${from}`)

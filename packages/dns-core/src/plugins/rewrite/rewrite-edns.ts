@@ -40,6 +40,7 @@ export function ednsRule(
     action === 'unset' ? unsetRule(type, optionArgs, fail) : readOption(type, optionArgs, fail)
   return {
     mode,
+    // `repeats` is the code of the option that replies echo to the client.
     ...(isLocal ? { repeats: code } : {}),
     apply(query, metadata) {
       const options = query.edns?.options ?? []
@@ -50,12 +51,14 @@ export function ednsRule(
       if (made === undefined) return undefined
       // COMPAT: `replace` adds an OPT record to the query even if there is no option to replace.
       if (action === 'replace' && before === undefined) {
+        // `isIgnored` means that the rule does not count as a match, so later rules still run.
         return { query: withOptions(query, options), replyRules: [], isIgnored: true }
       }
       if (action === 'append' && before !== undefined && !mayRepeat) return undefined
       const option = { code, data: made }
       const isReplaced = before !== undefined && action !== 'append'
       const all = isReplaced ? options.map((one) => (one === before ? option : one)) : [...options, option]
+      // With `revert`, the reply gets the client's original option back, or none if the rule added it.
       const undo = reverts ? { undoneOption: { code, before: isReplaced ? before : undefined } } : {}
       return { query: withOptions(query, all), replyRules: [], ...undo }
     },
@@ -92,6 +95,7 @@ function readOption(type: string, optionArgs: readonly string[], fail: (text: st
     case 'local': {
       if (optionArgs.length !== 2) throw fail('EDNS0 local rules require three or four args')
       const code = codeOf(first, fail)
+      // Only an option with constant data may repeat, not one with a `{variable}`.
       return { code, data: localData(second, fail), mayRepeat: !/^\{.*\}$/.test(second), isLocal: true }
     }
     case 'subnet': {
@@ -172,6 +176,7 @@ function localData(text: string, fail: (text: string) => Error): OptionData {
   return variable
 }
 
+/** Replaces the query's options. A query without EDNS gets an OPT record that advertises 4096 bytes, as in CoreDNS. */
 function withOptions(query: Query, options: readonly EdnsOption[]): Query {
   const edns = query.edns ?? { udpSize: 4096, version: 0, dnssecOk: false, options: [] }
   return { ...query, edns: { ...edns, options } }

@@ -26,6 +26,7 @@ export interface RuleEffect {
 
 /** A parsed `rewrite` directive. */
 export interface RewriteRule {
+  /** Whether later rules still run after this one has matched. */
   readonly mode: 'stop' | 'continue'
   /** The code of an EDNS option that replies echo if the rewritten query has it. */
   readonly repeats?: number

@@ -24,7 +24,10 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
   configure: (input) => ({ rules: input.directives.map((directive) => rewriteRule(input, directive)) }),
   create: ({ rules }) => ({
     handle: (query, context) => handleQuery(rules, query, context),
+    // The server may bypass this plugin with a pre-encoded response if no rule can match the query for any client.
     ignores: (query) => rules.every((rule) => !rule.dependsOnClient && rule.apply(query, new Map()) === undefined),
+    // One such response may cover all names below `suffix` if no rule can match any of them. A rule without a known
+    // `nameEnding` may match any name.
     treatsAlike: (suffix) =>
       rules.every(({ nameEnding = '' }) => !suffix.endsWith(nameEnding) && !nameEnding.endsWith(suffix)),
   }),
@@ -55,6 +58,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     context.answeredBy.rewritten = rewrittenQuery
   }
   const repeated = repeatedOptions(rules, query, rewrittenQuery, undone)
+  // Whether the reply has to be edited. As in CoreDNS, this includes every query that a `stop` rule matched.
   const isReverting = replyRules.length > 0 || undone.length > 0 || isDone
   if (!isReverting && repeated === undefined) return context.next(rewrittenQuery)
   return whenReady(context.next(rewrittenQuery), (outcome) => {
@@ -89,6 +93,7 @@ function repeatedOptions(
     const at = options.findIndex((option) => option.code === code)
     return options.flatMap((option, i) => (i === at ? (before === undefined ? [] : [before]) : [option]))
   }, edns.options)
+  // `rule.repeats` is the code of the option that a rule wants echoed.
   return left.filter(({ code }) => rules.some((rule) => rule.repeats === code))
 }
 

@@ -7,6 +7,7 @@ import { className, classNumber, rcodeNumber, typeName, typeNumber } from '../..
 /** Parses a record type: `AAAA` gives 28. COMPAT: `None` and `Reserved` are valid types. */
 export function parseTypeMnemonic(mnemonic: string): number | undefined {
   const number = mnemonic === 'None' ? 0 : mnemonic === 'Reserved' ? 65535 : typeNumber(mnemonic)
+  // `typeNumber` also accepts lower case and `TYPE28`, so check that the text is the exact name.
   return number !== undefined && typeName(number) === mnemonic && !/^TYPE[0-9]/.test(mnemonic) ? number : undefined
 }
 

@@ -35,6 +35,7 @@ const keywords: readonly string[] = [
 
 /** Compiles the `var` and `expr` lines of a directive. An expression may use the variables of earlier lines. */
 export function conditionsOf(input: ConfigureInput, lines: readonly Directive[]): TemplateConditions {
+  // `group(name)` returns a capture group of the `match` pattern.
   const names = new Map<string, ValueType>([['group', 'any']])
   const variables: { name: string; expression: Expression }[] = []
   const conditions: Expression[] = []

@@ -87,6 +87,8 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: (rules, ports) => ({
     handle: (query, context) => answerFromRules(rules, query, context, ports),
+    // `ignores` and `treatsAlike` let the server bypass this plugin with pre-encoded responses, for a query that no
+    // rule answers, or for all names below a suffix that overlaps no rule's zones.
     ignores: (query) => rules.every((rule) => skipsQuery(rule, query)),
     treatsAlike: (suffix) =>
       rules.every(({ zones }) => longestZone(zones, suffix) === undefined && !hasZoneUnder(suffix, zones)),
@@ -104,6 +106,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
     input.fail(`Wrong argument count or unexpected line ending after '${classText.text}'`, classText)
   }
   const typeValue = parseTypeMnemonic(typeText?.text ?? '')
+  // CoreDNS's message says "class" although the type is invalid.
   if (typeValue === undefined && typeText !== undefined) input.fail(`invalid RR class ${typeText.text}`, typeText)
   const patterns = texts('match').map((token) => patternOf(input, token))
   const code = texts('rcode').pop()
@@ -145,6 +148,7 @@ function patternOf(input: ConfigureInput, token: DirectiveToken): Pattern {
   const compiled = compileGoRegexp(text)
   if (!('error' in compiled)) return { text, compiled }
   input.fail(`could not parse regex: ${text}, ${compiled.error}`, token)
+  // The error has been reported, so the pattern is only a placeholder.
   return { text, compiled: mustCompile('$^') }
 }
 
@@ -167,6 +171,7 @@ function answerFromRules(
     if (zone === undefined || !hasClassAndType(rule, query)) continue
     const match = firstMatch(rule.patterns, name)
     if (match === undefined) {
+      // In a rule's zone, a name that does not match gets SERVFAIL unless it falls through.
       if (!fallsThrough(rule.fallthrough, name)) return failed(rcode.SERVFAIL)
       continue
     }
@@ -220,6 +225,7 @@ function firstMatch(patterns: readonly Pattern[], name: Name): Match | undefined
   return undefined
 }
 
+/** Returns the value of `.` in templates. `isStructure` marks a Go struct, in which a missing field is an error. */
 function templateData(rule: TemplateRule, query: Query, zone: Name, match: Match, context: Context): TemplateObject {
   const { groups, pattern } = match
   const numbered = Object.fromEntries(groups.map((text, i) => [String(i), text]))
