@@ -25,6 +25,7 @@ export interface AccessRequirements {
   readonly denied: readonly string[]
   /** The ranges of the ConfigMap key `block-cidrs`. */
   readonly blocked: readonly string[]
+  /** The kinds of authentication that the rule requires. */
   readonly logins: readonly AuthKind[]
   /** Whether either an allowed address or one successful authentication is enough (`satisfy any`). */
   readonly satisfiesAny: boolean
@@ -38,11 +39,13 @@ export function readAdmission(
   serverSnippet?: string,
 ): AccessRequirements {
   const isExempt = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
+  // Only the presence of basic authentication matters here, so the password file is not read.
   const rule: ProtectedRule = { settings, isExempt, readFile: () => '' }
   const logins: AuthKind[] = []
   if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) logins.push('basic')
   if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined) logins.push('external')
   const { allowed, denied, satisfy } = featureOf(features, sourceRanges)
+  // As in nginx, the location's setting overrides that of the `server` and `http` blocks.
   const effectiveSatisfy =
     satisfy ??
     satisfyIn([featureOf(features, snippets).location, settings['location-snippet']]) ??

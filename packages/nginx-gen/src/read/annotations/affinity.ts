@@ -27,6 +27,9 @@ const cookieName: ValueParser<string> = {
   parse: (text) => (/^[A-Za-z0-9._~-]+$/.test(text) ? text : undefined),
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'balancing', scope: 'ingress', invalid: 'ignore' } as const
 
 const affinityType = defineAnnotation({

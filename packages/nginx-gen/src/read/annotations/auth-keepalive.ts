@@ -35,6 +35,9 @@ export interface AuthKeepalive {
   readonly sharesVariables: boolean
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'access', scope: 'location', risk: 'Low', invalid: 'ignore', tier: 3 } as const
 
 const connections = defineAnnotation({
@@ -84,8 +87,8 @@ export const authKeepaliveAnnotations: readonly Annotation<unknown>[] = [
 ]
 
 /**
- * Reads the `auth-keepalive*` annotations. Returns `undefined` if keepalive is off, or with a warning if it is not
- * possible.
+ * Reads the `auth-keepalive*` annotations. Returns `undefined` if keepalive is off. If it is on but cannot be used,
+ * adds a warning and also returns `undefined`.
  */
 export function readAuthKeepalive(
   read: AnnotationReader,

@@ -25,6 +25,9 @@ export interface UpstreamSettings {
   readonly fastcgiParams: readonly (readonly [name: string, value: string])[]
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const backendProtocol = defineAnnotation({
   names: ['backend-protocol'],
   access: 'simulated',

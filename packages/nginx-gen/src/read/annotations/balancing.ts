@@ -15,6 +15,9 @@ export interface BalancingSettings {
   readonly usesClusterIp: boolean
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const loadBalance = defineAnnotation({
   names: ['load-balance'],
   access: 'harmless',

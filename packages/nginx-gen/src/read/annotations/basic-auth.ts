@@ -30,6 +30,9 @@ export interface BasicAuth {
   readonly isMandatory?: boolean
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const authType = defineAnnotation({
   names: ['auth-type'],
   access: 'simulated',
@@ -125,6 +128,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
         directive('auth_basic', perRoute('route_realm', literal(value.realm))),
         directive('auth_basic_user_file', perRoute('route_passwords', literal(filePath(value.file)))),
       ),
+      // An empty value removes the header, so that the backend does not see the password.
       requestHeader('Authorization', word('')),
     ]
     return placed

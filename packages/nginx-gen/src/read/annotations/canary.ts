@@ -8,6 +8,9 @@ import { defineAnnotation } from '../model/annotation.ts'
 import type { CanaryPolicy } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const canaryAnnotation = defineAnnotation({
   names: ['canary'],
   access: 'simulated',

@@ -49,6 +49,7 @@ export function privatePattern(pattern: string): string {
  * name.
  */
 export function withoutCaptureNames(pattern: string): string {
+  // The first alternative skips an escaped character, so that `\(` is not taken for a group.
   return pattern.replaceAll(/\\.|\(\?(?:P?<\w+>|'\w+')/g, (found) => (found.startsWith('(') ? '(' : found))
 }
 

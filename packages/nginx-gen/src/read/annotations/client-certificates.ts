@@ -20,6 +20,9 @@ import type { ClientAuth } from '../model/server.ts'
 import { foreignObject, missingObject } from './reference-errors.ts'
 import { withKnownVariables } from './variables.ts'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const authTlsSecret = defineAnnotation({
   names: ['auth-tls-secret'],
   access: 'not-simulated',

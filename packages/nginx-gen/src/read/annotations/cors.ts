@@ -42,6 +42,9 @@ const defaultMethods = 'GET, PUT, POST, DELETE, PATCH, OPTIONS'
 const defaultHeaders =
   'DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range,Authorization'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const enableCors = defineAnnotation({
   names: ['enable-cors'],
   access: 'simulated',
@@ -202,6 +205,7 @@ export function renderCors(
   }
   if (value.origins.length === 0) return { location: [], http: [] }
   const isAllowed = originVariable(value.origins, context)
+  // nginx's `if` cannot combine conditions, so a second variable is 1 for an OPTIONS request from an allowed origin.
   const isPreflight = isAllowed.replace('cors', 'cors_preflight')
   const headers = renderHeaders(value, context)
   const entries = context.hasRouteData ? [] : [directive(`~*${originsPattern(value.origins)}`, '1')]
@@ -256,6 +260,7 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
   return headers.flatMap(({ name, value }) => {
     if (value === '') return []
     if (typeof value !== 'string') return directive('more_set_headers', interpolated(`${name}: $http_${value.echoes}`))
+    // An unknown variable would make nginx reject the configuration, so such a value is written as literal text.
     const fixed = unknownVariable(value) === undefined ? interpolated(value) : literal(value)
     const carrier = hasRouteData && !value.includes('$') ? routeVariables[name] : undefined
     return directive(

@@ -8,6 +8,9 @@ import { at, defineAnnotation, referenceOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { missingObject } from './reference-errors.ts'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],
   access: 'not-simulated',

@@ -40,6 +40,9 @@ const codeList: ValueParser<readonly number[]> = {
       : undefined,
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const defaultBackendAnnotation = defineAnnotation({
   names: ['default-backend'],
   access: 'not-simulated',

@@ -86,6 +86,7 @@ function isUrlInRouteData(
 }
 
 /** Returns `text` as an argument. Its literal prefix goes into the routing table if the auth URL does. */
+/** -DROP */
 function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
   return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
 }
@@ -133,7 +134,10 @@ function cachePath(tempDir: string): ConfigNode {
   )
 }
 
-/** Renders the body of the internal auth location, except for the `proxy_pass`. */
+/**
+ * Renders the body of the internal auth location, except for the `proxy_pass`. `isDirect` means that the URL skips the
+ * destination check, in which the controller resolves the host and rejects local addresses.
+ */
 function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
   const transport = featureOf(location.features, proxy)
@@ -211,6 +215,8 @@ export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): 
 
 function renderCache(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
   if (value.cacheKey === undefined) return []
+  // A URL in the routing table is not part of the hash in `$uri`, so it is added to the key. Otherwise two auth
+  // services would share cached responses.
   const carried = isUrlInRouteData(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
@@ -238,6 +244,7 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
       textOf('signin', signinUrl(value.signin ?? '', value.signinRedirectParam), value, context),
     ),
   ]
+  // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
   const hasOwnPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
   const name = `@signin-${hashOfClassPart(children)}`
   return [

@@ -37,6 +37,9 @@ import { snippetDifference } from './snippet-check.ts'
 import { allowedSnippet } from './snippets.ts'
 import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'access', scope: 'location' } as const
 const asFilter =
   "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
@@ -232,6 +235,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       )
     }
     const signin = read(authSignin)
+    // Rejects the Ingress if one of these values has an unknown nginx variable.
     for (const [annotation, text] of [
       [authUrl, target],
       [authSignin, signin],
@@ -245,6 +249,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       method: read(authMethod),
       signin,
       signinRedirectParam: read(authSigninRedirectParam) ?? 'rd',
+      // The header that counts hops to detect proxy loops must not be overwritten.
       responseHeaders: (read(authResponseHeaders) ?? []).filter((name) => !hopsHeader.test(name)),
       requestRedirect: read(authRequestRedirect),
       setHeaders: readHeaders(read(authProxySetHeaders), context),

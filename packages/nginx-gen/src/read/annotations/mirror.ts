@@ -18,6 +18,9 @@ export interface Mirror {
   readonly withBody: boolean
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const mirrorTarget = defineAnnotation({
   names: ['mirror-target'],
   access: 'not-simulated',
@@ -77,6 +80,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
     const given = withKnownVariables(mirrorHost, read(mirrorHost), context)
     const withBody = read(mirrorRequestBody) !== 'off'
     if (target === undefined) return undefined
+    // A target on loopback, a link-local address or one of the controller's own ports is forbidden.
     const forbidden = whyForbiddenUrl(target, 'mirror', context.options)
     if (forbidden !== undefined) {
       context.warn(mirrorTarget, forbidden, 'requests are not mirrored')

@@ -32,6 +32,9 @@ export interface Modsecurity {
   readonly rules: string | undefined
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'other', scope: 'ingress', invalid: 'ignore' } as const
 
 const enableModsecurity = defineAnnotation({
@@ -96,6 +99,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const { settings, options } = context
     const given = read(modsecuritySnippet)
     const usesCoreRules = read(enableOwaspCoreRules) ?? false
+    // The paths of the installed rule files, or `undefined` if the nginx module is not installed.
     const files = options.modules.modsecurity
     // Without `SecRuleEngine On` ModSecurity only logs.
     const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(given ?? '')
@@ -114,8 +118,10 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
         'the snippet is ignored',
       )
     }
+    // `quotedText` decodes nginx's escapes, and returns null if the text has an unescaped single quote.
     const rules = given === undefined || !settings['allow-snippet-annotations'] ? undefined : quotedText(given)
     if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
+    // Warns about settings that only another major version of the OWASP core rule set reads.
     const unread = whyUnread(rules ?? '', files?.coreRulesVersion)
     if (unread !== undefined) context.warn(modsecuritySnippet, unread, unreadFallback)
     const outdated = whyOutdated(files?.coreRulesVersion)

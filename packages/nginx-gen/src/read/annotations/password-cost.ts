@@ -21,5 +21,6 @@ function costOf(hash: string): number {
   if (rounds !== undefined) return Math.log2(Number(rounds) / 128)
   // yescrypt up to its default cost counts as 9. Schemes with a fixed amount of work, such as apr1, count as 0.
   if (/^\$g?y\$j[7-9][5T]\$/.test(hash)) return 9
+  // Matches the cheap schemes: DES and `{SHA}`-style hashes, apr1, MD5, NT, and SHA-2 with its default rounds.
   return /^(?:[^$_]|$|\$(?:apr1|1|3)\$|\$[56]\$(?!rounds=))/.test(hash) ? 0 : unlimited
 }

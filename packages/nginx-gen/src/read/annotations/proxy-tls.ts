@@ -13,6 +13,9 @@ import type { ProxyTls } from '../model/server.ts'
 import { foreignObject, missingObject } from './reference-errors.ts'
 import { withKnownVariables } from './variables.ts'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'proxy', scope: 'ingress', invalid: 'ignore' } as const
 
 const proxySslSecret = defineAnnotation({
@@ -115,6 +118,7 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
   resolve: (read, context) => {
     const name = read(proxySslSecret)
     if (name === undefined) {
+      // Read with `ignore`, because without a Secret the annotation has no effect and an invalid value must not deny.
       if (!context.has(proxySslSecret) && read({ ...proxySslVerify, invalid: 'ignore' }) === 'on')
         context.warn(proxySslVerify, 'it needs proxy-ssl-secret', 'the certificate of the backend is not verified')
       return undefined

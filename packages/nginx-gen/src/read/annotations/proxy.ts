@@ -73,6 +73,10 @@ function pairOf(characters: string): ValueParser<string> {
   return validatedText(new RegExp(`^(?:off|[${characters}]+ +[${characters}]+)$`), 'off, or two words', argumentPair)
 }
 
+/**
+ * Defines a proxy annotation that cannot affect access. An invalid value is ignored, and the ConfigMap's value applies.
+ * `tier` ranks the annotation from 1 (common) to 3 (rare), and has no effect on behaviour.
+ */
 function proxyAnnotation<T>(
   name: string,
   value: ValueParser<T>,
@@ -98,6 +102,7 @@ function proxyAnnotation<T>(
 const gatewayTimeout =
   'HTTPRoute: timeouts.backendRequest, a deadline for the whole request and not an idle timeout; or an ExtensionRef of ingress-ts'
 
+/** Marks an annotation that a Gateway API route can set through an ExtensionRef filter. */
 const byExtension = <T>(annotation: Annotation<T>): Annotation<T> => ({
   ...annotation,
   gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
@@ -255,6 +260,8 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
   routeData: timeoutsAsData,
   render: (given, context) => {
     const { setHeader, location, options, settings } = context
+    // If Lua applies the timeouts, the directives keep the defaults, so that routes with different timeouts still share
+    // one named location.
     const value = timeoutsAsData(given, context) === undefined ? given : { ...given, ...defaultTimeouts(settings) }
     return [
       at('body', ...renderBody(value)),

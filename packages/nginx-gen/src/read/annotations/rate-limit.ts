@@ -34,6 +34,9 @@ export interface RateLimit {
   readonly rateAfter: number
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'limits', scope: 'location', risk: 'Low' } as const
 
 const limitConnections = defineAnnotation({
@@ -147,6 +150,7 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const nginxLimits = { ...value, id, connections: isCounted ? 0 : value.connections }
     const zones = renderZones(nginxLimits, key, hasRouteData)
     if (zones.length === 0) return [...placed, at('limits', ...renderLimits(nginxLimits))]
+    // In a shared zone, the Ingress's id is the key prefix. `perRoute` stores it in the routing table.
     const owner = hasRouteData ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
     return [...placed, at('limits', ...owner, ...renderLimits(nginxLimits)), inHttp(...zones)]
   },
@@ -182,6 +186,7 @@ function renderCount(value: RateLimit, classId: string, settings: Settings): rea
   return [at('variables', directive('set', '$kubewire_limit', text)), inHttp(renderUnlimited(classId, value.unlimited))]
 }
 
+/** Defines `$unlimited_ID`, which is 1 for the clients in `limit-allowlist`. */
 function renderUnlimited(id: string, ranges: readonly string[]): ConfigNode {
   const entries = ranges.map((range) => directive(range, '1'))
   return block('geo', ['$remote_addr', `$unlimited_${id}`], [directive('default', '0'), ...entries])

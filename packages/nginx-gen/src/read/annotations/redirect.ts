@@ -25,6 +25,9 @@ const target: ValueParser<string> = {
   unvalidated: argument,
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const permanentRedirect = defineAnnotation({
   names: ['permanent-redirect'],
   access: 'simulated',

@@ -20,6 +20,9 @@ export interface ServerAnnotations {
   readonly passthrough: boolean
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const serverAlias = defineAnnotation({
   names: ['server-alias'],
   access: 'simulated',
@@ -100,6 +103,7 @@ function checkRegexAliases(aliases: readonly string[], context: ResolveContext):
     context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)
     return []
   }
+  // Estimates the backtracking steps for a host name of 64 characters.
   const slow = regexes.find((alias) => nativePattern(alias.slice(1), true).steps(64) > budgets.aliasSteps)
   if (slow === undefined) return aliases
   context.refuse(

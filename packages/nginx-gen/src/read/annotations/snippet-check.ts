@@ -30,6 +30,7 @@ function forbiddenName(tree: ConfigTree): string | undefined {
     const target = node.args[0]
     if (node.name.endsWith('_pass') && target?.kind !== 'list' && /unix:/i.test(target?.text ?? ''))
       return `${node.name} to unix:`
+    // The lines of a block such as `map` are keys rather than directives, so only `include` is checked there.
     const inner = node.kind === 'block' && !hasKeys(node.name) ? forbiddenName(node.children) : undefined
     if (inner !== undefined) return inner
     if (node.kind === 'block' && node.children.some((child) => 'name' in child && child.name === 'include'))

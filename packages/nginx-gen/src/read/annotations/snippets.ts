@@ -15,6 +15,9 @@ export interface Snippets {
   readonly stream: string | undefined
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'other', risk: 'Critical', value: snippet, invalid: 'refuse', fallback: 'nothing' } as const
 
 const configurationSnippet = defineAnnotation({

@@ -17,6 +17,9 @@ export interface SourceRanges {
   readonly satisfy: 'any' | 'all' | undefined
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const allowlistSourceRange = defineAnnotation({
   names: ['allowlist-source-range', 'whitelist-source-range'],
   access: 'simulated',

@@ -19,6 +19,9 @@ export interface SslRedirect {
   readonly writesPort: boolean
 }
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const sslRedirectAnnotation = defineAnnotation({
   names: ['ssl-redirect'],
   access: 'simulated',
@@ -80,6 +83,7 @@ export const sslRedirect: BuiltInFamily<SslRedirect> = {
   gatewayApi: '',
   changesBackends: () => false,
   protections: () => ({}),
+  // `isBuiltIn` is the catch-all server's default `/` location, which the ConfigMap does not redirect.
   resolve: (read, { settings, isBuiltIn }) => ({
     ifCertificate: read(sslRedirectAnnotation) ?? (settings['ssl-redirect'] && !isBuiltIn),
     always: read(forceSslRedirect) ?? (settings['force-ssl-redirect'] && !isBuiltIn),

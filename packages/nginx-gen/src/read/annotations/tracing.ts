@@ -8,6 +8,9 @@ import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation, inServer } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
+// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
+// simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'other', scope: 'location', fallback: 'as in the ConfigMap' } as const
 
 const enable = defineAnnotation({
@@ -103,6 +106,7 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   },
 }
 
+/** Returns the fraction of traces to sample: 1 for `AlwaysOn` and 0 for `AlwaysOff`. */
 function ratioOf(settings: Settings): number {
   const sampler = settings['otel-sampler']
   return sampler === 'TraceIdRatioBased' ? Number(settings['otel-sampler-ratio']) : Number(sampler === 'AlwaysOn')

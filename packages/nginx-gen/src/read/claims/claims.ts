@@ -50,6 +50,7 @@ export function claimsOf(
   if (flag.parse(textOf('from-to-www-redirect')) && !isCanary)
     for (const { name } of claims.filter(({ match }) => match === 'exact'))
       claims.push({ ...hostPattern(otherWwwForm(name)), source: 'redirect', path: pathOf('from-to-www-redirect') })
+  // A default backend claims the catch-all host if the Ingress has no rules, or is a canary.
   if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
     claims.push({ ...hostPattern(undefined), source, path: 'spec.defaultBackend' })
   for (const pattern of isCanary ? [] : splitList(textOf('server-alias')).flatMap(aliasPatterns))
@@ -85,6 +86,7 @@ export function ingressClaimant(wanted: Ingress, prefix: string, served: Ingress
  */
 function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
   const paths = (spec?.rules ?? []).flatMap(({ http }) =>
+    // A rule without paths gives an empty path, which is not a challenge path.
     http?.paths?.length ? http.paths.map(({ path = '' }) => path) : '',
   )
   const isPlain = Object.keys(metadata?.annotations ?? {}).every(

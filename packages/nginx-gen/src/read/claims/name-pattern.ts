@@ -82,6 +82,7 @@ function mayMatch(pattern: NamePattern, host: string): boolean {
   return match === 'one-label' ? host.replace(/^[^.]+/, '*') === name : host.endsWith(endOf(pattern))
 }
 
+/** Reports whether the wildcard or regex `outer` could match a host of `inner`, judging by their literal suffixes. */
 function mayContain(outer: NamePattern, inner: NamePattern): boolean {
   const [end, longer] = [endOf(outer), endOf(inner)]
   return longer.endsWith(end) && !(outer.match === 'one-label' && longer.slice(0, -end.length).includes('.'))

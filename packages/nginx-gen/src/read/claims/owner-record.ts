@@ -84,6 +84,7 @@ function printOwners(owners: readonly RecordedOwner[]): string {
       const text = `${[name, kind, namespace, guests.filter(hasNoWhitespace).join()].join(' ').trim()}\n`
       return { namespace, text, bytes: byteLength(text), bytesOfNamespace: 0 }
     })
+  // Gives each line the running total of its namespace. Admitting lines in that order shares the space fairly.
   for (const own of groupBy(lines, ({ namespace }) => namespace).values())
     for (const [at, line] of own.entries()) line.bytesOfNamespace = (own[at - 1]?.bytesOfNamespace ?? 0) + line.bytes
   let room = maxBytes

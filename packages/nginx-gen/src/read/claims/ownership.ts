@@ -50,6 +50,7 @@ const maxUnusedNames = 1000
 export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
   return decide(inOrder(entriesByAge(claimants), record), (owner) => {
     const name =
+      // `unclaimed` is the catch-all pattern, which an Ingress rule or a route without a host has.
       owner.claim.match === 'unclaimed' ? 'the requests without a known host belong' : `${owner.claim.name} belongs`
     return `${name} to namespace ${owner.namespace}, which can share it with the annotation ${shareAnnotation}`
   })
@@ -66,6 +67,8 @@ export function whyNotAdmitted(
 ): string | undefined {
   const key = printRef(claimant.ref)
   const others = present.filter(({ ref }) => printRef(ref) !== key)
+  // The existing owners are fixed first and the object counts as the newest, so an edit to an old object cannot take
+  // over a name.
   const { owners } = decideOwnership(present, record)
   const [first] =
     decideOwnership([...others, { ...claimant, createdMs: Number.MAX_VALUE }], owners).rejected.get(key) ?? []
@@ -102,14 +105,18 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   const owning = entries.filter(mayOwn)
   const present = new Set(owning.map(precedenceKey))
   const recorded = record.map(absentOwner)
+  // Recorded owners that have no object with the name any more, but that shared it with guests.
   const absent = recorded.filter((one) => !present.has(precedenceKey(one)) && one.claimant.sharesWith.length > 0)
   const index = new NameIndex<Entry>()
   for (const one of absent) index.add(one)
+  // Those of them whose name a guest still uses.
   const used = new Set(
     owning.flatMap(({ claim, namespace }) =>
       index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
     ),
   )
+  // A recorded owner ranks at its line number. Other claims of the same name come directly after it (+ 0.5), and names
+  // that are not in the record come last. The loop runs backwards so that the first line for a key wins.
   const ranks = new Map<string, number>()
   for (const [at, one] of [...recorded.entries()].reverse())
     if (present.has(precedenceKey(one)) || used.has(one))
@@ -204,13 +211,16 @@ function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
   const isOfIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
   const { source, match, isChallenge } = entry.claim
   if (grants.admits(owner, entry.namespace)) return false
+  // A listener blocks other listeners, and the routes that are neither ACME solvers nor attached in its namespace.
   if (owner.claim.source === 'listener')
     return !isOfIngress(entry) && !isChallenge && !grants.isAttachedTo(entry, owner.namespace)
+  // An Ingress does not block a wildcard listener, because the Ingress gets its own requests first.
   if (source === 'listener' && match !== 'exact' && isOfIngress(owner)) return false
   // An ACME solver is allowed if the owner of a wildcard also has a route for exactly this host, on a Gateway in the
   // solver's namespace.
   const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
   if (source === 'route' && isChallenge && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
+  // A listener or solver is allowed if the owner has attached a route for the name to a Gateway in its namespace.
   return !((source === 'listener' || isChallenge) && grants.isAttachedTo(owner, entry.namespace))
 }
 
@@ -239,6 +249,8 @@ function decide(
     owners.set(ownedNameKey(entry), entry)
     index.add(entry)
   }
+  // Computes `foreignHosts`. A route without hostnames must not get the hosts of other namespaces' routes, unless they
+  // share the host with its namespace or attach to a Gateway there.
   const isHostless = ({ claim }: Entry): boolean => claim.match === 'unclaimed'
   const named = [
     ...new Set(routed.filter((one) => !isHostless(one)).flatMap((one) => owners.get(ownedNameKey(one)) ?? [])),

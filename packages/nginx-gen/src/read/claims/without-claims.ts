@@ -52,6 +52,7 @@ export function claimProblem(object: ObjectRef, { path, message }: RejectedClaim
 export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedClaim[]): ResolvedRoute {
   const [first] = rejected
   if (first === undefined) return route
+  // A wildcard hostname is removed entirely if it covers a rejected name.
   const hostnames = route.hostnames.filter((hostname) =>
     rejected.every(({ name }) => name !== hostnamePattern(hostname).name && !coversHostname(hostname, name)),
   )

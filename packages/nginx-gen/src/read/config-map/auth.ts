@@ -19,7 +19,11 @@ export interface AuthSettings {
   readonly 'global-auth-always-set-cookie': boolean
 }
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ */
 export const authSettings: SettingTable<AuthSettings> = {
   'global-auth-url': simulated(
     protective(

@@ -32,7 +32,11 @@ const gzipOn = [
   directive('gzip_vary', 'on'),
 ]
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted, so `kubewire diff` need not compare its effect. `needs` is like `plain`, for a key that needs
+ * an optional nginx module.
+ */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
     access: 'harmless',

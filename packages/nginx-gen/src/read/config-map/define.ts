@@ -23,9 +23,11 @@ export interface Setting<T> {
    */
   invalid?(text: string): T
   /**
-   * Whether the key restricts access. An invalid value then never falls back to the default. A running controller keeps
-   * the last good value. Otherwise the result of `invalid` is used, and if that is missing or empty, the protected
-   * Ingresses return 503.
+   * Whether the key restricts access. An invalid value then never falls back to the default:
+   *
+   * - A running controller keeps the last good value.
+   * - Without a last good value, the result of `invalid` is used.
+   * - If `invalid` is missing or gives an empty list, the protected Ingresses return 503.
    */
   readonly protective?: boolean
   /** Whether changing the key can affect access. Default: `not-simulated`. */
@@ -35,6 +37,7 @@ export interface Setting<T> {
    * `changed`.
    */
   readonly difference?: string
+  /** The nginx context in which the result of `render` is written. */
   readonly place?: SettingPlace
   /** The optional nginx module that the key needs in order to have any effect. */
   readonly module?: OptionalModule

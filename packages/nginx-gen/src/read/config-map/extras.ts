@@ -57,7 +57,12 @@ const modsecurityRules: ValueParser<string> = {
 
 const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default. `needs`
+ * is like `plain`, for a key that needs an optional nginx module.
+ */
 export const extraSettings: SettingTable<ExtraSettings> = {
   'proxy-stream-timeout': harmless(plain(nginxTime, '600s', 'how long a TCP or UDP session may idle')),
   'proxy-stream-next-upstream': harmless(plain(flag, true, 'tries another endpoint when a connection fails')),

@@ -27,7 +27,11 @@ export interface HeaderSettings {
   readonly 'ignore-invalid-headers': boolean
 }
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ */
 export const headerSettings: SettingTable<HeaderSettings> = {
   'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),
   'proxy-set-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every backend')),
@@ -73,6 +77,7 @@ export const headerSettings: SettingTable<HeaderSettings> = {
     plain(flag, false, 'takes the client address from a header without trusting the rest'),
   ),
   'proxy-real-ip-cidr': notSimulated(
+    // If every item is invalid, the list becomes `0.0.0.0/32`, which trusts no proxy.
     allowList(cidr, ['0.0.0.0/0'], '0.0.0.0/32', 'CIDRs of proxies that are trusted to report the client address'),
   ),
   'use-proxy-protocol': notSimulated(plain(flag, false, 'expects PROXY protocol on the http and https ports')),

@@ -37,7 +37,10 @@ const upstreamFormat = [
   '$upstream_response_length $upstream_response_time $upstream_status $req_id',
 ].join(' ')
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted, so `kubewire diff` need not compare its effect.
+ */
 export const loggingSettings: SettingTable<LoggingSettings> = {
   'disable-access-log': harmless(plain(flag, false, 'logs no requests at all')),
   'disable-http-access-log': harmless(plain(flag, false, 'logs no http requests')),

@@ -60,6 +60,7 @@ export function parseSettings(
     }
     const value = parseSetting(setting, String(text))
     if (value === undefined) {
+      // The value that replaces the invalid one, such as the valid items of a list.
       const rest = setting.invalid?.(String(text))
       const isEmpty = rest === undefined || (Array.isArray(rest) && rest.length === 0)
       const isDenied = isEmpty && setting.protective === true && isInUse(key, data)
@@ -81,6 +82,7 @@ export function parseSettings(
     }
     values[key] = value
     if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
+      // ModSecurity rules that would block requests restrict access, so without the module they fail closed.
       const wouldBlock = key === 'enable-modsecurity' && enforcesRules(data?.['modsecurity-snippet'] ?? '')
       const problem = unavailable(object, key, setting.module)
       problems.push(
@@ -93,6 +95,7 @@ export function parseSettings(
     const problem = { ...unavailable(object, 'enable-owasp-modsecurity-crs', 'modsecurity'), message: missingCoreRules }
     problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback, effect: 'denies' } : problem)
   }
+  // Warns about settings that only another major version of the OWASP core rule set reads.
   const unread = whyUnread(String(values['modsecurity-snippet']), modules.modsecurity?.coreRulesVersion)
   if (unread !== undefined)
     problems.push({

@@ -80,7 +80,11 @@ const pageCode: ValueParser<number> = {
 /** COMPAT: ingress-nginx passes the value to nginx unchanged, and nginx ignores its case. */
 const anyOnOff = oneOf(['on', 'off'], { ignoreCase: true })
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`).
+ */
 export const proxySettings: SettingTable<ProxySettings> = {
   'http-redirect-code': harmless(plain(redirectCode, 308, 'status of redirects to https and to or from www')),
   'ssl-redirect': simulated(

@@ -34,7 +34,11 @@ const mapPattern: ValueParser<string> = {
   parse: (text) => textOrExpression.parse(argument.parse(text) ?? text),
 }
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ */
 export const securitySettings: SettingTable<SecuritySettings> = {
   'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
   'allow-cross-namespace-resources': notSimulated(
@@ -64,6 +68,7 @@ export const securitySettings: SettingTable<SecuritySettings> = {
     allowList(
       cidr,
       [],
+      // Replaces the list if every item is invalid. It matches no client, whereas an empty list would allow all.
       '0.0.0.0/32',
       'client CIDRs that are allowed; the allowlist-source-range annotation overrides it',
     ),

@@ -54,7 +54,11 @@ const cacheSize: ValueParser<string> = {
   },
 }
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {
     access: 'not-simulated',
@@ -65,6 +69,7 @@ export const tlsSettings: SettingTable<TlsSettings> = {
     fallback: 'TLSv1.2 TLSv1.3',
     summary: 'TLS versions that clients may use',
     protective: true,
+    // An invalid value that mentions only TLS 1.3 must not enable TLS 1.2.
     invalid: (text) => (/1\.3/.test(text) && !/1\.2/.test(text) ? 'TLSv1.3' : 'TLSv1.2 TLSv1.3'),
     place: 'http',
     render: (text) => [directive('ssl_protocols', ...text.split(/ +/).map(literal))],

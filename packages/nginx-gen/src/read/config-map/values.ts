@@ -185,7 +185,7 @@ export function protective<T>(setting: Setting<T>): Setting<T> {
 
 /**
  * Defines a list of allowed or trusted addresses. Invalid items are dropped. An empty list would allow all, so if no
- * item is left, the list becomes `[nobody]`, a value that admits no remote client.
+ * item is left, the list becomes `[noMatch]`, a value that admits no remote client.
  */
 export function allowList(
   item: ValueParser<string>,
@@ -194,6 +194,7 @@ export function allowList(
   summary: string,
 ): Setting<readonly string[]> {
   const list = lenientList(item, fallback, summary)
+  // A value that has only separators, such as `,`, is invalid rather than an empty list.
   const parse = (text: string): readonly string[] | undefined =>
     text !== '' && splitList(text).length === 0 ? undefined : list.value.parse(text)
   return protective({

@@ -73,7 +73,11 @@ const sharedDict: ValueParser<SharedDict> = {
   },
 }
 
-/** The parser, default and description of each key. */
+/**
+ * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
+ * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * (`notSimulated`). `numberAs`, `flagAs` and `textAs` define a key that is rendered as the named directive.
+ */
 export const workerSettings: SettingTable<WorkerSettings> = {
   'use-http2': harmless(plain(flag, true, 'offers HTTP/2 over TLS')),
   'http2-max-field-size': harmless(plain(optionalSize, '', 'accepted and ignored: obsolete in nginx')),
@@ -159,6 +163,7 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     place: 'http',
     render: (on) => (on ? [directive('aio_write', 'on')] : []),
   },
+  // If every address is invalid, nginx listens on 127.0.0.1 instead of all IPv4 addresses.
   'bind-address': notSimulated(allowList(ipAddress, [], '127.0.0.1', 'addresses to listen on')),
   'disable-ipv6': notSimulated(plain(flag, false, 'makes no IPv6 listeners')),
   'disable-ipv6-dns': harmless(plain(flag, false, 'disables IPv6 lookups in the nginx resolver')),

@@ -37,6 +37,7 @@ export interface Subrequest {
 export function fixedAuthority(url: string): { readonly host: string; readonly port: number } | undefined {
   const [, scheme = '', host, port] =
     /^(https?):\/\/([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:[/?]|\$(?:request_)?uri\b|$)/i.exec(url) ?? []
+  // The scheme with five letters is `https`, in any letter case.
   const defaultPort = scheme.length === 5 ? 443 : 80
   return host === undefined ? undefined : { host: host.replaceAll(/[[\]]/g, ''), port: Number(port ?? defaultPort) }
 }
@@ -53,13 +54,16 @@ export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: Co
 
 /**
  * Renders the last directives of the subrequest's location, and the `map` for the `http` block that validates its URL.
- * `isDirect` is true if the host is not resolved through the controller, which would apply the destination policy.
+ *
+ * Normally nginx resolves the host through the controller, which applies the destination policy (policy.ts) to the
+ * answer. `isDirect` in the result is true if that step is skipped.
  */
 export function renderSubrequest(
   { use, url, host, headers, isTrusted }: Subrequest,
   { options, settings }: Pick<RenderContext, 'options' | 'settings'>,
 ): { readonly location: readonly ConfigNode[]; readonly http: ConfigNode; readonly isDirect: boolean } {
   const fixed = fixedAuthority(url)?.host
+  // The host may be the name of an `upstream` in the administrator's `http-snippet`, which is not a DNS name.
   const isUpstream = snippetDirectives(settings['http-snippet']).some(
     ({ name, args }) => name === 'upstream' && args[0] === fixed,
   )
@@ -99,6 +103,7 @@ function checkedUrls(use: Subrequest['use']): readonly ConfigNode[] {
       `~*^(${scheme})://([\\w.-]+)${portPattern}([/?]${urlText}|)\\z`,
       interpolated(`$1://${destinationName('$2', port, use, '$namespace')}:${port}$4`),
     )
+  // The groups are the scheme, host, port and path. `()` keeps that numbering for a URL without a port.
   return [entry('http', '()', '80'), entry('https', '()', '443'), entry('https?', ':(\\d{1,5})', '$3')]
 }
 

@@ -10,6 +10,7 @@ export const newestTestedNginx = '1.30'
 
 /** Reports whether nginx is from a later branch than `newestTestedNginx`. */
 export function isUntestedNginx(options: Versioned): boolean {
+  // Patch level 1000 is above every release of that branch.
   return isAtLeast(options, `${newestTestedNginx}.1000`)
 }
 

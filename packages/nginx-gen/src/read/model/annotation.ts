@@ -42,7 +42,9 @@ export type AnnotationFault = Pick<Problem, 'message' | 'missing' | 'needsSettin
 export interface Annotation<T> {
   readonly names: readonly [string, ...string[]]
   readonly group: AnnotationGroup
+  /** Whether ingress-nginx classifies the annotation as applying to a location or to the whole Ingress. */
   readonly scope: 'ingress' | 'location'
+  /** The Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`. */
   readonly risk: RiskLevel
   readonly value: ValueParser<T>
   readonly invalid: InvalidValue
@@ -56,6 +58,7 @@ export interface Annotation<T> {
   /** A description of the default, shown in the reference and in the problem that reports an ignored value. */
   readonly fallback: string
   readonly summary: string
+  /** A rough ranking, from 1 (common) to 3 (rare). It has no effect on behaviour. */
   readonly tier: 1 | 2 | 3
   /** The Gateway API equivalent, if it differs from that of the family. Empty if there is none. */
   readonly gatewayApi?: string

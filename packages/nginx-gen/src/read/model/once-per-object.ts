@@ -16,8 +16,8 @@ export function oncePerObject<K extends object, V>(compute: (object: K) => V): (
 }
 
 /**
- * Memoizes `compute` per object. It is recomputed when `terms`, a second input that rarely changes, is not deeply equal
- * to that of the last call for the object.
+ * Memoizes `compute` per object, for a function with a second input, `terms`, that rarely changes. The result is
+ * computed again if `terms` is not deeply equal to that of the last call for the same object.
  */
 export function oncePerTerms<K extends object, T, V>(compute: (object: K, terms: T) => V): (object: K, terms: T) => V {
   const known = new WeakMap<K, { readonly terms: T; readonly value: V }>()

@@ -1,13 +1,15 @@
 // The format in which an nginx worker describes an open session (a long-running request or a stream) to the controller,
-// which re-authorizes it when the rules change. Fields are separated by tabs. One field identifies the socket for the
-// worker and ends with nginx's port. control/sessions/decode-session.ts parses the format.
+// which re-authorizes it when the rules change. Fields are separated by tabs. control/sessions/decode-session.ts parses
+// the format.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
- * The fields of an HTTP session that use the same nginx variables in every location. Three other fields precede them:
- * `@` followed by the location's protections, the client address, and the subject of the client certificate. Only the
- * last three fields of this list can contain a tab.
+ * The fields of an HTTP session that use the same nginx variables in every location. The first identifies the socket,
+ * and ends with nginx's port. Only the last three can contain a tab.
+ *
+ * In the full record, three location-specific fields precede these: `@` followed by the location's access rules, the
+ * client address, and the subject of the client certificate.
  */
 export const requestFields: readonly string[] = [
   '$realip_remote_addr $realip_remote_port $server_addr $server_port',

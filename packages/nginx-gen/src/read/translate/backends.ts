@@ -45,6 +45,9 @@ export function collectBackends(
       const field = owner === undefined ? path : defaultBackendField
       const draft =
         drafts.get(name) ??
+        // The first reference creates the backend. Its settings come from the Ingress that names it in
+        // `spec.defaultBackend`, or else from an ordinary Ingress that shares it with this canary, or else from this
+        // Ingress.
         newDraft(name, backend, owner ?? findPreview(one, name, ingresses) ?? one, context, slicesOf, field, problems)
       drafts.set(name, draft)
       if (one.isCanary && (owner === undefined || owner === one)) draft.canary ??= featureOf(one.features, canary)

@@ -18,7 +18,9 @@ import { compareIngresses } from './select.ts'
  */
 export function needsServerBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
   const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverAnnotations)
+  // ModSecurity needs a server block. So does a reference to a capture group such as `$1`, except in a rewrite.
   const isCostly = ([key, text]: readonly [string, string]): boolean => {
+    // An annotation with another prefix gets the name `-snippet`, so that it is ignored like a snippet.
     const name = key.startsWith(`${prefix}/`) ? key.slice(prefix.length + 1) : '-snippet'
     if (/^enable-(?:modsecurity|owasp-core-rules)$/.test(name)) return true
     return /\$\{?[1-9]/.test(text) && !/-snippet$|^(?:rewrite-target|x-forwarded-prefix)$/.test(name)

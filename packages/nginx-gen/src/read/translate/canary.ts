@@ -41,6 +41,7 @@ export function attachCanaries(
     }
   }
   for (const [name, backend] of backends) {
+    // A backend is "ordinary" if an Ingress other than a canary created it.
     if (!backend.isOrdinary && !attached.has(name)) backends.delete(name)
   }
 

@@ -41,6 +41,8 @@ function attach(
   // COMPAT: the annotation does not apply to a location that already uses the global default backend (controller.go,
   // getBackendServers).
   if (location.backend === defaultBackendName) return location
+  // With a "standby" backend, Lua falls back to it for each request, so it is added regardless of any endpoints.
+  // Otherwise it is added only if it has endpoints, and is needed as a replacement or for error pages.
   const isStandby = hasStandbyBackends(context.options)
   const isReplaced = !isStandby && main.endpoints.length === 0
   if (!isStandby && !isReplaced && (value.codes ?? []).length === 0) return location
@@ -49,6 +51,8 @@ function attach(
   if (!isStandby && endpoints.length === 0) return location
   const usual = `${substitutePrefix}${namespace}-${value.service}`
   const holder = backends.get(usual)
+  // Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. A name followed by `~` is one
+  // that already had such a collision.
   const isTaken =
     holder === undefined
       ? [...backends.keys()].some((key) => key.startsWith(`${usual}~`))

@@ -100,6 +100,7 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
     const isKept = namedGroups(pattern).length === 0 && (!usesRegex || (form === 'whole' && isUsablePattern(pattern)))
     return { path: isKept ? pattern : literalStart(pattern) || '/', pathType }
   }
+  // Drops the hosts and paths that are malformed or look malicious, so that the denial itself is not rejected.
   const rules = (ingress.spec?.rules ?? [])
     .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(denied) } }))
     .filter(({ http: _, ...rule }) => isValid({ rules: [rule] }))
@@ -108,6 +109,7 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
       http: { paths: rule.http.paths.filter((one) => isValid({ rules: [{ http: { paths: [one] } }] })) },
     }))
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
+  // None of the controller's annotations is kept, because any of them may have caused the rejection.
   const kept = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))
   const denial = {
     ...ingress,

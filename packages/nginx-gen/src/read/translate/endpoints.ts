@@ -92,6 +92,10 @@ export function externalTarget(service: Service, port: ServicePort): readonly Ba
   return !isName || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
 }
 
+/**
+ * Returns the port numbers to connect to on a slice's endpoints. A slice port that is not the named Service port, or a
+ * slice without ports, gives the Service's numeric `targetPort`, if it has one.
+ */
 function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | 'UDP'): readonly number[] {
   const target = typeof port.targetPort === 'number' ? port.targetPort : undefined
   const ports = slice.ports ?? []
@@ -121,6 +125,7 @@ function hintedEndpoints(
   const endpoints = slice.endpoints ?? []
   const zonesOf = (endpoint: (typeof endpoints)[number]): readonly string[] =>
     (endpoint.hints?.forZones ?? []).map(({ name }) => name)
+  // Hints are used only if every endpoint of the slice has one.
   if (zone === undefined || endpoints.some((endpoint) => zonesOf(endpoint).length === 0)) return endpoints
   const inZone = endpoints.filter((endpoint) => zonesOf(endpoint).includes(zone))
   // With `trafficDistribution`, a zone without endpoints falls back to all endpoints.
@@ -128,5 +133,6 @@ function hintedEndpoints(
 }
 
 function targetText(port: ServicePort): string {
+  // -DROP
   return port.targetPort === undefined ? '0' : String(port.targetPort)
 }

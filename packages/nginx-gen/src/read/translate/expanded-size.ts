@@ -36,7 +36,10 @@ export function hasTooManyCertificates({ spec }: Ingress): boolean {
   return comparisonBytes(spec) > budgets.expandedBytes
 }
 
-/** Returns the cost, in bytes of the limit, of comparing each host that no `tls` entry lists with every certificate. */
+/**
+ * Returns the cost of comparing each host that no `tls` entry lists with every certificate. This costs time rather than
+ * memory, so each comparison is charged as 64 bytes against the size limit.
+ */
 function comparisonBytes(spec: Ingress['spec']): number {
   const { rules = [], tls = [] } = spec ?? {}
   const listed = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
@@ -63,6 +66,10 @@ export function whyRouteTooLarge(
   return whyTooLarge(bytes, 'split it, or give it fewer hostnames or parents')
 }
 
+/**
+ * Estimates the bytes that rules need for each listener and hostname (`perCopy`), and for their filters, which are
+ * stored only `once`. The constants are rough allowances for the overhead of each item.
+ */
 const bytesOfRules = oncePerObject((rules: readonly ResolvedRule[]) => {
   const sum = <T>(items: Iterable<T>, of: (item: T) => number): number =>
     [...items].reduce((total, item) => total + of(item), 0)

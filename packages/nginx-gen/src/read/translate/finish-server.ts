@@ -85,6 +85,8 @@ function passthroughTarget(
   const hasAddress = address !== undefined && address !== '' && address !== 'None' && port !== undefined
   if (hasAddress) return { passthrough: { address, port } }
   const { service: ref, endpoints } = backend
+  // Offline tools (no `options.host`) use the first endpoint. A running controller balances over all endpoints of a
+  // headless Service.
   if (options.host === undefined || port === undefined || service?.spec?.type === 'ExternalName')
     return { passthrough: endpoints[0] }
   return {

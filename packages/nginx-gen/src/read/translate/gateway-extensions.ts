@@ -133,6 +133,7 @@ export function readAnnotations(
   } = reader({ metadata: { namespace, name: `extension:${names}`, annotations } })
   if (problem !== undefined)
     return {
+      // Extracts the key from a path such as `metadata.annotations["PREFIX/KEY"]`.
       ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
       isMissing: problem.missing !== undefined,
     }
@@ -190,4 +191,5 @@ export function withRouteDefaults(
   return created
 }
 
+/** Caches the objects that are derived from a set of features, by the name of the variant. */
 const variantsOf = oncePerObject((_: FeatureValues) => new Map<string, FeatureValues>())

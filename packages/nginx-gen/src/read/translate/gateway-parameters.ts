@@ -36,8 +36,8 @@ const keys: Readonly<Record<string, readonly [expected: string, holds: (items: r
 }
 
 /**
- * The keys that a Gateway may set by default, unless its class sets them. The others affect who can reach it, or which
- * client address it sees.
+ * The keys that a Gateway may set if its class has no `gateway-keys` and does not set the key itself. The other keys
+ * affect who can reach the Gateway, or which client address it sees.
  */
 const openKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
@@ -68,12 +68,14 @@ export function readParameters(
   gateway?: Gateway,
 ): GatewayParameters | Fault {
   const { values: classValues, fault, isUsable } = classEntries(snapshot, options, gatewayClass)
+  // If the class's parameters are invalid, a Gateway that is already running continues with the last good ones.
   if (fault !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return fault
   const path = 'spec.infrastructure.parametersRef'
   const reference = gateway?.spec?.infrastructure?.parametersRef
   const { values: own, fault: gatewayError } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
   if (gatewayError !== undefined) return gatewayError
   const allowed = classValues.get('gateway-keys') ?? openKeys.filter((key) => !classValues.has(key))
+  // A Gateway may always choose ClusterIP, because that only reduces its exposure.
   const isNarrower = (key: string): boolean => key === 'service-type' && own.get(key)?.[0] === 'ClusterIP'
   const forbidden = [...own.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
@@ -166,6 +168,8 @@ function readConfigMap(
   const data = configMap.data ?? {}
   let fault: Fault | undefined
   for (const [key, text] of Object.entries(data)) {
+    // The path `spec.parametersRef` identifies a GatewayClass. Only a Gateway may have policy keys, and only a class
+    // may have `gateway-keys`.
     if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
     const items = itemsOf(String(text))
     const isList = key === 'gateway-keys' && path === 'spec.parametersRef'

@@ -91,4 +91,5 @@ function readCompression(
  */
 const mediaTypes = /^[\w.+/*-]{1,46}(?: +[\w.+/*-]{1,46}){0,63}$/
 
+/** The upper limit for the numeric compression keys, such as `gzip-min-length`. */
 const maxBytes = 2 ** 30

@@ -107,6 +107,7 @@ export function passthroughSocket(httpsSocket: string): string {
 export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<string, number> {
   return new Map(
     Object.entries(configMap?.data ?? {})
+      // Only keys from 20000 to 29999 are ports. The ConfigMap also stores the last good parameters of GatewayClasses.
       .filter(([key]) => /^2\d{4}$/.test(key))
       .map(([port, socket]) => [socket, Number(port)]),
   )
@@ -144,6 +145,7 @@ export function assignedSockets(
       const accepted = listeners as AssignedSocket['accepted']
       if (sharesAddress(options, gateway.object))
         return { gateway, socket, accepted, localPort: undefined } as AssignedSocket
+      // Offline tools (`assumedClasses`) have no record of ports, so they number them consecutively.
       const localPort = options.assumedClasses === undefined ? recorded.get(socket) : assumedPort++
       return localPort === undefined ? [] : { gateway, socket, accepted, localPort }
     }),
@@ -214,6 +216,7 @@ function certificatesByName(
   const more = new Map<string, readonly string[]>()
   for (const { hostname, certificates } of listeners) {
     const all = certificates.map(resources.certificate)
+    // A name belongs to the most specific listener that covers it.
     const isOwn = (name: string): boolean => coveringHostnames(name).find((one) => hostnames.has(one)) === hostname
     const listed = all.length < 2 ? [] : all.flatMap(({ facts }) => facts.dnsNames.filter(isOwn))
     for (const name of new Set([hostname, ...listed])) {

@@ -65,8 +65,10 @@ export function gatewayStreams(
 }
 
 /**
- * Builds the TLS listeners that share a port with HTTPS. On the address of the Ingresses, names for which `isTaken` is
- * true are skipped.
+ * Builds the TLS listeners that share a port with HTTPS.
+ *
+ * @param isTaken - reports whether an Ingress serves a hostname. On the address of the Ingresses, such names are
+ * skipped.
  */
 export function gatewayPassthrough(
   gateways: readonly ResolvedGateway[],
@@ -151,6 +153,8 @@ function routesByName(
   httpsHostnames: readonly string[] = [],
 ): ReadonlyMap<string, ResolvedRoute | undefined> {
   const hostnameOf = ({ object, hostname }: ResolvedListener): string => (object.protocol === 'TLS' ? hostname : '*')
+  // A rejected listener still reserves its hostname on the port (`heldSocket`). The name gets an entry without a route,
+  // so that a less specific listener does not receive its connections.
   const rejected = gateway.listeners.filter(
     ({ conditions, heldSocket }) => heldSocket === listeners[0].socket && !isTrue(conditions, 'Accepted'),
   )
@@ -161,6 +165,7 @@ function routesByName(
   ])
   const found = new Map<string, ResolvedRoute | undefined>([...own].map((name) => [name, undefined]))
   const all = new Set([...own, ...httpsHostnames])
+  // An exact name outranks every wildcard, because a hostname has at most 253 characters.
   const specificity = (name: string): number => (name.startsWith('*') ? name.length : 1000)
   for (const listener of listeners) {
     const hostname = hostnameOf(listener)

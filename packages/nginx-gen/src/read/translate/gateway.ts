@@ -114,6 +114,7 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
   const { controllerName, assumedClasses, assumesCertificates } = gatewayOptions
   const extensionOf = (namespace: string, references: readonly GatewayReference[]): RouteExtension | Fault => {
     const key = extensionKey(namespace, references)
+    // The cache key contains only names, so a reference to another kind must not share the entry of a ConfigMap.
     const isCacheable = references.every(({ group, kind }) => !group && kind === 'ConfigMap')
     const read = (isCacheable && extensions.get(key)) || readExtension(context, reader, namespace, references)
     if (isCacheable) extensions.set(key, read)
@@ -184,6 +185,7 @@ function readSecret(context: ReadContext, { metadata }: Secret): Certificate | s
 export class Resources implements PortResources {
   readonly certificates: Certificate[] = []
   readonly files: ConfigFile[] = []
+  /** The Secrets and ConfigMaps whose content nginx loads with its configuration. */
   readonly loaded: Set<KubeObject> = new Set()
   /** The backends by name. Their endpoints are filled in later. */
   readonly backends: Map<string, Backend> = new Map()
@@ -196,6 +198,7 @@ export class Resources implements PortResources {
     this.#context = context
     this.#reader = reader
     this.#model = model
+    // The key `''` has the settings of a rule without ExtensionRef filters.
     this.features = { '': withRouteDefaults(model.plain) }
   }
 

@@ -45,6 +45,7 @@ const hostSettingsOf = oncePerObject((features: FeatureValues): HostSettings => 
     clientAuth: featureOf(features, clientCertificates),
     ciphers,
     prefersServerCiphers,
+    // Backend TLS settings apply to the whole host only if they include a CA.
     proxyTls: tls?.caFile === undefined ? undefined : tls,
     snippet: featureOf(features, snippets).server,
     wantsPassthrough: passthrough,

@@ -54,6 +54,7 @@ export function translateBase(
   const referenceProblems: Problem[] = []
   const tls = tlsModel([], [], defaultCertificate(context, createCertificateStore(context), referenceProblems))
   const { global, files } = globalFeatures(context, referenceProblems)
+  // `undefined` reads the catch-all server's built-in location, and `{}` an Ingress without annotations.
   const features = { defaults: reader(undefined).features, plain: reader({}).features }
   const lists = { servers: [], wwwRedirects: [], backends: [], tls, stream: [], streamSnippets: [], files }
   const model = { options, settings, global, ...features, ...lists }

@@ -48,6 +48,7 @@ function isUsable({ draft, path }: Split, host: string, problems: Problem[]): bo
   return false
 }
 
+/** One location that results from splitting a path. Its path and type may differ from those of the `draft`. */
 interface Split {
   readonly draft: LocationDraft
   readonly path: string

@@ -53,6 +53,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
     }
     reading.checkUnapplied(context.unapplied ?? [])
     const changed = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
+    // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
     const text = JSON.stringify(changed, (_, value: unknown) => (value === undefined ? '\0' : value))
     // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
     reading.checkSize(Math.max(byteLength(annotations), reading.isTextAlone() ? 0 : byteLength(text)))

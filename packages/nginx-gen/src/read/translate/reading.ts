@@ -45,7 +45,9 @@ const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
 export class AnnotationReading {
   readonly problems: Problem[] = []
   readonly files: ConfigFile[] = []
+  /** If set, the reason why all paths of the Ingress return 503. */
   denied: string | undefined
+  /** Whether the whole Ingress is rejected. */
   isRefused = false
   readonly context: ResolveContext
   readonly #ingress: Ingress | undefined
@@ -55,6 +57,7 @@ export class AnnotationReading {
   /** The sorted names of the Ingress's annotations that have the controller's prefix, without that prefix. */
   readonly #names: readonly string[]
   readonly #captures: ReadonlySet<string>
+  /** The annotations that have already been reported as invalid. */
   readonly #seen = new Set<Annotation<unknown>>()
   #looksAtIngress = false
 
@@ -170,6 +173,7 @@ export class AnnotationReading {
     if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
   }
 
+  /** Rejects the Ingress if it has too many named capture groups, or would expand beyond the size limit. */
   checkSize(annotationBytes: number): void {
     // A denial (see denial.ts) has no settings to copy, so its size is bounded by the API server's limit on objects.
     if (denialIn(this.#ingress ?? {}) !== undefined) return
@@ -252,6 +256,10 @@ export class AnnotationReading {
     this.#report(code, 'rejects', annotation, reason, this.#rejection())
   }
 
+  /**
+   * Describes the effect of rejecting this Ingress. If it protects whole hosts, as with client certificates, those
+   * hosts fail closed.
+   */
   #rejection(): string {
     if (hostGuardOf(this.#ingress ?? {}, this.context) === undefined)
       return 'the Ingress is rejected; other Ingresses are not affected'

@@ -167,6 +167,7 @@ function isPlain({ metadata, spec }: Ingress): boolean {
     if (host === undefined || !plainHost.test(host) || host.startsWith('-')) return false
     for (const { path, backend } of http?.paths ?? []) {
       if (path === undefined || !plainPath.test(path)) return false
+      // `/etc/` is the only malicious pattern that such a short path could still contain.
       if (path.startsWith('/etc/') || !plainName.test(backend?.service?.name ?? '')) return false
       if (!plainName.test(backend?.service?.port?.name ?? '')) return false
     }

@@ -85,6 +85,10 @@ function catchAllOf(one: ReadIngress, root: LocationDraft, backend: string): Loc
   }
 }
 
+/**
+ * Returns the `/` location that a server has unless a rule defines one. It uses `backend`, the Ingress's default
+ * backend, or else the global default backend.
+ */
 function rootLocation(
   one: ReadIngress,
   backend: string | undefined,
@@ -98,6 +102,7 @@ function rootLocation(
     backend: isKnown ? backend : defaultBackendName,
     serviceName: named?.service?.name ?? '',
     servicePort: portText(named),
+    // Only the built-in settings of the catch-all server come from an Ingress without a name.
     ingress: one.name === '' ? undefined : one.ref,
     field: named === undefined ? 'spec.rules' : 'spec.defaultBackend',
     isDefaultBackend: true,
@@ -142,6 +147,7 @@ function addRules(
     const server = servers.get(host) as ServerDraft
     const backend = backends.get(location.backend)
     if (backend === undefined) continue
+    // An older canary Ingress created this backend, so it is reachable only as a canary.
     if (!backend.isOrdinary) {
       problems.push(takenByCanary(one, location.field, backend.name))
       continue
@@ -195,6 +201,7 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
   return false
 }
 
+/** Records that the backend's affinity cookie is set on this path of these hosts. */
 function gatherAffinity(
   affinitySettings: ReturnType<typeof affinity.resolve>,
   backend: BackendDraft,
@@ -207,5 +214,6 @@ function gatherAffinity(
     else locations[host] = [path]
   }
   // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers).
+  // -DROP
   backend.affinity = { ...affinitySettings.cookie, mode: 'balanced', locations }
 }

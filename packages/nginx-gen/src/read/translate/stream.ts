@@ -77,6 +77,7 @@ function withBackend(
   slicesOf: SlicesOf,
 ): { readonly service?: StreamService; readonly message?: string } {
   const { protocol, servicePort, service: ref } = entry
+  // `options.host` is set only in a running controller, and not in offline tools.
   const { host } = context.options
   const unserved = (why: string): ReturnType<typeof withBackend> => ({
     ...(host && { service: entry }),
@@ -92,6 +93,7 @@ function withBackend(
   if (found === undefined) return unserved(`has no ${protocol} port ${quoteFound(servicePort)}`)
   const backend = streamBackend(service, found, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
+  // In a running controller endpoints come and go, so a Service that has none at the moment is not reported.
   if (backend.endpoints.length === 0 && (host === undefined || isExternal)) return unserved('has no ready endpoint')
   return { service: { ...entry, endpoints: backend.endpoints, ...(host?.hasResolver && !isExternal && { backend }) } }
 }

@@ -126,10 +126,12 @@ const listedSecrets = oncePerObject(
         .flatMap(({ hosts, secretName }) =>
           (hosts ?? []).map((host) => [host.toLowerCase(), secretName ?? ''] as const),
         )
+        // A Map keeps the last value of a key, so the list is reversed to make the first entry win.
         .reverse(),
     ),
 )
 
+/** Caches the parsed Secrets, separately for each function that checks keys. */
 const secretReader = oncePerObject((matches: KeyMatcher) =>
   oncePerObject((secret: Secret) => readSecret(secret, matches)),
 )
