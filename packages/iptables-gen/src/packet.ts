@@ -125,6 +125,7 @@ export function hasSourcePortIn(packet: PacketState, first: number, last: number
 /** Reports whether the packet matches one state of `-m conntrack --ctstate`. */
 export function isInState(packet: PacketState, state: string): boolean {
   if (packet.isUntracked) return state === 'UNTRACKED'
+  // Before conntrack has seen a packet, it has no entry, which the kernel reports as INVALID.
   if (packet.isBeforeTracking) return state === 'INVALID'
   return state === packet.connection || (state === 'DNAT' && packet.isDnat) || (state === 'SNAT' && packet.isSnat)
 }

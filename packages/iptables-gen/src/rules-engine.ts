@@ -34,11 +34,14 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
+  // A maker generates a Service's own chains and its rules in the shared chains. This wrapper caches both.
   const cachingMaker = oncePer((maker: PartMaker<Part>) => ({
     ...maker,
     own: oncePer(maker.own),
     shared: oncePer(maker.shared),
   }))
+  // Whether the previous build was above `largeClusterEndpoints`, where rules lose their comments. Initially
+  // `undefined`.
   let wasLarge: boolean | undefined
   return {
     options,

@@ -48,7 +48,9 @@ export interface NftTableBuilder {
 
 /** Creates an incremental table builder with empty caches. For a single table, use `buildNftTable`. */
 export function createNftTableBuilder(): NftTableBuilder {
+  // The inputs and result of the previous build.
   let known: { readonly built: BuiltRuleset; readonly options: NftOptions; readonly table: NftTable } | undefined
+  // Records which ports need each shared element. It is created when first needed, and then updated by each build.
   let content: SharedContent | undefined
   const prepare = ({ built, options }: NonNullable<typeof known>): SharedContent => {
     content ??= new SharedContent(built.ports, (port) => layoutOf(options).claims(port, options))
@@ -57,6 +59,7 @@ export function createNftTableBuilder(): NftTableBuilder {
   return {
     prepare: () => void (known && prepare(known)),
     build(built, options) {
+      // With different options nothing can be reused, so the table is built as if it were the first.
       const before = known !== undefined && deepEqual(known.options, options) ? known : undefined
       const changes = before && followChanges(changedPorts(before.built, built), prepare(before), options)
       if (before === undefined) content = undefined
@@ -94,6 +97,7 @@ export function createCachingTableBuilder(options: NftOptions): (ports: readonly
   return (ports) => withOwnParts(buildSharedPart(ports, options, layout, membersOf), ports, options, layout)
 }
 
+/** Creates a table whose contents are computed lazily. `link` is the previous table and the changes since then. */
 function tableOf(
   portsOf: () => readonly PortView[],
   options: NftOptions,
@@ -155,6 +159,7 @@ function buildSharedPart(
   membersOf = sharedMembers,
 ): Required<NftTable> {
   const groups = new Map<string, ElementGroup>()
+  // If several ports use the same address and port, their groups have the same ID, and the last one wins.
   for (const port of ports) for (const group of layout.claims(port, options)) groups.set(group.id, group)
   const content = new Map<string, AnyElement[]>()
   for (const group of groups.values()) byContainer(group.entries(), content)
@@ -167,11 +172,13 @@ function buildSharedPart(
     family: options.family,
     chains: byName(layout.chains(options)),
     sets: byName(containers.filter((one) => one.kind === 'set')),
+    // Only the endpoint maps of the flat layout have a `protocol`. The other maps are verdict maps.
     maps: byName(containers.filter((one): one is NftMap => one.kind === 'map' && !('protocol' in one))),
     endpointMaps: byName(containers.filter((one): one is NftEndpointMap => 'protocol' in one)),
   }
 }
 
+/** Groups elements by the name of their set or map, appending to `content`. */
 function byContainer(
   entries: readonly ContainerEntry[],
   content = new Map<string, AnyElement[]>(),
@@ -203,6 +210,7 @@ function byName<T extends { readonly name: string }>(list: readonly T[]): Readon
   return new Map(list.map((one) => [one.name, one]))
 }
 
+/** Returns a function that generates the chains and sets that belong to these ports alone. */
 function ownPartsOf(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): () => NewParts {
   return () => {
     const { hasOwnParts, ownParts } = layout
@@ -222,6 +230,7 @@ function followChanges(services: readonly PortsChange[], content: SharedContent,
     removedSets: [] as string[],
   }
   for (const { before, after } of services) {
+    // A new Service has nothing to compare with, so its chains are generated only when they are printed.
     if (before.length === 0) {
       if (after.some(layoutOf(options).hasOwnParts)) fresh.push(ownPartsOf(after, options))
       continue
@@ -237,9 +246,11 @@ function followChanges(services: readonly PortsChange[], content: SharedContent,
       isWritten = true
     }
     for (const set of now.sets) {
+      // A transaction also declares the sets that its rules refer to, so a changed chain includes all of them.
       if (isWritten || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
       oldSets.delete(set.name)
     }
+    // What remains in these maps is no longer needed.
     draft.removedChains.push(...oldChains.keys())
     draft.removedSets.push(...oldSets.keys())
   }

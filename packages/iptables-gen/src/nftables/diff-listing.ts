@@ -20,6 +20,7 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
     (chain) => !isEqualList(listed.chains[chain.name], listNftChain(chain, family)),
   )
   const containers = containersOf(wanted)
+  // The sets and maps that must be declared, because they are missing or have a different timeout.
   const made = [...containers.values()].filter((one) => {
     const known = listedAs(listed, one)
     return known === undefined || known.timeout !== listDefinition(one, family).timeout
@@ -53,6 +54,7 @@ export interface NftFault {
 
 /** Returns every difference between the kernel's listing and `wanted`. Pass `undefined` if the table does not exist. */
 export function auditNftListing(listed: ListedTable | undefined, wanted: NftTable): readonly NftFault[] {
+  // A missing or unexpected object is certainly a difference. Different text may only be nft's formatting.
   const missing = (what: string): NftFault => ({ what, mayBeSpelling: false })
   const other = (what: string): NftFault => ({ what, mayBeSpelling: true })
   if (listed === undefined) return [missing('the table is missing')]
@@ -83,9 +85,13 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
  * Returns the changes that create a table from scratch. The chains of Service ports are generated lazily, in groups.
  */
 export function diffFromNothing({ frame, lots }: BuiltNftTable): NftChanges {
+  // `frame` is the part that all ports share, and `lots` has one function per port that generates its own chains.
   return { ...diffNftTables(undefined, frame), fresh: lots }
 }
 
+/**
+ * Reports whether a chain, set or map exists with a definition (hook, type or flags) that cannot be changed in place.
+ */
 function isOfAnotherKind(listed: ListedTable, wanted: NftTable): boolean {
   const { family } = wanted
   const differs = (known: ListedSet | undefined, one: Omit<ListedSet, 'elements'>): boolean =>
@@ -94,6 +100,7 @@ function isOfAnotherKind(listed: ListedTable, wanted: NftTable): boolean {
     [...wanted.chains.values()].some((chain) => {
       const [head] = listed.chains[chain.name] ?? []
       if (head === undefined && listed.chains[chain.name] === undefined) return false
+      // If either version is a base chain, their first lines, which declare the hook, must be equal.
       return isHead(head) || chain.hook !== undefined ? head !== listNftChain(chain, family)[0] : false
     }) ||
     [...containersOf(wanted).values()].some((one) =>

@@ -12,6 +12,7 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
   const known = installed === undefined ? new Map<string, NftContainer>() : containersOf(installed)
   const containers = containersOf(wanted)
   const chains = [...wanted.chains.values()].filter((chain) => !isSameChain(knownChains.get(chain.name), chain, wanted))
+  // The sets and maps that must be declared, because they are new or have a different timeout.
   const made = [...containers.values()].filter((one) => !isSameContainer(known.get(one.name), one))
   const removed = (kind: NftContainer['kind']): readonly string[] =>
     missing(containers, known).flatMap((one) => (one.kind === kind ? one.name : []))
@@ -58,12 +59,14 @@ function isSameChain(before: NftChain | undefined, chain: NftChain, { family }: 
   return text(before) === text(chain)
 }
 
+/** Reports whether a set or map already exists with the same timeout. Elements are compared separately. */
 function isSameContainer(before: NftContainer | undefined, one: NftContainer): boolean {
   return before?.kind === 'set' && one.kind === 'set'
     ? before.timeoutSeconds === one.timeoutSeconds
     : before !== undefined
 }
 
+/** Returns the values of the second map whose names are absent from the first. */
 function missing<T extends { readonly name: string }>(
   known: ReadonlyMap<string, unknown>,
   wanted: ReadonlyMap<string, T>,

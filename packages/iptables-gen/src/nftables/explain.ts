@@ -28,6 +28,7 @@ export function traceNftPacket(table: TraceableTable, packet: Packet, machine: M
     outcomes: some.map((path) => outcomeOf(path, packet)),
     isCut: false,
   })
+  // Reuse the iptables summary, but without assumptions, which are appended once below.
   const summarize = (some: readonly NftPath[]): Explanation =>
     explainPacket(traceOf(some.map((path) => ({ ...path, assumptions: [] }))))
   const { where, what } = summarize(paths)
@@ -49,6 +50,7 @@ function outcomeOf({ verdict, probability, packet, assumptions }: NftPath, { ent
 
 // Merges the paths into a tree: first the steps that they share, then one subtree for each alternative.
 function treeOf(paths: readonly (readonly Explanation[])[]): readonly Explanation[] {
+  // Paths share the same object for a common step, so grouping by identity finds the forks.
   const groups = new Map<Explanation, Explanation[][]>()
   for (const [first, ...rest] of paths) {
     if (first === undefined) continue

@@ -6,6 +6,7 @@
 // uniform over the endpoints. Destinations are grouped into size classes by N, and each class has a ladder that needs
 // fewer than three draws on average.
 
+/** Destinations with at most this many endpoints have no size class, and use `smallLadder`. */
 const smallSlots = 4
 
 /**
@@ -39,12 +40,13 @@ export function sizeClassOf(count: number): number | undefined {
 export function classLadder(sizeClass: number): readonly number[] {
   if (sizeClass === 0) return countDown(exactSlots, smallSlots + 1)
   const slots = exactSlots << sizeClass
+  // A destination in this class has more than `slots / 2` endpoints, so the final draw always hits.
   return [...Array.from({ length: evenDraws }, () => slots), slots / 2]
 }
 
 /**
- * Returns the bits that lead from a class to its children in the binomial tree: those below its lowest set bit that
- * give a valid class.
+ * Returns the bits that lead from a class to its children in the tree of chains that finds a destination's size class.
+ * A child's number is its parent's plus one bit below the parent's lowest set bit: class 8 leads to 12, 10 and 9.
  */
 export function bitsBelow(sizeClass: number): readonly number[] {
   return sizeBits.filter((bit) => sizeClass % (2 * bit) === 0 && sizeClass + bit < sizeClasses.length)

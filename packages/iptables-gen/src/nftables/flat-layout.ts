@@ -27,8 +27,8 @@ import type { NftOptions } from './nft-options.ts'
 import { allowedSources, dispatchElements, natParts, noEndpointEntries } from './service-chains.ts'
 
 /**
- * The groups of elements (`ElementGroup`) have the same IDs as in kube-proxy's layout, so if two Services use one address and
- * port, the same Service wins in both layouts.
+ * The flat layout. `claims` returns a port's elements, in one group for each address and port. The groups have the same
+ * IDs as in kube-proxy's layout, so if two Services use one address and port, the same Service wins in both layouts.
  */
 export const flatLayout: TableLayout = {
   chains: flatChains,
@@ -46,6 +46,7 @@ export const flatLayout: TableLayout = {
 interface Destination {
   readonly addressing: Addressing
   readonly protocol: string
+  /** The lookup key in nft syntax, such as `10.96.0.1 . tcp . 80`, or `tcp . 30080` for a NodePort. */
   readonly key: string
   /** The key without the protocol, for sets and maps that exist once per protocol. */
   readonly shortKey: string
@@ -68,12 +69,17 @@ function hasAffinity({ facts }: PortView): boolean {
   return facts.affinitySeconds !== undefined
 }
 
+/**
+ * Returns kube-proxy's verdict map elements for a port with session affinity, except those for source ranges, which
+ * `sourceRangeElements` handles for all ports.
+ */
 function affinityElements(port: PortView): readonly ElementGroup[] {
   return dispatchElements(port)
     .filter(({ map }) => map !== 'firewall-ips')
     .map(elementGroupOf)
 }
 
+/** Returns the elements that lead each destination of a port without session affinity to its endpoints. */
 function endpointElements(port: PortView): readonly ElementGroup[] {
   const { isInternalLocal, isExternalLocal, clusterIp } = port.facts
   const { cluster, local, hasEndpoints, hasInternal } = port.endpoints
@@ -83,6 +89,7 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
       id: `service-${to.addressing} ${to.key}`,
       entries: () => [
         [traitSet(isExternalLocal ? 'external-local' : 'external', to.addressing), to.key],
+        // Under the Local policy, traffic from Pods and from the node may still use all endpoints, so fill both pools.
         ...slotEntries(to, cluster, isExternalLocal ? local : []),
       ],
     }),
@@ -111,11 +118,16 @@ function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[
   )
   const sizeClass = sizeClassOf(endpoints.length)
   if (sizeClass !== undefined)
+    // `undefined` selects the set of all destinations that have a size class.
     for (const bit of [undefined, ...sizeBits.filter((one) => sizeClass & one)])
       entries.push([sizeSet(pool, to.addressing, bit), to.key])
   return entries
 }
 
+/**
+ * Returns the elements for traffic without a usable endpoint. A `drop` stays in kube-proxy's verdict map. A rejection
+ * becomes a set member, because adding a `goto` to a map makes the kernel validate the whole table.
+ */
 function noEndpointElements(port: PortView): readonly ElementGroup[] {
   return noEndpointEntries(port).map((mapEntry) => {
     const { key, verdict } = mapEntry.element

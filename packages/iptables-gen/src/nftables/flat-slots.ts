@@ -21,6 +21,7 @@ export function inSlotOrder(endpoints: readonly EndpointFacts[]): readonly Endpo
     let key = hashText(endpoint.text)
     let slot = consistentSlot(key, slots.length)
     while (slots[slot] !== undefined) {
+      // The slot is taken, so try the next key. The step is 2^32 divided by the golden ratio, as is usual in hashing.
       key = (key + 0x9e3779b9) | 0
       slot = consistentSlot(key, slots.length)
     }
@@ -36,6 +37,8 @@ export function inSlotOrder(endpoints: readonly EndpointFacts[]): readonly Endpo
  */
 function consistentSlot(key: number, count: number): number {
   const seed = mix(key)
+  // Draw a slot of `bits` bits, repeating until it is below `count`. Keep it if it is in the upper half of the range.
+  // Otherwise draw again with one bit less, as would have happened when `count` was smaller.
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
     let slot = count
     for (let round = 0; slot >= count; round++) slot = mix(seed + bits + (round << 5)) >>> (32 - bits)

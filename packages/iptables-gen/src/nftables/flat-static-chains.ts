@@ -1,6 +1,9 @@
 // The static chains, sets and maps of the flat nftables layout, in which a Service port has no chains of its own and
-// consists only of set and map elements. flat-layout.ts generates those elements, and flat-ladder.ts explains slots,
-// ladders and size classes.
+// consists only of set and map elements. flat-layout.ts generates those elements.
+//
+// A destination is an address and port, or a NodePort. Its endpoints occupy numbered slots in a map, and a sequence of
+// rules (a "ladder") draws random slots until one is filled. Destinations with similar numbers of endpoints form a
+// "size class" and share a ladder; see flat-ladder.ts.
 //
 // The layout extends kube-proxy's table, so either program can take over the other's table in one transaction. The
 // added chains have a slash in their names, because kube-proxy deletes such chains when it does not need them.
@@ -25,6 +28,7 @@ const addressings: readonly Addressing[] = ['ips', 'nodeports']
 const pools: readonly Pool[] = ['endpoints', 'local']
 // nft 1.0.6 cannot use `meta l4proto` in the key of a DNAT map or an interval set, so each protocol has its own.
 const protocols = ['tcp', 'udp', 'sctp']
+/** The special treatments of a destination. Each has a set of the destinations that get it; see `traitSet`. */
 const traits = ['external', 'external-local', 'rejected'] as const
 const keyFields = { ips: serviceIpKey, nodeports: nodePort }
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
@@ -78,6 +82,7 @@ export function flatContainers(): readonly NftContainer[] {
     ...addressings.flatMap((addressing) => [
       ...traits.map((trait) => set(traitSet(trait, addressing), keyFields[addressing])),
       ...pools.flatMap((pool) => [
+        // `undefined` gives the set of all destinations that have a size class.
         ...[undefined, ...sizeBits].map((bit) => set(sizeSet(pool, addressing, bit), keyFields[addressing])),
         ...maps(pool, addressing),
       ]),

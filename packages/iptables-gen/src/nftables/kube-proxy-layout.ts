@@ -19,7 +19,10 @@ export const kubeProxyLayout: TableLayout = {
   claims: (port) => sharedElements(port).map(elementGroupOf),
 }
 
-/** Wraps a verdict map element in a `ElementGroup`. Its ID is the map and key, so only one Service port can own that key. */
+/**
+ * Wraps a verdict map element in an `ElementGroup`. Its ID is the map and key, so only one Service port can own that
+ * key.
+ */
 export function elementGroupOf({ map, element }: VerdictMapEntry): ElementGroup {
   return { id: `${map} ${element.key}`, entries: () => [[map, element]] }
 }
@@ -41,6 +44,7 @@ function sharedSets({ nodePortAddresses }: NftOptions): readonly NftSet[] {
     { kind: 'set', name: 'hairpin-connections', fields: ['saddr', 'daddr', 'l4proto', 'dport'], elements: [] },
   ]
   if (nodePortAddresses.kind === 'all') return sets
+  // nftables mode does not serve NodePorts on loopback addresses.
   const addresses = nodePortAddresses.addresses.filter((ip) => !isLoopback(ip)).map((ip) => ip.text)
   return [...sets, { kind: 'set', name: 'nodeport-ips', fields: ['daddr'], elements: addresses.sort() }]
 }

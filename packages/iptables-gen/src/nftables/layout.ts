@@ -27,6 +27,7 @@ export interface TableLayout {
   chains(options: NftOptions): readonly NftChain[]
   /** Returns the sets and maps that exist without any Service. */
   containers(options: NftOptions): readonly NftContainer[]
+  /** Reports whether the port may have chains or sets of its own. If not, `ownParts` is not called for it. */
   hasOwnParts(port: PortView): boolean
   ownParts(port: PortView, options: NftOptions): NewParts
   claims(port: PortView, options: NftOptions): readonly ElementGroup[]

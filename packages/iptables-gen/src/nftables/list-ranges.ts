@@ -21,6 +21,7 @@ export function listRanges(cidrs: readonly Cidr[]): string {
 /** Prints the prefixes that no other prefix covers, because the kernel rejects overlapping elements in a named set. */
 export function listDisjointPrefixes(cidrs: readonly Cidr[]): readonly string[] {
   const kept: Cidr[] = []
+  // Sorted by start and then widest first, a prefix is covered exactly if it starts inside the last one kept.
   for (const cidr of cidrs.toSorted((a, b) => Number(a.first - b.first) || a.bits - b.bits))
     if (cidr.first > (kept.at(-1)?.last ?? -1n)) kept.push(cidr)
   return kept.map((cidr) => printRange(cidr, cidr.family))
@@ -41,6 +42,7 @@ function mergeRanges(cidrs: readonly Cidr[]): readonly Range[] {
 
 function printRange({ first, last }: Range, family: IpFamily): string {
   const size = last - first + 1n
+  // A range is a CIDR if its size is a power of two and its start is a multiple of that size.
   const isPrefix = (size & (size - 1n)) === 0n && first % size === 0n
   const start = ipOf(family, first).text
   if (!isPrefix) return `${start}-${ipOf(family, last).text}`

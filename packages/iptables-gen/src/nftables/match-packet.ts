@@ -36,6 +36,7 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
     case 'in-ranges':
       return condition.ranges.some((range) => covers(range, address(condition.field)))
     case 'source-not-in': {
+      // The set's elements are `address . port . source range`. Find one for this destination that covers the source.
       const start = `${keyOf(['daddr', 'dport'], packet)} . `
       const allows = (element: string): boolean =>
         element.startsWith(start) && covers(parseRange(element.slice(start.length)), packet.source)

@@ -27,6 +27,7 @@ function baseName({ namespace, serviceName, protocol, portName }: ServicePortFac
   return `${namespace}/${serviceName}/${protocol.toLowerCase()}/${portName}`
 }
 
+/** Prefixes the text with its 8-character hash, and truncates the result to `maxLength`. */
 function named(text: string): string {
   const name = `${hashName(text, 8)}-${text}`
   return name.length > maxLength ? `${name.slice(0, maxLength - 3)}...` : name

@@ -12,7 +12,9 @@ import { allDefined, parseFields, parseTranslation, parseVerdict, protocolName }
  */
 export function parseContainer(name: string, lines: readonly string[]): NftContainer | undefined {
   if (!lines.every((line) => knownLine.test(line))) return undefined
+  // Returns the rest of the first line that starts with the pattern, or an empty string.
   const after = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
+  // A map's type is `KEY : VALUE`, so a missing value type means a set.
   const [keyType = '', valueType] = after(/^type(?:of)? /).split(' : ')
   const hasRanges = valueType === undefined && after(/^flags /).includes('interval')
   const types = keyType.split(' . ')
@@ -35,6 +37,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
     )
     return elements && { kind: 'map', name, fields, elements }
   }
+  // Any other map is an endpoint map of the flat layout, whose values are DNAT targets.
   const elements = allDefined(
     items.map(({ key, value }) => {
       const to = parseTranslation(value)
@@ -52,6 +55,7 @@ function secondsOf(text: string): number {
 }
 
 const knownLine = /^(?:(?:type|typeof|flags|size|timeout|gc-interval|policy) .*|counter|auto-merge|elements = \{.*\})$/
+/** What nft may print after an element's key, and what does not affect matching. */
 const annotations = / (?:comment "[^"]*"|(?:timeout|expires) \w+|counter packets \d+ bytes \d+)/g
 
 interface Element {
@@ -70,6 +74,7 @@ function parseElement(text: string, types: readonly string[], hasRanges: boolean
   return { key: parts.join(' . '), value, ...(comment === undefined ? {} : { comment }) }
 }
 
+/** Validates and normalizes one field of an element's key. Returns `undefined` if its form is unsupported. */
 function keyPart(text: string, type: string, mayBeRange: boolean): string | undefined {
   if (type.endsWith('addr')) return mayBeRange ? parseRange(text) && text : parseIp(text)?.text
   if (type.endsWith('proto')) return /^\w+$/.test(text) ? protocolName(text) : undefined

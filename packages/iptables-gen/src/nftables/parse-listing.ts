@@ -27,6 +27,7 @@ function readChain(body: string): readonly string[] {
 
 function readSet(body: string): ListedSet {
   const flat = collapseSpaces(body.replaceAll('\n', ' '))
+  // A field's value ends at the next keyword, or at the end of the body.
   const field = (name: string): string | undefined =>
     new RegExp(`(?:^| )${name} ([^=]*?)(?= (?:size|flags|timeout|comment|elements)\\b|$)`).exec(flat)?.[1]?.trim()
   const elements = /elements = \{ (.*) \}$/.exec(flat)?.[1]

@@ -14,6 +14,7 @@ export type Containers = Omit<TraceableTable, 'chains'>
  * before it are kept, so the rule affects only the traces of packets that meet them.
  */
 export function parseNftRule(text: string, containers: Containers): ParsedRule {
+  // Remove the comment and counters. The appended space lets every condition pattern end with one.
   let rest = `${text.replace(/ ?\bcomment ".*"$/, '')} `.replace(counters, '')
   const when: TraceableCondition[] = []
   for (;;) {
@@ -62,6 +63,7 @@ const protocolNames = new Map([
 ])
 const counters = /(?<=^| )counter (?:packets \d+ bytes \d+ |name \S+ )?/g
 
+/** One supported syntax: a pattern, and a function that builds the value from its capture groups or rejects them. */
 type Form<T> = readonly [pattern: RegExp, read: (groups: readonly string[], containers: Containers) => T | undefined]
 
 /**
@@ -84,6 +86,7 @@ function readStart<T>(
 const field = '(?:ip6? [sd]addr|meta l4proto|th dport)'
 const key = `(${field}(?: \\. ${field})*)`
 
+// The numeric alternatives, such as `0x8` for `new`, are what nft prints in its numeric output.
 const conditions: readonly Form<TraceableCondition>[] = [
   [/^ct state (?:new|0x8) /, () => ({ kind: 'new-connection' })],
   [/^ct status (?:dnat|0x20) /, () => ({ kind: 'translated' })],
@@ -97,9 +100,11 @@ const conditions: readonly Form<TraceableCondition>[] = [
   ],
   [
     /^meta mark & (0x[\da-f]+) (?:(==)|!=) 0x0+ /,
+    // `mark & BIT == 0` is the negation of the condition `marked`.
     ([mark, isZero]) => negatedIf(isZero, { kind: 'marked', mark: Number(mark) }),
   ],
-  // nft lists a test of the highest bit as a prefix.
+  // nft lists a test of the highest bit as a prefix: `0x00000000/1` means that the bit is clear, and `!=` that it is
+  // set.
   [/^meta mark (!= )?0x0+\/1 /, ([not]) => negatedIf(not ? undefined : '==', { kind: 'marked', mark: 2 ** 31 })],
   [/^meta l4proto (\w+) (?<!vmap )/, ([name = '']) => ({ kind: 'protocol', protocol: protocolName(name) })],
   [/^(tcp|udp|sctp) dport (\d+) /, ([protocol = '', port]) => ({ kind: 'port', protocol, port: Number(port) })],
@@ -173,6 +178,7 @@ function addressField(name: string | undefined): 'saddr' | 'daddr' {
   return name === 'saddr' ? 'saddr' : 'daddr'
 }
 
+/** Negates the condition if the optional capture group `operator` matched. */
 function negatedIf(operator: string | undefined, condition: TraceableCondition): TraceableCondition {
   return operator === undefined ? condition : { kind: 'not', condition }
 }

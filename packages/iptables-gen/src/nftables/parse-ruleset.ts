@@ -47,11 +47,13 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
   if (stray !== undefined) assumptions.push(`lines outside of chains, such as ${quoteFound(stray)}, have no effect`)
   const isDormant = own.lines.some((line) => /^flags .*dormant/.test(line))
   return {
+    // The kernel does not run the chains of a dormant table.
     table: { ...containers, chains: new Map(isDormant ? [] : chains.map((chain) => [chain.name, chain])) },
     assumptions,
   }
 }
 
+/** A table, chain, set or map. `head` is the text before `{`, and `isClosed` is false if the listing ends early. */
 interface Block {
   readonly head: string
   readonly lines: string[]
@@ -62,6 +64,7 @@ interface Block {
 // Splits the listing into nested `{ … }` blocks. Indentation is ignored, because pasted listings often lose it.
 function blocksOf(text: string): readonly Block[] {
   const tables: Block[] = []
+  // The stack of blocks that have not been closed yet.
   let open: Block[] = []
   for (const line of linesOf(text)) {
     const parent = open.at(-1)
@@ -81,6 +84,10 @@ function blocksOf(text: string): readonly Block[] {
   return tables
 }
 
+/**
+ * Splits the listing into trimmed lines. It joins element lists that continue after a comma, and removes `#` comments
+ * and `comment` lines.
+ */
 function linesOf(text: string): readonly string[] {
   return text
     .replaceAll(/\r\n?/g, '\n')
@@ -104,6 +111,7 @@ function containersIn({ blocks }: Block, family: IpFamily): Containers {
     const one = kind === 'set' || kind === 'map' ? parseContainer(name, lines) : undefined
     if (one === undefined) continue
     if (one.kind === 'set') sets.set(name, one)
+    // Only the endpoint maps of the flat layout have a `protocol`.
     else if ('protocol' in one) endpointMaps.set(name, one)
     else maps.set(name, one)
   }
@@ -121,6 +129,7 @@ function parseChain({ head, lines }: Block, containers: Containers, assumptions:
   return { name, rules }
 }
 
+/** The standard priority names of nft(8). */
 const priorities = new Map(
   Object.entries({ raw: -300, mangle: -150, dstnat: -100, filter: 0, security: 50, srcnat: 100 }),
 )

@@ -57,8 +57,10 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const printer = createPrinter(options)
   const head = isNewTable || replaces ? printer.newTable(replaces) : ''
   if (head === '' && isEmpty(changes)) return []
+  // `fresh` has the groups of new chains. If there are few, the final transaction creates them too.
   const isSmall = replaces || fresh.length <= batchPorts
-  // The endpoint maps of a new table can be filled early, because no packet reaches them before the last transaction.
+  // The large endpoint maps (those with a `protocol`) of a new table are filled in earlier batches. That is safe
+  // because no packet reaches them before the last transaction.
   const isEarly = ({ container, added }: ElementChange): boolean =>
     isNewTable && !replaces && 'protocol' in container && added.length > batchSlots
   const rest = { ...changes, elements: changes.elements.filter((one) => !isEarly(one)) }
@@ -175,6 +177,7 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
     takesRulesInChains && one.rules.length > 0 ? rules(one, hookOf(one)) : chain(one) + rules(one)
   return {
     newTable: (replaces: boolean): string =>
+      // Adding the table first makes the deletion succeed even if the table does not exist.
       `${replaces ? `add table ${target}\ndelete table ${target}\n` : ''}add table ${target} { comment "rules for kube-proxy"; }\n`,
     container: (one: NftContainer): string => container(one),
     chain,

@@ -16,6 +16,7 @@ export function planNftReload(listing: string, wanted: NftTable, printLoad: (wan
   const ownTable = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
   const text = ownTable.exec(listing)?.[0] ?? ''
   const listed = parseNftListing(withNumericPriorities(text))
+  // A dormant table is disabled, and editing its contents would not enable it.
   const isEditable = Object.keys(listed.chains).length > 0 && !/^\tflags .*dormant/m.test(text)
   const changes = isEditable ? diffNftListing(listed, wanted) : undefined
   if (changes === undefined) return printLoad(wanted)

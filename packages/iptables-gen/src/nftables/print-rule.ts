@@ -44,6 +44,8 @@ function printFields(fields: readonly PacketField[], family: NftTable['family'],
  * has no name for the type of a slot number.
  */
 export function printContainerType(one: NftContainer, family: NftTable['family']): string {
+  // Only endpoint maps have a `protocol`. In their type, `mod 2` is arbitrary, since only the expression's type
+  // matters.
   if (!('protocol' in one)) return `${printTypes(one.fields, family)}${one.kind === 'map' ? ' : verdict' : ''}`
   return `${printFields(one.fields, family, one.protocol)} . numgen random mod 2 : ${printFields(['daddr', 'dport'], family, one.protocol)}`
 }
@@ -136,6 +138,7 @@ function hex(value: number): string {
   return `0x${(value >>> 0).toString(16).padStart(8, '0')}`
 }
 
+/** Quotes a string. nft has no escape sequences, so quotes, backslashes and control characters become spaces. */
 function quoted(text: string): string {
   return `"${text.replaceAll(/["\\\u0000-\u001f]/g, ' ')}"`
 }

@@ -41,6 +41,10 @@ export function sharedMembers(port: PortView): readonly (readonly [set: string, 
   return members
 }
 
+/**
+ * Returns the key of a connection from an endpoint to itself. Such a connection must be masqueraded, or its reply would
+ * bypass the NAT.
+ */
 function hairpin({ facts }: PortView, { ip, port }: EndpointFacts): string {
   return `${ip.text} . ${ip.text} . ${facts.protocol.toLowerCase()} . ${port}`
 }
@@ -53,6 +57,7 @@ function goto(chain: string): NftVerdict {
   return { kind: 'goto', chain }
 }
 
+/** Returns the chains that pick an endpoint: `service-…` among all endpoints, and `local-…` among this node's. */
 function dispatchChains(port: PortView): readonly NftChain[] {
   const name = nftServiceName(port.facts)
   const { cluster, local } = port.endpoints
@@ -156,6 +161,9 @@ export function firewallChain(port: PortView, options: NftOptions): readonly Nft
   return [{ name: `firewall-${nftServiceName(port.facts)}`, rules: [rule] }]
 }
 
+/**
+ * Returns a chain for each endpoint that records the client and then DNATs. Only session affinity needs these chains.
+ */
 function endpointChains(port: PortView): readonly NftChain[] {
   if (port.facts.affinitySeconds === undefined) return []
   return port.endpoints.reachable.map(({ ip, port: number }) => {
@@ -192,6 +200,7 @@ export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
     map,
     element: { key, verdict: goto(chain) },
   })
+  // `hasInternal` means that this node has an endpoint for the cluster IP. `vips` are the load balancer IPs.
   const internal = endpoints.hasInternal
     ? [
         entry(

@@ -14,12 +14,12 @@ export interface ContentChange {
 }
 
 /**
- * A mutable index of the shared elements. A `ElementGroup` is the group of elements for one address and port; if several ports
- * have the same one, the last port in name order wins.
+ * A mutable index of the shared elements. An `ElementGroup` holds the elements for one address and port. If several
+ * Service ports have a group with the same ID, the last port in name order wins, and only its elements are installed.
  */
 export class SharedContent {
   readonly #claimsOf: (port: PortView) => readonly ElementGroup[]
-  // The ports that have a claim, by its ID. The winner is last.
+  // The ports that have an element group, by the group's ID. The winner is last.
   readonly #owners = new Map<string, readonly PortView[]>()
   // The number of ports that need a set member, by `set member`.
   readonly #counts = new Map<string, number>()

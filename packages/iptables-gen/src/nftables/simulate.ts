@@ -48,6 +48,7 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
     hooks.reduce((open, hook) => runHook(table, hook, open, denied), branches)
   const isLocal = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
   const isSent = packet.entry === 'local'
+  // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
   const routed = run(isSent ? ['output', 'postrouting'] : ['prerouting'], [start])
   const leaving = routed.filter((branch) => !isLocal(branch))
   const accepted = [
@@ -57,6 +58,7 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
   return [...denied, ...accepted.map((branch): Ended => ({ ...branch, verdict: 'accept' }))].map(withChains)
 }
 
+/** A path that has reached its verdict. */
 type Ended = Omit<NftPath, 'chains'>
 
 function withChains(path: Ended): NftPath {

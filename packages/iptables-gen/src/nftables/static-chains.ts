@@ -47,6 +47,7 @@ function baseChains(): readonly NftChain[] {
   ]
 }
 
+/** Returns the filter chains, which drop or reject traffic that no endpoint should receive. */
 function checkChains(options: NftOptions): readonly NftChain[] {
   const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
   const unallocated = options.serviceCidrs.map(
@@ -56,6 +57,7 @@ function checkChains(options: NftOptions): readonly NftChain[] {
       comment: 'Drop traffic to unallocated ClusterIPs',
     }),
   )
+  // The filter chains run after DNAT, so a packet that is still addressed to a cluster IP matched no Service port.
   const wrongPort: NftRule = {
     when: [toClusterIp],
     action: { kind: 'reject' },
@@ -81,6 +83,7 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
     lookUp(serviceIpKey, 'service-ips'),
     lookUp(nodePort, 'service-nodeports', ...isLocal, servesNodePorts(options)),
   ]
+  // A Pod that reaches itself through a Service must be masqueraded, or its reply would bypass the NAT.
   const hairpin: NftCondition = {
     kind: 'in-set',
     fields: ['saddr', 'daddr', 'l4proto', 'dport'],
@@ -96,6 +99,10 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
   ]
 }
 
+/**
+ * Returns the rule that marks traffic to cluster IPs for masquerading: all of it with `masqueradeAll`, and otherwise
+ * what `detector` does not recognize as Pod traffic.
+ */
 function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: number): readonly NftRule[] {
   if (!masqueradeAll && detector === undefined) return []
   const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }

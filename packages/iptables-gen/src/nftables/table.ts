@@ -34,7 +34,7 @@ export interface DnatAddress {
 
 /**
  * The action of a rule. `pick` goes to a random chain, `translate` DNATs to a random target, and `remember` adds the
- * source address to an affinity set.
+ * source address to an affinity set. `masquerade` first removes the bits `clears` from the packet mark.
  */
 export type NftStatement =
   | { readonly kind: 'verdict'; readonly verdict: NftVerdict }

@@ -23,6 +23,7 @@ export interface NftBranch {
 /** A linked list of the chains that a path entered, newest first. Paths share its tail. */
 interface EnteredChain {
   readonly name: string
+  /** The length of the list up to and including this chain. */
   readonly count: number
   readonly previous: EnteredChain | undefined
 }
@@ -56,6 +57,7 @@ export function runChain(
   if (entered.count > maxChainsOnPath) throw new LimitError(`the packet enters more than ${maxChainsOnPath} chains`)
   const results: Result[] = []
   const walk: Walk = { table, callers: [...callers, chain.name] }
+  // The paths that are still in this chain, and so reach the next rule.
   let open: readonly NftBranch[] = [{ ...start, entered }]
   for (const [i, rule] of chain.rules.entries()) {
     const after = open.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
@@ -64,6 +66,7 @@ export function runChain(
     for (const result of after) if (result.end !== 'through') results.push(result)
   }
   return [
+    // For the caller, a chain that returned is the same as one that reached its end.
     ...mergeDraws(results).map((result) => (result.end === 'returned' ? through(result.branch) : result)),
     ...open.map(through),
   ]
@@ -143,6 +146,7 @@ function act(action: TraceableStatement, step: Explanation, before: NftBranch, w
       return [through(changed({ mark: (packet.mark ^ action.mark) >>> 0 }))]
     case 'masquerade':
       return [{ branch: changed({ mark: (packet.mark ^ (action.clears ?? 0)) >>> 0, isSnat: true }), end: 'accept' }]
+    // `unread` stands for a part of the rule that the parser does not support.
     case 'unread':
       return [through(assuming(before, `the unsupported ${step.where} (${step.what}) has no effect`))]
     case 'remember':
@@ -161,6 +165,7 @@ function follow(verdict: NftVerdict, branch: NftBranch, { table, callers }: Walk
       ? [through(assuming(branch, `the ${chain ? 'looping' : 'missing'} chain ${verdict.chain} has no effect`))]
       : runChain(table, chain, branch, callers)
   if (verdict.kind === 'jump') return results
+  // After a `goto`, evaluation does not continue with the next rule of this chain.
   return results.map((result) => (result.end === 'through' ? { ...result, end: 'returned' } : result))
 }
 

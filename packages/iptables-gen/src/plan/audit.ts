@@ -36,6 +36,8 @@ const fewParts = 500
 export function auditTurn(installed: Ruleset, place: number, count: number): AuditTurn {
   const due: AuditedChain[] = []
   const { filter, nat } = installed.tables
+  // Only a generated table (a `PartTable`) can be audited. It has one part for each Service, and its "frame" consists
+  // of the shared chains.
   if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due, next: 0 }
   if (place === 0 || nat.parts.length <= fewParts) {
     for (const chain of filter.frameChains().values()) due.push({ table: 'filter', chain })
@@ -70,6 +72,7 @@ export function auditChain(
   const found = readListing(listing, table, chain.name, family)
   const missing = wanted.find((rule) => !found.includes(rule))
   if (missing !== undefined) return `a rule is missing: ${missing}`
+  // Built-in chains (those with a policy) and the kubelet's KUBE-FIREWALL may contain other rules.
   if (chain.policy !== undefined || isShared(chain)) return undefined
   const foreign = found.find((rule) => !wanted.includes(rule))
   if (foreign !== undefined) return `unexpected rule: ${foreign}`

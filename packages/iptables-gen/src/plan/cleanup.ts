@@ -43,6 +43,7 @@ export const obsoleteChains: ReadonlyMap<string, readonly string[]> = new Map([
 export function isRemovedChain(table: string, name: string, scope: CleanupScope): boolean {
   const obsolete = obsoleteChains.get(table)
   if (obsolete?.includes(name)) return true
+  // In tables other than nat and filter, kube-proxy has only its canary, an empty chain that reveals a flush.
   return scope === 'all' && (obsolete === undefined ? name === chainNames.canary : isProxyChain(name))
 }
 
@@ -80,12 +81,14 @@ function cleanTable(lines: readonly string[], isOwned: (chain: string) => boolea
   for (const line of lines) {
     const [, from = '', to = ''] = /^-A (\S+) .*-[jg] (\S+) ?$/.exec(line) ?? []
     if (chains.has(from) || !chains.has(to)) continue
+    // kube-proxy never jumps from a built-in chain to KUBE-MARK-MASQ, so such a rule belongs to another program.
     if (builtIn.test(from) && to !== chainNames.markMasq) deletions.push(line.replace('-A', '-D'))
     else stillReferenced.add(to)
   }
   if (stillReferenced.has(chainNames.markMasq)) chains.delete(chainNames.markMasq)
   const names = [...chains]
   return [
+    // With `--noflush`, declaring an existing chain flushes it, which must precede its deletion with `-X`.
     ...names.map((name) => `:${name} - [0:0]`),
     ...deletions,
     ...names.filter((name) => !stillReferenced.has(name)).map((name) => `-X ${name}`),

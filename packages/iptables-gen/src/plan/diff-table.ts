@@ -52,6 +52,7 @@ export interface DiffOptions {
   readonly family: IpFamily
 }
 
+/** A mutable `TableDiff`, to which the functions below append. */
 type Draft = { -readonly [key in Exclude<keyof TableDiff, 'table'>]: TableDiff[key][number][] }
 
 /** Returns the changes that turn `installed` into `wanted`, or `undefined` if there are none. */
@@ -79,6 +80,7 @@ interface Context extends DiffOptions {
 // Compares two generated tables. Unchanged Services have identical part objects, so only the others are examined.
 function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>, context: Context): void {
   const { draft } = context
+  // The old and new rules that the changed Services have in each dispatch chain.
   const rulesByChain = new Map<string, RuleLists>()
   for (const { before, after } of wanted.changesSince(installed)) {
     for (const { name, rules } of (before && installed.maker.shared(before)) ?? [])
@@ -89,6 +91,7 @@ function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>
       createLater(after, wanted, draft)
       continue
     }
+    // The Service's installed chains. Those that remain in this map after the loop are removed.
     const left = new Map((before ? installed.ownChains(before) : []).map((chain) => [chain.name, chain]))
     const fresh: Chain[] = []
     for (const chain of after ? wanted.ownChains(after) : []) {
@@ -102,6 +105,7 @@ function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>
   }
   for (const [name, frame] of wanted.frame) {
     const { old, now } = rulesByChain.get(name) ?? { old: [], now: [] }
+    // If the chain's static rules changed, compare the whole chain. Otherwise only the Services' rules can differ.
     if (!deepEqual(installed.frame.get(name), frame)) {
       const chain = wanted.frameChain(name)
       if (chain !== undefined) diffChain(installed.frameChain(name), chain, context)
@@ -129,6 +133,7 @@ function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists 
 function diffWithSaved(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   diffStaticChains(installed, wanted, context)
+  // Start with all installed per-Service chains. If there are none, every chain is new and nothing is compared.
   const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
   if (stale.size === 0) createInGroups(wanted, draft)
   else diffOwnChains(installed, wanted, stale, context)
@@ -227,6 +232,7 @@ function diffChains(installed: Table, wanted: Table, context: Context): void {
 function diffChain(before: Chain | undefined, chain: Chain, { draft, table, family }: Context): void {
   if (before === chain) return
   const isDispatch = isDispatchChain(table, chain.name)
+  // Only built-in chains have a policy. They also hold other programs' rules, so only the jumps are managed.
   if (chain.policy !== undefined) {
     draft.inserts.push(...missingJumps(chain, before, family))
     draft.deletes.push(...repeatedJumps(chain, before, family))
@@ -245,6 +251,7 @@ function diffChain(before: Chain | undefined, chain: Chain, { draft, table, fami
 // Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
 function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
   if (edits.added.length + edits.removed.length === 0) return
+  // The number of Services serves as an estimate of the chain's size.
   if (isEditable(wanted.parts.length, edits)) pushEdits(name, edits, draft)
   else draft.rewrites.push({ names: [name], make: () => wanted.framePieces(new Set([name])) })
 }

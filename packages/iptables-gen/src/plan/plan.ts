@@ -69,6 +69,7 @@ export function planRestore(installed: Ruleset, wanted: Ruleset, options: PlanOp
   const created = diffs.flatMap(({ table, creates }) => creates.map((chains) => ({ table, chains })))
   const isSmall = options.backend === 'legacy' || sizeOf(created) <= batchRules
   const removedCount = diffs.reduce((sum, diff) => sum + diff.removes.length, 0)
+  // Each removal takes two lines, one to flush the chain and one to delete it.
   const removesTogether = options.backend === 'legacy' || removedCount <= batchRules / 2
   return [
     ...(isSmall ? [] : inBatches(created, batchRules).map((batch) => createStep(batch, family))),
@@ -88,6 +89,7 @@ function sizeOf(created: readonly Created[]): number {
 
 function inBatches(created: readonly Created[], batchRules: number): readonly (readonly Created[])[] {
   const batches: Created[][] = []
+  // Starting at infinity makes the first group open a batch.
   let rules = Number.POSITIVE_INFINITY
   for (const one of created) {
     if (rules > batchRules) {

@@ -41,7 +41,8 @@ export function* printEdit(
 ): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
   let opening = `*${table}\n`
-  // Shared chains are declared first, because the new chains jump to them.
+  // Declaring a chain creates or flushes it. These chains are declared in the first chunk, because the new chains may
+  // jump to them.
   let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let rules = 0
@@ -65,6 +66,7 @@ export function* printEdit(
     yield { table, text: flushChunk(), rules }
     rules = 0
   }
+  // All chains have been declared by now, so the remaining chunks consist only of commands.
   let ends = [flushChunk()]
   for (const { make } of rewrites)
     for (const chain of make()) {

@@ -106,6 +106,7 @@ export function changedServices(before: BuiltRuleset, after: BuiltRuleset): read
 
 /** Creates an incremental ruleset builder with empty caches. Most programs should call `generateRules`. */
 export function createRulesetBuilder(): RulesetBuilder {
+  // The state after the previous build.
   let known: BuilderState | undefined
   return {
     build(snapshot, options, { rewritesAll = false, changed } = {}) {
@@ -127,6 +128,7 @@ interface BuilderState {
   readonly services: readonly ServiceRules[]
   readonly endpointCount: number
   readonly isLargeCluster: boolean
+  /** The static chains of each table, which do not depend on any Service. */
   readonly frames: StaticTables
   readonly tables: { readonly filter: PartTable<ServiceRules>; readonly nat: PartTable<ServiceRules> }
   readonly tally: Tally
@@ -152,6 +154,7 @@ interface Changed {
 
 const noSlices: readonly EndpointSlice[] = []
 
+/** Looks up the current objects of the Services that the caller reported as changed. */
 function namedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly Changed[] {
   return [...new Set(changed.services)].map((key) => {
     const slash = key.indexOf('/')
@@ -172,6 +175,7 @@ function findChanges(
     const key = sliceServiceKey(slice, options.family)
     if (key !== undefined) addTo(groups, key, slice)
   }
+  // The Services of the previous build. Those that remain in this map after the loop were deleted.
   const missing = new Map(before?.services.map((known) => [known.key, known] as const))
   const changes: Changed[] = []
   for (const service of snapshot.services) {
@@ -196,6 +200,7 @@ function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
 function advance(before: BuilderState | undefined, changed: readonly Changed[], options: ProxyOptions): BuilderState {
   const old = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
+  // Resolve all changed Services first, because whether their rules get comments depends on the total of endpoints.
   const read = changed.map(({ key, service, slices }) => {
     const was = findService(old, key)
     const resolved = service && readService(key, service, slices, options)

@@ -63,6 +63,7 @@ export function categorizeEndpoints(
   }
 }
 
+/** Which hints restrict the endpoints: those for this node, those for its zone, or none. */
 type TopologyMode = 'node' | 'zone' | 'none'
 
 // Hints are used only if every ready endpoint has them, and at least one names this node or its zone.
@@ -108,6 +109,7 @@ function reachableEndpoints(
   selection: { readonly usesCluster: boolean; readonly mode: TopologyMode; readonly isLocalFallback: boolean },
 ): readonly EndpointFacts[] {
   if (!selection.usesCluster) return local
+  // Without hints or the fallback to terminating endpoints, `local` is a subset of `cluster`.
   if (selection.mode === 'none' && !selection.isLocalFallback) return cluster
   const union = new Map([...cluster, ...local].map((endpoint) => [endpoint.text, endpoint]))
   return [...union.values()].sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0))

@@ -37,6 +37,10 @@ export function buildStaticTables(context: SectionContext, before: StaticTables 
 
 type RulesByChain = ReadonlyMap<string, readonly Rule[]>
 
+/**
+ * Builds one table's static chains. In each chain, the rules in `first` precede those of Services, and those in `last`
+ * follow them.
+ */
 function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): Frame {
   const chains = new Map<string, FrameChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)

@@ -16,7 +16,11 @@ const nodePortPatterns = [
   /[{,]\s+udp \. (\d+) : goto external-/g,
 ]
 const flatMaps = /map flat\/\w+-\w+-udp \{[^}]*/g
+/** An element of a flat map, whose key is `address . port . slot`, or `port . slot` for a NodePort. */
 const flatElements = /[{,]\s+(?:(\S+) \. )?(\d+) \. \d+ : /g
+/**
+ * The address and port of a DNAT target: in an iptables rule, in an nftables rule, or as the value of a map element.
+ */
 const endpointPattern = /(?:--to-destination|dnat to|\d :) \[?([\da-f.:]+?)\]?(?::| \. )(\d+)(?=[\s,])/g
 
 /**
@@ -34,6 +38,8 @@ export function listedFrontEnds(listing: string): FrontEnds {
   // Endpoints are needed only for NodePorts, and most clusters have no UDP NodePort.
   const endpoints = keys.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
   const serving = new Set(endpoints.map(addressKey))
+  // The result is keyed by `address:port`, or by the number of a NodePort. The Service's name is unknown, so the key
+  // stands in for it.
   return new Map(keys.map((key) => [key, [{ servicePort: String(key), serving }]]))
 }
 

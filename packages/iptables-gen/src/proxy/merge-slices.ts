@@ -85,6 +85,7 @@ function addSlice(
   const list = slice.endpoints ?? none
   const addresses: (Ip | undefined)[] = []
   for (let i = 0; i < list.length; i++) {
+    // Like kube-proxy, use only the first address of an endpoint.
     const text = list[i]?.addresses?.[0]
     const ip = text === undefined ? undefined : parseIpSloppy(text)
     const isOfFamily = ip?.family === family
@@ -102,6 +103,7 @@ function addSlice(
   const ports = slice.ports ?? none
   for (let i = 0; i < ports.length; i++) {
     const { name = '', port = 0, protocol = 'TCP' } = ports[i] as EndpointPort
+    // A slice port without a number gives no endpoints, and is not an error.
     if (port === 0) continue
     if (!Number.isInteger(port) || port < 1 || port > 65_535) {
       const message = `expected a port number, found ${quoteFound(port)}`

@@ -28,6 +28,7 @@ export function createServiceChanges(family: IpFamily): ServiceChanges {
   // Keep the Service objects, which the informer's store holds anyway, and derive their ports again when an event needs
   // them.
   const applied = new Map<string, Service>()
+  // The latest state of each changed Service. `undefined` marks a deleted one.
   const pending = new Map<string, Service | undefined>()
   const portsOf = (service: Service | undefined): readonly ServicePortFacts[] =>
     service === undefined ? [] : servicePorts(service, { family }).value

@@ -40,7 +40,9 @@ export interface ServicePortFacts {
   readonly vips: readonly Ip[]
   /** The `loadBalancerSourceRanges` of this family. Empty means no restriction. */
   readonly sourceRanges: readonly Cidr[]
+  /** True if `externalTrafficPolicy` is Local and applies to this type of Service. */
   readonly isExternalLocal: boolean
+  /** True if `internalTrafficPolicy` is Local. */
   readonly isInternalLocal: boolean
   readonly healthCheckNodePort?: number
 }
@@ -188,6 +190,7 @@ function clusterIpOf(service: Service, family: IpFamily): string | undefined {
     const text = clusterIPs[ipFamilies.indexOf(wanted)]
     return ipFamilies.includes(wanted) ? text : undefined
   }
+  // Without `ipFamilies`, the Service is single-stack, and the form of its address gives the family.
   return (family === 6) === clusterIP.includes(':') ? clusterIP : undefined
 }
 

@@ -78,6 +78,7 @@ export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
     const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
     const keys = [
       ...[facts.clusterIp, ...facts.vips, ...facts.externalIps].map((ip) => joinHostPort(ip.text, facts.port)),
+      // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
       ...(facts.nodePort !== undefined && serving.size > 0 ? [facts.nodePort] : []),
     ]
     for (const key of keys) frontEnds.set(key, [...(frontEnds.get(key) ?? []), { servicePort: facts.id, serving }])

@@ -1,6 +1,8 @@
 // Tracks the UDP Service ports in the installed rules, so that the daemon knows when to clean up conntrack entries and
 // which ones are stale. Unlike kube-proxy 1.37, it also reacts when only the Service changes, and it remembers removed
-// addresses until their entries have been deleted.
+// destinations until their entries have been deleted.
+//
+// A destination is an `address:port` or a NodePort number, and its "front ends" are the Service ports reachable there.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
@@ -24,7 +26,7 @@ export interface UdpFlowTracker {
   inherit(listing: string): void
   /**
    * Records that the kernel accepted these rules, and returns whether a conntrack cleanup is needed. All rulesets must
-   * come from the same builder.
+   * come from the same builder. With `isFull` (a full sync), all Service ports count as changed.
    */
   installed(built: BuiltRuleset, isFull: boolean): boolean
   /**
@@ -66,7 +68,9 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       const after = changes.flatMap((change) => change.after.filter(isUdp))
       const kept = frontEndsOf(after)
       for (const [key, frontEnds] of frontEndsOf(before)) if (!kept.has(key)) remember(key, frontEnds)
-      // A Service may arrive before its EndpointSlices. Its conntrack entries are checked once they arrive.
+      // A full sync requests a cleanup if there is any current or removed destination. Otherwise a changed port must
+      // have, or have had, endpoints (`all`): a Service may arrive before its EndpointSlices, and is checked once they
+      // arrive.
       return (isFull && former.size > 0) || [...before, ...after].some(({ all }) => isFull || all.length > 0)
     },
     staleFinder(isNodePortAddress) {
@@ -77,6 +81,8 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       return (flow) => {
         const found = frontEndsAt(flow, current, isNodePortAddress)
         if (found.length > 0) return isServed(flow, found) ? undefined : found[0]?.servicePort
+        // The rest handles destinations that the installed rules lack. An entry whose replies come from its original
+        // destination was never translated, so it is not stale.
         const destination = joinHostPort(flow.destination, flow.destinationPort)
         if (flow.protocol !== 'udp' || joinHostPort(flow.replySource, flow.replySourcePort) === destination)
           return undefined
@@ -90,6 +96,7 @@ export function createUdpFlowTracker(): UdpFlowTracker {
     beginCleanUp() {
       const known = [...former]
       return () => {
+        // Keep a destination that was removed again during the cleanup.
         for (const [key, frontEnds] of known) if (former.get(key) === frontEnds) former.delete(key)
       }
     },

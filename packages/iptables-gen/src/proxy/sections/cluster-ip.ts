@@ -8,6 +8,7 @@ import { commentOf, inChain, originOf, type PortSection, toAddress, transport } 
 /** Sends traffic for the cluster IP to KUBE-SVC, or to KUBE-SVL under `internalTrafficPolicy: Local`. */
 export const clusterIpSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
+  // Without an endpoint that this node can use for the cluster IP, no-endpoints.ts blocks the traffic instead.
   if (!endpoints.hasInternal) return []
   const { header, module } = transport(facts.protocol, facts.port)
   const chain = facts.isInternalLocal ? localChain(hash) : clusterChain(hash)

@@ -8,6 +8,7 @@ import { commentOf, inChain, type StaticSection } from './section.ts'
 /** The name of the nfacct counter for packets dropped as INVALID. */
 export const invalidCounter = 'ct_state_invalid_dropped_pkts'
 
+// `mark` is the packet mark that flags Service traffic for masquerading.
 export const forwardSection: StaticSection = ({ options, mark }) => [
   // An INVALID packet would be forwarded without NAT and reset the connection (kubernetes/kubernetes#74839).
   ...(options.dropsInvalid

@@ -9,6 +9,7 @@ import { commentOf, inChain, originOf, type PortSection, toAddress, transport } 
 /** Sends traffic for each load balancer IP to KUBE-EXT, or to KUBE-FW if the Service has source ranges. */
 export const loadBalancerSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
+  // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
   if (!endpoints.hasEndpoints || facts.vips.length === 0) return []
   const { header, module } = transport(facts.protocol, facts.port)
   const isGuarded = facts.sourceRanges.length > 0

@@ -10,7 +10,8 @@ export const masqueradeSection: StaticSection = ({ mark }) => [
     'nat',
     chainNames.postrouting,
     rule([{ kind: 'mark', negated: true, value: mark, mask: mark }], { kind: 'return' }),
-    // Clear the mark first, so that a packet that passes through the chain again is not masqueraded twice.
+    // Clear the mark first, so that a packet that passes through the chain again is not masqueraded twice. With a mask
+    // of 0, the MARK target toggles the bit, which is known to be set here.
     rule([], { kind: 'mark', value: mark, mask: 0 }),
     rule([commentOf('kubernetes service traffic requiring SNAT')], { kind: 'masquerade', randomFully: true }),
   ),

@@ -21,6 +21,7 @@ export const nodePortSection: PortSection = (port, { options }) => {
   const { header, module } = transport(facts.protocol, facts.nodePort)
   const target = { kind: 'jump', chain: externalChain(hash) } as const
   const name = commentOf(facts.id)
+  // With nfacct, an extra rule comes first that counts the connections to loopback, for a metric.
   const counts = options.localhostNodePorts && options.family === 4 && options.nfacct
   return [
     ...(counts
@@ -54,6 +55,7 @@ export const nodePortJumpSection: StaticSection = ({ options }) => {
     )
   const { nodePortAddresses: serving, family, localhostNodePorts } = options
   if (serving.kind === 'all') {
+    // Exclude loopback addresses, unless `localhostNodePorts` is on, which is possible only in IPv4.
     if (family === 6) return jumpTo({ kind: 'destination', negated: true, cidr: loopback6, asPrefix: true }, isLocal)
     return jumpTo(localhostNodePorts ? undefined : { kind: 'destination', negated: true, cidr: localnet }, isLocal)
   }

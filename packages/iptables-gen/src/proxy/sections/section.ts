@@ -30,7 +30,9 @@ export interface SectionContext {
 
 /** One Service port with its endpoints, which is the input for generating rules in either proxy mode. */
 export interface PortView {
+  /** The port's settings from the Service, such as its addresses and traffic policies. */
   readonly facts: ServicePortFacts
+  /** The endpoints that this node uses, grouped by traffic policy. */
   readonly endpoints: CategorizedEndpoints
   /** All endpoints of the port, including those that this node does not use. */
   readonly all: readonly EndpointFacts[]

@@ -9,6 +9,7 @@ import { commentOf, fromAddress, type OwnSection, originOf, ownChain } from './s
 
 export const sourceRangesSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
+  // `vips` are the load balancer IPs, the only addresses that source ranges restrict.
   if (!endpoints.hasEndpoints || facts.vips.length === 0 || facts.sourceRanges.length === 0) return []
   const origin = originOf(port)
   const toExternal = { kind: 'jump', chain: externalChain(hash) } as const
@@ -21,6 +22,7 @@ export const sourceRangesSection: OwnSection = (port, { options }) => {
   const { nodeIp } = options
   const isNodeAdmitted = nodeIp !== undefined && facts.sourceRanges.some((cidr) => contains(cidr, nodeIp))
   const addresses = isNodeAdmitted ? facts.vips.map((ip) => rule([fromAddress(ip), name], toExternal, origin)) : []
+  // This rule has no target. It only documents what happens to the remaining packets.
   const last = rule(
     [commentOf(`other traffic to ${facts.id} will be dropped by KUBE-PROXY-FIREWALL`)],
     undefined,

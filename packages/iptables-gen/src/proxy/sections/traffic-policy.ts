@@ -23,6 +23,7 @@ import {
  */
 export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
+  // `detector` recognizes traffic from Pods. Without it, only `masqueradeAll` causes masquerading.
   if (!endpoints.hasInternal || (!options.masqueradeAll && options.detector === undefined)) return []
   const { header, module } = transport(facts.protocol, facts.port)
   const notLocal =
@@ -45,6 +46,7 @@ export const externalPolicySection: OwnSection = (port, context) => {
     ? shortCircuits(facts.id, clusterChain(hash), context).map((r) => ({ ...r, origin }))
     : [rule([commentOf(`masquerade traffic for ${facts.id} external destinations`)], toMarkMasq, origin)]
   const target = facts.isExternalLocal ? localChain(hash) : clusterChain(hash)
+  // If the Local policy finds no endpoint on this node, the packet is not translated, and a filter rule drops it.
   const last = endpoints.hasExternal ? [rule([], { kind: 'jump', chain: target }, origin)] : []
   return ownChain(externalChain(hash), [...before, ...last])
 }
