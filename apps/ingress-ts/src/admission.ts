@@ -27,7 +27,10 @@ export interface AdmissionParts {
   readonly keyFile: string
   /** Returns the cluster state to check the Ingress against. It may omit the Ingresses that cannot conflict with it. */
   readonly snapshot: (ingress: Ingress) => ClusterSnapshot
-  /** Returns the reason why `--host-ownership` rejects the object, or `undefined` if it does not. */
+  /**
+   * Returns the reason why `--host-ownership` rejects the Ingress or route, such as a host name that another namespace
+   * owns, or `undefined` if it does not.
+   */
   readonly whyForeign: (claimant: Claimant) => string | undefined
   /**
    * Waits until newly referenced Secrets have been read. Resolves to true if there were any, in which case the check
@@ -93,6 +96,7 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   }
   if (kind?.group === gatewayGroup && (kind.kind === 'HTTPRoute' || kind.kind === 'GRPCRoute')) {
     const route = { ...(object as GatewayRoute), kind: kind.kind }
+    // The empty Ingress is a placeholder, because a route is not checked against a particular Ingress.
     return reply(review, uid, admitRoute(parts.snapshot({}), route, parts.options, parts.whyForeign))
   }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {
@@ -108,6 +112,7 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   const startMs = systemClock.nowMs()
   let checkedMs = startMs
   let admission = admit()
+  // The first check may have looked up Secrets that were not cached yet. If so, check again now that they are.
   if (await parts.settle()) {
     checkedMs = systemClock.nowMs()
     admission = admit()

@@ -37,6 +37,7 @@ export async function createDaemonContext(
   pod: DaemonContext['pod'],
   log: Log,
 ): Promise<DaemonContext> {
+  // The limit applies to each shutdown step. It is long because nginx waits for its open connections.
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()
   const trackContact = createContactMetric(metrics)

@@ -19,7 +19,10 @@ const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 export interface DbgParts {
   /** Returns the current model, dynamic data and nginx.conf, or `undefined` before nginx has started. */
   readonly running: () => Parameters<typeof inspectState>[0] | undefined
-  /** Carries out `end-sessions`, and returns its output. */
+  /**
+   * Carries out `end-sessions`, which closes the HTTP/2 connections that carry a stream whose access was revoked.
+   * Returns the command's output.
+   */
   readonly endSessions: () => string
 }
 
@@ -52,6 +55,7 @@ export async function runDbg(argv: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: [...argv],
     strict: false,
+    // `--status-port` is accepted but not used.
     options: { 'run-directory': { type: 'string' }, 'status-port': { type: 'string' } },
   })
   const socketPath = socketIn(String(values['run-directory'] ?? ingressFlags['run-directory'].default))

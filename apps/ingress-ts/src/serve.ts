@@ -187,6 +187,7 @@ async function followCluster(
     if (!shutdown.signal.aborted) throw error
   }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
+  // `previous` marks an update that cannot affect the configuration, such as a status update.
   const changes = state.changes$.subscribe((change) => change.previous === undefined && controller.note(change))
   shutdown.defer('changes', () => changes.unsubscribe())
   feedback.changes$.subscribe(controller.note)
@@ -196,6 +197,7 @@ async function followCluster(
     pipeline.configure({ hasIngressClasses: true })
     controller.synchronizer.dispatch({ kind: 'changed' })
   })
+  // Trigger the first sync. The special change `kinds` makes the pipeline read the cluster state again.
   controller.note({ kind: 'kinds', key: '' })
   if (flags['validating-webhook'] === '') return
   const webhook = await serveAdmission({

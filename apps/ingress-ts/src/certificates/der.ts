@@ -6,7 +6,9 @@ export const booleanTrue: Buffer = encode(0x01, Buffer.of(0xff))
 export const nullValue: Buffer = encode(0x05)
 export const octetString = (bytes: Buffer): Buffer => encode(0x04, bytes)
 export const utf8String = (text: string): Buffer => encode(0x0c, Buffer.from(text))
+/** Wraps an encoded value in a context-specific tag, such as `[3] EXPLICIT`. */
 export const explicit = (tag: number, value: Buffer): Buffer => encode(0xa0 | tag, value)
+/** Encodes raw content under a context-specific tag, such as `[2] IMPLICIT`. */
 export const implicit = (tag: number, bytes: Buffer): Buffer => encode(0x80 | tag, bytes)
 
 /** Encodes an INTEGER from big-endian two's complement bytes, which must have no redundant first byte. */
@@ -19,6 +21,8 @@ export function bitString(bytes: Buffer, unusedBits = 0): Buffer {
 /** Encodes an OBJECT IDENTIFIER given in dotted form, such as `2.5.4.3`. */
 export function objectIdentifier(dotted: string): Buffer {
   const [first = 0, second = 0, ...rest] = dotted.split('.').map(Number)
+  // The first two numbers share one value. Each value is written in base 128, with the high bit set on all but the last
+  // digit.
   const bytes = [40 * first + second, ...rest].flatMap((arc) =>
     digits(arc, 128).map((digit, index, all) => (index < all.length - 1 ? 0x80 | digit : digit)),
   )

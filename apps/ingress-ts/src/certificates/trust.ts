@@ -15,6 +15,7 @@ export function caBundleFor(
   const { 'tls.crt': served = '', 'ca.crt': authority } = data ?? {}
   try {
     const certificate = new X509Certificate(Buffer.from(served, 'base64'))
+    // Only subjectAltName counts. The common name is ignored.
     const hasHost = certificate.checkHost(host, { subject: 'never' }) !== undefined
     return hasHost && Date.parse(certificate.validTo) > nowMs ? authority || served : undefined
   } catch {

@@ -103,6 +103,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   const secrets = createReferencedSecrets({ cluster, namespace, onError: options.onError })
   // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
+  // Try three times, because an API server that is starting may forbid everything for a moment.
   const hasIngressClasses = await mayList(cluster, 3)
   const informers: typeof baseInformers & { ingressclasses?: Informer<IngressClass> } = { ...baseInformers }
   const classChanges = new Subject<StateChange>()
@@ -115,7 +116,8 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   }
   const closing = new AbortController()
   if (hasIngressClasses) watchClasses()
-  // The promise rejects if the controller shuts down first, which is ignored.
+  // Otherwise start the watch once RBAC allows it. The promise rejects if the controller shuts down first, which is
+  // ignored.
   else
     void untilListable(cluster, closing.signal)
       .then(() => watchClasses().synced())

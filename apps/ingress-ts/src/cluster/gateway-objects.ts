@@ -60,6 +60,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   }
   const onError = (error: Error): void => {
     logError(error)
+    // Do not hold up the controller's startup for kinds that are forbidden or missing.
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) markSynced()
   }
   factory.errors$.subscribe(onError)
@@ -96,6 +97,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       )
       return [kind, from.informer(resource, namespace === undefined ? {} : { namespace })] as const
     })
+    // Namespaces are watched once, by the main factory.
     const namespaceInformer = from === factory ? factory.informer(Namespaces) : undefined
     // Publish the kinds only when all are synced: a route must not be served before the BackendTLSPolicy of its backend
     // is known.
@@ -108,6 +110,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
     }
     log.info('watching Gateway API', { kinds: [...stores.keys()].join() })
+    // The special change `kinds` tells the pipeline that the set of watched kinds has changed.
     changes.next({ kind: 'kinds', key: '' })
   }
   const follow = async (): Promise<void> => {

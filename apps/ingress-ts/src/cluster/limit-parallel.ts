@@ -31,6 +31,7 @@ export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => P
  */
 export function limitByNamespace(maxPerNamespace: number, max: number): NamespaceLimit {
   const all = limitParallel(max)
+  // The limit of each namespace that has tasks, with the number of its waiting and running tasks.
   const lanes = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()
   return async (namespace, task) => {
     const lane = lanes.get(namespace) ?? { limit: limitParallel(maxPerNamespace), tasks: 0 }

@@ -50,6 +50,7 @@ interface Entry {
   reading: number
   /** The number of sweeps since the Secret was last referenced. */
   idle: number
+  /** The watch of this one Secret, used only while the metadata watch is forbidden. */
   watch: Informer<Secret> | undefined
 }
 
@@ -97,10 +98,14 @@ class SecretReader {
   readonly #listed = new Set<string>()
   /** The first reads that no `settle` call has waited for yet. */
   #first: Promise<void>[] = []
+  /** Resolves `#left`, the promise that `synced` returns. */
   #leaveList = (): void => {}
+  /** Whether each Secret has its own watch, because the metadata watch is forbidden. */
   #isByName = false
   #isClosed = false
+  /** The number of reads in flight. */
   #readings = 0
+  /** The resource version of the metadata watch at the last `seenVersion` call that found no read in flight. */
   #settledVersion = ''
 
   constructor(options: ReferencedSecretsOptions) {
@@ -164,6 +169,7 @@ class SecretReader {
     this.changes.complete()
   }
 
+  /** Switches between one watch per Secret and the metadata watch of all Secrets. */
   #watchByName(isByName: boolean): void {
     this.#leaveList()
     if (this.#isByName === isByName || this.#isClosed) return
@@ -177,6 +183,7 @@ class SecretReader {
     }
   }
 
+  /** Handles an event of the metadata watch: fetches a cached Secret again if it was deleted or has a new version. */
   #notice({ metadata = {} }: KubeObject): void {
     const entry = this.entries.get(objectKey(metadata.namespace, metadata.name ?? ''))
     const isGone = entry !== undefined && this.#metadata.informer.store.get(entry.name, entry.namespace) === undefined
@@ -185,6 +192,7 @@ class SecretReader {
     }
   }
 
+  /** Creates the entry for a newly referenced Secret, and starts its first read. */
   #open(name: string, namespace: string): Entry {
     const entry: Entry = { namespace, name, secret: undefined, reading: 0, idle: 0, watch: undefined }
     this.entries.set(objectKey(namespace, name), entry)
@@ -194,6 +202,9 @@ class SecretReader {
     return entry
   }
 
+  /**
+   * Stores a result, where `undefined` means that the Secret does not exist. Emits a change for a first or new result.
+   */
   #accept(entry: Entry, secret: Secret | undefined): void {
     const isNew = entry.secret?.metadata?.resourceVersion !== secret?.metadata?.resourceVersion
     entry.secret = secret
@@ -214,6 +225,7 @@ class SecretReader {
       if (isMissing && reading === entry.reading) this.#accept(entry, undefined)
       else if (!isMissing && !this.#isClosed) {
         onError(error as WatchError)
+        // The 403 for GET may have been temporary, so try GET again next time.
         this.#listed.delete(entry.namespace)
         const failed = {
           status: (error as WatchError).status?.code,
@@ -229,6 +241,7 @@ class SecretReader {
     }
   }
 
+  /** Returns what the metadata watch knows about this Secret. */
   #listingOf({ name, namespace }: Entry): FailedRead['listing'] {
     if (this.#isByName) return 'forbidden'
     const { hasSynced, store } = this.#metadata.informer

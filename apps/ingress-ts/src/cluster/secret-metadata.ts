@@ -49,6 +49,7 @@ export function watchSecretMetadata({
     next.errors$.subscribe((error) => {
       onError(error)
       if (error.status?.code !== 403) return
+      // A 403 that comes long after the previous one starts a new count.
       denials = systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs ? 1 : denials + 1
       deniedAtMs = systemClock.nowMs()
       if (next.hasSynced && denials < maxDenials) return

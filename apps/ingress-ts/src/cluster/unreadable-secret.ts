@@ -11,8 +11,10 @@ export interface FailedRead {
 }
 
 /**
- * Reports whether to treat the Secret as missing. If the metadata watch is forbidden, that takes three failures, the
- * last a 400, 403 or 422: a Secret that RBAC hides, or whose name is invalid, must not block startup.
+ * Reports whether to treat the Secret as missing. Normally that is the case if the metadata watch does not have it.
+ *
+ * If the metadata watch is forbidden, the Secret counts as missing from the third failed read on, provided that this
+ * read got a 400, 403 or 422. A Secret that RBAC hides, or whose name is invalid, then cannot block startup.
  */
 export function countsAsMissing({ status = 0, earlierFailures, listing }: FailedRead): boolean {
   return listing === 'forbidden' ? [400, 403, 422].includes(status) && earlierFailures >= 2 : listing === 'absent'

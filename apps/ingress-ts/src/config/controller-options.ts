@@ -39,6 +39,8 @@ export function controllerOptions(
     ...toControllerOptions(flags),
     hasIngressClasses,
     zone,
+    // Store settings such as timeouts and CORS in the routing table instead of nginx.conf, so that they change without
+    // a reload.
     routeData: true,
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
     // `availableParallelism` is avoided, because from Node 22 on it rounds the CPU quota down.
@@ -48,11 +50,13 @@ export function controllerOptions(
         list.flatMap(({ address }) => parseIp(address)?.text ?? []),
       ),
       webhookPort: Number(/:(\d+)$/.exec(flags['validating-webhook'])?.[1]) || undefined,
+      // This controller answers nginx's DNS queries for the host names that tenants supply (serve-names.ts).
       hasResolver: true,
       sessionsDirectory,
     },
     openFiles: openFilesOf(readText('/proc/self/limits')),
     modules: installedModules(flags['nginx-modules-directory'], maxmindEditions(flags)),
+    // 511 is nginx's default backlog.
     backlog: Math.max(Number(readText('/proc/sys/net/core/somaxconn')), 511),
     ipv6: existsSync('/proc/net/if_inet6'),
   }
@@ -87,6 +91,7 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
     // there hides the links, so nginx writes real files that a sidecar can read.
     ...(readText('/proc/self/mountinfo').includes(' /var/log/nginx ') ? {} : { accessLog: stdout, errorLog: 'stderr' }),
     resolvers: resolversOf(readText('/etc/resolv.conf')),
+    // nginx can switch to another user only if it is started as root.
     user: process.getuid?.() === 0 ? flags['nginx-user'] : undefined,
     maxMetricsBatch: flags['enable-metrics'] ? flags['monitor-max-batch-size'] : 0,
   }
@@ -116,6 +121,7 @@ export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): s
   const runDir = flags['run-directory']
   // Keep the directory of an nginx that is being taken over, because nginx rejects a reload that moves a cache.
   if (isTakeover && readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))) return undefined
+  // The default temporary directory applies only together with the default run directory.
   return (
     flags['temp-directory'] ||
     (runDir === ingressFlags['run-directory'].default ? defaultConfigPaths.tempDir : undefined)

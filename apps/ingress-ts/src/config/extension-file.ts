@@ -36,6 +36,7 @@ export function followExtension(
     const loadingVersion = version
     loadExtension(file, loadingVersion).then(
       (extension) => {
+        // Discard this version if the file has changed again while it was loading.
         if (loadingVersion === version) onChange(extension)
       },
       (error: unknown) =>

@@ -71,6 +71,7 @@ function countConnections(config: string, read: (path: string) => string): numbe
   const socketsOf = (protocol: string): readonly string[][] =>
     `${read(`/proc/net/${protocol}`)}${read(`/proc/net/${protocol}6`)}`
       .split('\n')
+      // The columns include the local address (index 1) as `HEX_ADDRESS:HEX_PORT`, the state (3) and the inode (9).
       .map((line) => line.trim().split(/\s+/))
   const ports = new Set(listens.map(({ port }) => port))
   // A connection has inode 0 before it is accepted and after it is closed.

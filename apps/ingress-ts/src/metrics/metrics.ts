@@ -21,6 +21,7 @@ export interface ControllerLabels {
 
 /** The functions that update the controller's metrics. */
 export interface ControllerMetrics {
+  /** Records a reload and whether it succeeded. `nginx` defaults to the HTTP instance. */
   reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][], nginx?: Nginx): void
   /** Records how many workers of earlier configurations still run, and how many have just been stopped. */
   oldWorkers(running: number, stopped: number): void
@@ -36,6 +37,7 @@ export interface ControllerMetrics {
    * Removes the webhook's counters for Ingresses that are not served and were last checked five minutes ago or more.
    */
   forgetChecks(isServed: (key: ObjectKey) => boolean): void
+  /** Records whether this replica holds the Lease with this name. */
   isLeader(name: string, isLeader: boolean): void
   /**
    * Sets `orphan_ingress`. `list` is called at the next scrape, because with thousands of Ingresses it costs more than
@@ -43,6 +45,7 @@ export interface ControllerMetrics {
    */
   orphans(list: () => readonly Orphan[]): void
   certificates(list: readonly CertificateDetails[]): void
+  /** Sets the Ingresses that are quarantined, that is, excluded because `nginx -t` fails with them. */
   quarantined(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
 }
 
@@ -111,6 +114,7 @@ export function createControllerMetrics(
     isCurrent[nginx] = isAccepted
     successful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
   }
+  // When the webhook last checked each Ingress.
   const checkedMs = new Map<ObjectKey, number>()
   return {
     forgetChecks: (isServed) => {

@@ -38,6 +38,7 @@ export function registerNginxMetrics(
     for (const state of ['active', 'reading', 'writing', 'waiting'] as const) {
       connections.set({ ...labels, state }, status[state])
     }
+    // A prom-client counter cannot be set, so reset it and add the total.
     totals.reset()
     totals.inc({ ...labels, state: 'accepted' }, status.accepted)
     totals.inc({ ...labels, state: 'handled' }, status.handled)
@@ -125,6 +126,7 @@ export function createStatusSum(): (statuses: readonly (Status | undefined)[]) =
     const gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
     for (const [at, status] of statuses.entries()) {
       if (status === undefined) continue
+      // A lower count means that this nginx has restarted, so its counters began again at 0.
       const before = status.accepted < (last[at]?.accepted ?? 0) ? undefined : last[at]
       for (const name of ['accepted', 'handled', 'requests'] as const)
         totals[name] += Math.max(status[name] - (before?.[name] ?? 0), 0)
@@ -162,6 +164,7 @@ interface ProcessUsage {
   readonly oldestStartSeconds: number
 }
 
+/** The unit of the times in /proc/PID/stat (USER_HZ). */
 const ticksPerSecond = 100
 const pageBytes = 4096
 
@@ -203,12 +206,15 @@ function processTreeStats(masters: readonly number[]): readonly ProcessStat[] {
 
 function statOf(pid: string): ProcessStat | undefined {
   const text = readText(`/proc/${pid}/stat`)
+  // The command name in parentheses may contain spaces, so split after it. `field` takes the field numbers of proc(5),
+  // in which the first field after the name is number 3.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   if (text === '') return undefined
   const field = (at: number): number => Number(fields[at - 3] ?? 0)
   const io = readText(`/proc/${pid}/io`)
   return {
     parent: field(4),
+    // User time plus system time.
     ticks: field(14) + field(15),
     startTicks: field(22),
     virtualBytes: field(23),

@@ -60,6 +60,8 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
+  // `at` is the index among a request's seven values: request length (0), request time (1), upstream connect, header
+  // and response time (2 to 4), and bytes sent (6). Index 5 is unused.
   const histogram = (name: string, at: number, buckets: readonly number[], help: string): MetricColumn => ({
     name,
     help,
@@ -122,6 +124,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
       table.keep((labels) => {
         const { ingress, host } = labels
         const hasHost = host === undefined || options.perUndefinedHost || hosts.has(host)
+        // Requests that matched no Ingress have an empty `ingress` label, and their series are kept.
         return hasHost && (ingress === '' || isServed(labels))
       }),
   }
@@ -175,6 +178,7 @@ function countedHost(
 ): string | undefined {
   if (hosts.has(host) || perUndefinedHost) return host
   const wildcard = host.replace(/^[^.]+/, '*')
-  // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname.
+  // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname. These wider
+  // matches are tried only if the request matched an Ingress or route (`isRouted`).
   return hosts.has(wildcard) ? wildcard : isRouted ? coveringHostnames(host).find((name) => hosts.has(name)) : undefined
 }

@@ -30,8 +30,8 @@ export function createSeriesTable(
   columns: readonly MetricColumn[],
 ): SeriesTable {
   /**
-   * `cells` has a section for each column: a non-cumulative count for each bucket, one for `+Inf`, and the sum. A
-   * counter uses the first cell of its section.
+   * The values by label set. `cells` has a section for each metric: a non-cumulative count for each bucket, one for
+   * `+Inf`, and the sum. A counter uses the first cell of its section.
    */
   const series = new Map<string, { readonly labels: SeriesLabels; readonly cells: Float64Array }>()
   let size = 0
@@ -64,11 +64,14 @@ export function createSeriesTable(
       type,
       values: [...series.values()].flatMap(({ labels, cells }) => valuesOf(labels, cells)),
     })
+    // prom-client prints any object that has such a `get` method, although its types allow only its own classes.
     registry.registerMetric({ name, help, type, labelNames, get } as never)
   }
   const observe = (cells: Float64Array, row: Float64Array): void => {
     for (const { at, buckets, start } of layout) {
+      // A counter has no buckets, so the code below increments its first cell.
       const value = at === undefined ? 0 : (row[at] ?? -1)
+      // This form also skips NaN.
       if (!(value >= 0)) continue
       let index = 0
       while (index < buckets.length && value > (buckets[index] ?? 0)) index++

@@ -40,6 +40,8 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
           const ttlSeconds = Math.min(...found.map(({ ttl }) => ttl))
           return { addresses: found.map(({ address }) => address).sort(), ttlSeconds, hasFailed: false }
         }
+        // ENODATA means that the name exists without this record type, so try the next type. Any other error moves on
+        // to the next name.
         if (found.code === 'ENODATA') continue
         hasFailed ||= found.code !== 'ENOTFOUND' && found.code !== 'EBADNAME'
         break

@@ -59,11 +59,13 @@ export function createNameResolver(
   onChange: (name: string) => void,
   clock: Clock = systemClock,
 ): NameResolver {
+  // The names passed to `follow`. Aborting `ending` stops the refreshing of one name.
   const followed = new Map<string, Entry & { readonly ending: AbortController }>()
   const caches = new Map<string, NamespaceCache>()
   const closing = new AbortController()
   const refresh = (entry: Entry, host: string, isAbsoluteFirst: boolean): Promise<void> => {
     entry.lookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasFailed }) => {
+      // Keep the last known addresses if the name servers failed.
       if (!hasFailed || entry.addresses.length === 0) entry.addresses = addresses
       entry.expiresMs = clock.nowMs() + 1000 * Math.min(Math.max(ttlSeconds, 1), maxTtlSeconds)
       entry.lookup = undefined
@@ -99,6 +101,7 @@ export function createNameResolver(
     follow: async (names) => {
       const wanted = new Set(names)
       for (const [name, { ending }] of followed) {
+        // A name that is still wanted keeps its entry. After this loop, `wanted` has only the new names.
         if (wanted.delete(name)) continue
         ending.abort()
         followed.delete(name)
@@ -123,6 +126,7 @@ export function createNameResolver(
           cache.inFlight++
           void refresh(entry, host, isAbsoluteFirst).then(() => cache.inFlight--)
         }
+        // Without cached addresses, wait for the whole lookup. With expired ones, wait only briefly.
         if (entry.lookup !== undefined)
           await (entry.addresses.length === 0 ? entry.lookup : waitFor(entry.lookup, staleAfterMs))
         else if (entry.addresses.length === 0) return undefined

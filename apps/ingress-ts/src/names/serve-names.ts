@@ -32,6 +32,7 @@ export async function serveNames(resolver: Sources, options: ControllerOptions, 
     const { id, type, questions = [] } = decode(message)
     if (type !== 'query' || questions[0] === undefined) return undefined
     const found = await answer(questions[0], resolver, options)
+    // A number is an error response code, which occupies the low bits of the header flags.
     const [flags, answers] = typeof found === 'number' ? [found, []] : [rcodes.noError, found]
     return encode({ id, type: 'response', flags, questions, answers })
   }

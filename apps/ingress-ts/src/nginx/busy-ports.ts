@@ -16,6 +16,7 @@ export interface BusyPorts {
 }
 
 interface Listen {
+  /** The protocol and port number, such as `TCP 5432`. */
   readonly port: string
   readonly host: string
   readonly number: number

@@ -11,6 +11,7 @@ import { systemClock } from '@kubewire/daemon-kit'
 import { block, directive, list, literal, printConfig } from '@kubewire/nginx-gen'
 
 const socketOf = (runDir: string): string => join(runDir, 'control/id.sock')
+/** Matches the `server` block that `withConfigId` inserts, and captures its ID. */
 const idServer = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n\}\n/m
 
 /** Inserts a `server` block with a new ID into the text of nginx.conf. */

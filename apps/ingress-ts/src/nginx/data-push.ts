@@ -49,13 +49,14 @@ export interface ControlSocket {
 }
 
 /**
- * Called when nginx rejects a push, and without an error when it accepts a full one. `kind` is `servers`, `backends` or
- * `routes`.
+ * Called with the error when nginx rejects a push, and with `undefined` when it accepts a full push. `kind` is
+ * `servers` (certificates), `backends` or `routes`.
  */
 export type PushListener = (kind: string, error: PushError | undefined) => void
 
 /** Creates the client. With `onResult`, a push that nginx rejects is reported there and does not stop the following ones. */
 export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
+  // The number that nginx assigned to this controller in `takeOver`. It is sent with every push.
   let owner: number | undefined
   const send = async (path: string, body: object): Promise<string> => {
     const answer = await sendRequest(socket, 'POST', path, JSON.stringify(body))
@@ -67,7 +68,8 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     const kind = path.slice(path.lastIndexOf('/') + 1)
     try {
       await send(path, owner === undefined ? body : { owner, ...body })
-      // Only a full push repairs an earlier failure, so incremental ones do not report success.
+      // `whole` marks a full push, which replaces all data of its kind. Only that repairs an earlier failure, so
+      // incremental pushes do not report success.
       if ('whole' in body) onResult?.(kind, undefined)
     } catch (error) {
       const isRejected = error instanceof PushError && error.status !== undefined && error.status !== takenOver

@@ -23,6 +23,7 @@ export function inaccessibleDirectory(
   const above = parent === path ? undefined : inaccessibleDirectory(parent, user, stat)
   if (above !== undefined) return above
   const { uid, gid, mode } = stat(path)
+  // The execute bit of the owner, the group or others, whichever applies to `user`.
   const bit = uid === user.uid ? 0o100 : gid === user.gid ? 0o010 : 0o001
   return (mode & bit) === 0 ? path : undefined
 }

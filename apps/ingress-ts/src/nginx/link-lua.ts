@@ -22,6 +22,7 @@ export function linkLua(runDir: string, directory: string, keepsOthers = false):
   const hash = createHash('sha256')
   for (const name of luaFiles) hash.update(`${name}\n`).update(readFileSync(join(directory, name)))
   const link = join(resolve(runDir), `lua-${hash.digest('hex').slice(0, 12)}`)
+  // This version's own link is removed in both cases, and then created again.
   for (const name of readdirSync(runDir))
     if (keepsOthers ? name === basename(link) : linkName.test(name)) rmSync(join(runDir, name), { force: true })
   symlinkSync(resolve(directory), link)

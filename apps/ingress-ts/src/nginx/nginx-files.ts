@@ -79,6 +79,7 @@ export async function createNginxFiles(
   workerUser: string,
   wantedTemp: string = 'temp',
 ): Promise<NginxFiles> {
+  // Only root can give files to the workers' user. Otherwise the workers run as this process's user.
   const worker = process.getuid?.() === 0 ? await userIds(workerUser) : undefined
   const makeDirectory = (
     name: string,

@@ -67,6 +67,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
   // either, and SIGHUP would terminate it.
   let hasServed = false
   let hasReloadFailed = (): boolean => false
+  // Supervises a master: reloads it if two checks in a row find no worker, and reports an unexpected exit.
   const follow = (followed: Master): void => {
     master = followed
     hasReloadFailed = () => false

@@ -38,12 +38,14 @@ export function createOldWorkerCheck(
   { log, controllerMetrics }: Reporting,
   isWatching: (pid: number) => boolean,
 ): OldWorkerCheck {
+  // When each old worker was first seen shutting down, by PID.
   let replacedMs = new Map<number, number>()
   /** When each worker was ordered to stop, by PID. */
   const stopping = new Map<number, number>()
   const check: OldWorkerCheck['check'] = (masters, timeout) => {
     const nowMs = performance.now()
     for (const [pid, orderedMs] of stopping) {
+      // No memory means that the worker has exited.
       if (bytesOf(pid) === 0) stopping.delete(pid)
       else if (nowMs - orderedMs > stopLimitMs) terminate(pid)
     }

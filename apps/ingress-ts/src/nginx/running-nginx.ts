@@ -30,7 +30,7 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
 
 /**
  * Polls until a process that is not a child of the controller has exited. A zombie counts as exited, because its
- * command line is empty.
+ * command line is empty. The real exit status is unavailable, so this resolves to a fixed text for the log.
  */
 export async function waitForExit(pid: number): Promise<string> {
   while (ifReadable(() => readOr(`/proc/${pid}/cmdline`, '')) !== '') await systemClock.sleep(200)
@@ -59,6 +59,8 @@ export function workersOf(master: number): readonly { readonly pid: number; read
  * read right now.
  */
 export function hasWorker(master: number): boolean | undefined {
+  // Every live child counts, except the cache processes and exiting workers. A newly forked worker still has the
+  // master's title.
   const isWorker = (title: string): boolean => title !== '' && !/^nginx: cache|is shutting down/.test(title)
   return ifReadable(() => childrenOf(master).some((pid) => isWorker(readOr(`/proc/${pid}/cmdline`, ''))))
 }

@@ -8,6 +8,7 @@ import { closeSync, constants, openSync, readdirSync, rmSync, symlinkSync } from
 import { join } from 'node:path'
 import { startProgram } from '@kubewire/daemon-kit/internal'
 
+/** The name of this process's FIFO in `logs/`, once one has been needed. */
 let relay: string | undefined
 
 /** Creates the link and returns its path. Call it again if another controller may have replaced the link. */

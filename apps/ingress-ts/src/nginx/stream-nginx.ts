@@ -35,8 +35,9 @@ export function createStreamNginx(
 ): StreamNginx {
   const { runDir, configFile } = files
   let loaded = found?.config
+  // The last configuration that a worker was seen to run. Unlike `loaded`, it is kept during a reload.
   let confirmed = loaded
-  // The configurations that were sent to nginx since then. Any of them may have taken effect late.
+  // The IDs of the configurations that were sent to nginx after `confirmed`. Any of them may have taken effect late.
   const unconfirmedIds = new Set<string | undefined>()
   const nginx = createNginxProcess({ ...options, runDir }, found?.pid)
   return {
@@ -62,6 +63,8 @@ export function createStreamNginx(
         await nginx.start(configFile)
       } else nginx.reload()
       await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
+        // Look for ports that another process uses. The ports of the running configuration must be excluded, so skip
+        // the search if that is unknown.
         const running = nginx.pid === undefined ? '' : confirmed
         if (running !== undefined) await busyPorts.find(text, running)
         // If a busy port caused the failure, nginx still runs the previous configuration. Record that: once the port is

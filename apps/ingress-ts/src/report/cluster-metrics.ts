@@ -1,5 +1,6 @@
-// Updates the metrics that describe the whole cluster, such as certificates and quarantined Ingresses, and removes the
-// series of deleted objects. The reporter calls it before each scrape, so that a single change does not pay for it.
+// Updates the metrics that describe the whole cluster, such as certificates and quarantined Ingresses (those excluded
+// because `nginx -t` fails with them), and removes the series of deleted objects. The reporter calls it before each
+// scrape, so that this work is not repeated for every change.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
@@ -10,7 +11,10 @@ import { orphansOf, servedCertificates, servedSeries } from './model-metrics.ts'
 import { isRejectedSetting } from './problem-reporter.ts'
 
 export interface ClusterMetrics {
-  /** Marks the metrics that are derived from the model as out of date. */
+  /**
+   * Marks the metrics that are derived from the model, nginx-gen's description of all served hosts and backends, as out
+   * of date.
+   */
   invalidate(): void
   update(model: Model): void
 }
@@ -36,6 +40,7 @@ export function createClusterMetrics(
       const { quarantine, outputs } = pipeline
       if (isStale) {
         metrics.certificates(servedCertificates(model))
+        // `lastGood` holds the last version of each Ingress that nginx accepted.
         metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
         if (requestMetrics !== undefined) isServed = servedSeries(model)
       }
@@ -46,6 +51,7 @@ export function createClusterMetrics(
       const invalid = outputs.problems
         .values()
         .filter(isRejectedSetting)
+        // The path of such a problem is `data["KEY"]`. Extract the key.
         .map(({ path }) => path.slice('data["'.length, -2))
       metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalid])
     },

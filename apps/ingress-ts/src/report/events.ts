@@ -17,6 +17,7 @@ export interface EventInput {
 
 /** Queues Events, and writes them in the background. */
 export interface EventWriter {
+  /** Queues an Event, unless it is a recent duplicate or its namespace's queue is full. */
   tell(event: EventInput): void
 }
 
@@ -28,7 +29,9 @@ const suppressMs = 10 * 60 * 1000
 
 /** Creates a writer. `host` becomes the Events' `source.host`. Failures are logged at debug level only. */
 export function createEventWriter(cluster: Cluster, host: string, log: Log): EventWriter {
+  // When each recent Event was queued, oldest first.
   const recorded = new Map<string, number>()
+  // The number of queued Events per namespace.
   const waiting = new Map<string, number>()
   const limit = limitByNamespace(1, 4)
   return {

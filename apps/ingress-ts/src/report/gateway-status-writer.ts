@@ -45,6 +45,7 @@ export function createGatewayStatusWriter({
    */
   const sent = new WeakMap<object, string>()
   const check = (keys: readonly string[] | undefined): void => {
+    // A replica that is not the leader keeps no list, and checks all routes if it becomes the leader.
     if (keys === undefined || !isLeader()) routes = undefined
     for (const key of keys ?? []) routes?.add(key)
     if (isLeader()) loop.markDirty()
@@ -57,6 +58,7 @@ export function createGatewayStatusWriter({
       subresource: 'status',
     })
     await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
+      // After a conflict, plan this object's status again.
       if (error instanceof WatchError && error.status?.code === 409) check([`${kind} ${keyOf(object)}`])
       throw error
     })
@@ -78,11 +80,13 @@ export function createGatewayStatusWriter({
         send: () => writeStatus(update),
       }
     })
+    // Keep the pending writes of the routes that were not checked this time.
     queue.replace(writes, (object) => !object.kind.endsWith('Route') || (checked?.has(printRef(object)) ?? true))
   })
   return {
     check,
     setAddresses(found) {
+      // An empty list checks no additional route, but Gateways are checked every time.
       if (!deepEqual(addresses, found)) check([])
       addresses = found
     },

@@ -40,10 +40,12 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
   let isLeader = false
   const statuses = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
   const infrastructure = createWriteLoop('the Service or ports of a Gateway', log, (queue) => {
+    // The empty list selects no routes, because only the model is needed here.
     const model = pipeline.acceptedState([])?.model
     if (model?.options.gateway?.serviceType === undefined) return
     const snapshot = pipeline.view.snapshot()
     const writes = [
+      // Every replica writes the EndpointSlices, so that a rollout need not wait for a new leader.
       ...planGatewaySlices(snapshot, model.options.gateway, controllerService),
       ...(isLeader ? planGatewayServices(model, snapshot) : []),
     ]
@@ -55,6 +57,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       })),
     )
   })
+  // With `isLeaving`, the writes remove this controller's finalizer from the GatewayClasses.
   const finalizerWrites = (isLeaving: boolean): readonly Write[] =>
     planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLeaving).map((object) => {
       const { name = '', resourceVersion, finalizers } = object.metadata ?? {}
@@ -83,10 +86,12 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     },
     onChange: ({ kind, key, previous }) => {
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
-      // Check a status that another process changed. If this writer updated the previous version, the change is its own
-      // write.
+      // `previous` is set if the spec is unchanged, as in a status update. Check that status again, unless this writer
+      // made the update itself.
       if (previous !== undefined && kind !== 'ingresses' && !statuses.hasWritten(previous))
         statuses.check([`${previous.kind} ${key}`])
+      // The rest concerns only the controller's own Service, and the Services of Gateways, whose names start with
+      // `gateway-`.
       if (
         (kind !== 'services' && kind !== 'endpointSlices') ||
         (key !== controllerService && !key.includes('/gateway-'))

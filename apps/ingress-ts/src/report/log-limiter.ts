@@ -17,8 +17,10 @@ export interface LogLimiter {
 interface Group {
   readonly level: Level
   windowEndMs: number
+  /** The number of lines requested in the current one-minute window. */
   lines: number
   nextSummaryMs: number
+  /** The objects that were not logged individually since the last summary. */
   readonly omitted: Set<string>
 }
 

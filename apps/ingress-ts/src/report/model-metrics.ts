@@ -16,6 +16,7 @@ export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
       for (const { path } of matches)
         for (const { backend } of targets)
           paths.add([ref.namespace, ref.name, backend?.service.metadata?.name, path || '/'].join())
+  // A backend's name may have a `~` suffix that makes it unique. The `canary` label has no such suffix.
   const canaries = new Set(model.backends.flatMap(({ name, canary }) => (canary ? (name.split('~')[0] ?? []) : [])))
   return ({ namespace, ingress, service, path, canary }) =>
     paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))

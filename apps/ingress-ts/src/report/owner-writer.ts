@@ -1,5 +1,6 @@
-// Writes the ConfigMap that records which namespace owns each host name, for `--host-ownership`. nginx-gen's pipeline
-// computes the content, and `startReporting` triggers a write after each sync.
+// Writes the ConfigMap that records which namespace owns each host name, for `--host-ownership`. nginx-gen's pipeline,
+// which generates the configuration from the cluster's objects, computes the content. `startReporting` triggers a write
+// after each sync.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { Cluster } from '@kubewire/informer'

@@ -32,8 +32,11 @@ export function createProblemReporter(
   pipeline: Pipeline,
   nowMs: () => number,
 ): ProblemReporter {
+  // `accepted` has the problems of the generated configuration. `diagnostics` has further warnings, which do not wait
+  // for a sync to succeed.
   const { problems: accepted, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
+  // A deferred problem starts in `fresh`, moves to `held` at the next poll, and is reported at the poll after that.
   let [fresh, held]: [Problem[], Problem[]] = [[], []]
   const report = (problem: Problem): void => {
     const [level, group, fix] = [levelOf(problem), groupOf(problem), suggestFix(problem, flags)]
@@ -53,10 +56,12 @@ export function createProblemReporter(
     poll: () => {
       for (const problem of held) {
         const key = printProblem(problem)
+        // Report the problem only if it still exists.
         if (accepted.peek(key).length + diagnostics.peek(key).length > 0) report(problem)
       }
       held = [...fresh, ...added(diagnostics).map(([, problem]) => problem)]
       fresh = []
+      // After `commit`, `added` no longer returns these diagnostics.
       diagnostics.commit()
       limiter.flush()
     },

@@ -19,6 +19,7 @@ export function withOutcomes(problems: readonly Problem[], { outputs }: Pipeline
     const { object, severity, fallback } = problem
     if (object.kind !== 'Ingress' || severity !== 'error') return problem
     const version = outputs.translated.get(objectKey(object.namespace, object.name))?.version
+    // `wanted` means that the version in the cluster is served, so the Ingress was not rejected.
     if (version === undefined || version === 'wanted') return problem
     return {
       ...problem,

@@ -52,6 +52,7 @@ export function createReporter(
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
+    // `true` marks the list as partial, so warnings about other certificates stay suppressed.
     expiries(certificates.map(certificateDetails), wallMs(), true)
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).

@@ -53,6 +53,7 @@ export interface StatusWriter {
 export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   const closing = new AbortController()
   let isLeader = false
+  // `wake` aborts this controller to end the leader's sleep early.
   let waker = new AbortController()
   /** The Ingresses to check in the next iteration. `undefined` means all. */
   let keys: Set<string> | undefined
@@ -67,22 +68,26 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
     let lastError: string | undefined
     let addresses: readonly LoadBalancerIngress[] | undefined
     while (!signal.aborted) {
+      // Unless `wake` ended the sleep early, a new interval begins, in which all Ingresses are checked.
       if (!waker.signal.aborted || systemClock.nowMs() >= untilMs) {
         written.clear()
         keys = undefined
         untilMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
-      // If the addresses could not be read, no Ingress has been checked yet, so check all of them.
+      // The Ingresses to check now, or `undefined` for all. If the addresses could not be read last time, no Ingress
+      // was checked then, so check all of them.
       const checked = addresses && keys
       keys = new Set()
       try {
         if (checked === undefined || addresses === undefined) {
+          // Clear the addresses first, so that they stay unset if the read fails.
           addresses = undefined
           addresses = await currentAddresses(parts)
           parts.onAddresses?.(addresses)
         }
         const writes = dueWrites(parts, addresses, written, checked)
+        // Keep the pending writes of the Ingresses that were not checked this time.
         queue.replace(writes, ({ namespace, name }) => checked?.has(objectKey(namespace, name)) ?? true)
         lastError = undefined
       } catch (error) {

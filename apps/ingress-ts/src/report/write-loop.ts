@@ -18,6 +18,7 @@ export function createWriteLoop(
     minIntervalMs: 100,
     snapshot: () => queue,
     plan,
+    // There is nothing to apply, because the queue sends the writes itself.
     apply: async () => {},
     onFailure: (error) => log.warn(`failed to compute ${what}, retrying`, { error: String(error) }),
   })

@@ -44,6 +44,7 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
         return queue.addRateLimited(key)
       }
     }
+    // Keep a different write that was queued for this object while the request was in flight.
     if (due.get(key)?.content === write?.content) due.delete(key)
     lastErrors.delete(key)
     queue.forget(key)

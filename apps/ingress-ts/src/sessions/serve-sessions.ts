@@ -44,6 +44,7 @@ export async function serveSessions(path: string, { rules, ordersFor, report, lo
     pids.add(request.pid)
     report.noteRequest(request)
     const current = rules()
+    // An empty response makes the worker keep its previous decisions and try again.
     if (current === undefined) return ''
     const endMs = performance.now() + timeSliceMs
     const answered = answers.answer(request, ordersFor(request.pid), current, () => performance.now() < endMs)

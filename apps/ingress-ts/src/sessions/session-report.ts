@@ -15,8 +15,8 @@ export interface SessionReport {
 }
 
 /**
- * How long denials are collected for one Event. Every worker learns of a change within two seconds, so the Event covers
- * them all.
+ * How long revoked sessions are collected for one Event. Every worker learns of a change within two seconds, so the
+ * Event covers them all.
  */
 const gatherMs = 4000
 const maxCauses = 5
@@ -28,6 +28,7 @@ export function createSessionReport({
   events,
   pod,
 }: Pick<DaemonContext, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReport {
+  // The number of each worker's sessions that are in their grace period, by PID.
   const refusedByWorker = new Map<number, number>()
   const ended = metrics.counter({
     name: 'nginx_ingress_controller_sessions_ended_total',
@@ -46,6 +47,7 @@ export function createSessionReport({
     events.tell({ object: { apiVersion: 'v1', kind: 'Pod', metadata: pod }, type: 'Warning', reason, message })
   const warnNotEnded = (text: string, command: string): void =>
     warn('SessionsNotEnded', `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`)
+  // The revoked sessions that the next Event will cover, counted by cause.
   const byCause = new Map<string, number>()
   const warnOfGrace = (end: Date): void => {
     warn('SessionsEnding', describeGrace(byCause, end))
@@ -58,7 +60,10 @@ export function createSessionReport({
       refusedByWorker.set(request.pid, request.refusedCount)
       for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
     },
+    // `begun` has the cause of each session whose grace period begins now. `stuck` has the reasons of the revoked
+    // streams that cannot be ended.
     noteResponse: ({ answer, begun, stuck }) => {
+      // The first revoked session starts the timer for the Event.
       if (begun.length > 0 && byCause.size === 0)
         setTimeout(warnOfGrace, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
       for (const cause of begun.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)

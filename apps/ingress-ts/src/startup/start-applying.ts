@@ -56,6 +56,7 @@ export function startApplying(base: DaemonContext, parts: ApplyingParts): Applyi
     { binary: flags['nginx-binary'], runDir: files.runDir, log, onExit },
     parts.found?.pid,
   )
+  // After a rejected push, `data-lost` makes the controller push all data again.
   const onResult = trackPushFailures(base, () => feedback.losses$.next('data-lost'))
   const push = flags.dynamic
     ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
@@ -69,6 +70,7 @@ export function startApplying(base: DaemonContext, parts: ApplyingParts): Applyi
 
 /** Shuts down both nginx instances gracefully. If another controller has taken them over, leaves them running. */
 export async function stopNginx({ nginx, push, streams }: Applying, pipeline: Pipeline): Promise<void> {
+  // If nginx does not respond, assume that this controller still owns it.
   const isOwner = await push.isOwner().catch(() => true)
   const limitMs = shutdownLimitMs(pipeline.settings?.model.settings['worker-shutdown-timeout'] ?? '0')
   await Promise.all([nginx, streams.nginx].map((one) => (isOwner ? one.quit(limitMs) : one.leave())))

@@ -71,6 +71,7 @@ export async function checkCluster(
 ): Promise<void> {
   let delayMs = 1000
   for (let left = serverTries - 1; ; left--) {
+    // `error` is `undefined` if the server responded at all, even with an HTTP error.
     const error = await cluster.request<ServerVersion>({ method: 'GET', path: '/version' }).then(
       (version) => mustBeRecent(version),
       (reason: unknown) => (isHttpResponse(reason) ? undefined : textOf(reason)),

@@ -32,6 +32,7 @@ export function useExtension(
     pipeline.configure({}, { extension: changed })
     controller.synchronizer.dispatch({ kind: 'changed' })
   }
+  // `followExtension` logs a failed load through this function, which adds the metric and the Event.
   const error: typeof log.error = (message, fields) => {
     log.error(message, fields)
     controllerMetrics.reloaded(false, [])

@@ -54,6 +54,8 @@ export async function startPipeline(
   return new Pipeline(watched.view, {
     options,
     paths: configPaths(flags, files, linkLua(files.runDir, luaDirectory())),
+    // With `data`, routes are pushed to nginx as a table and change without a reload. With `static`, they are
+    // `location` blocks in nginx.conf.
     routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
     filesDir: files.filesDir,
     fallbackCertificate,

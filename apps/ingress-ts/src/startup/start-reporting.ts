@@ -41,6 +41,7 @@ export async function startReporting(
   if (status === undefined) owners.onLeader(true)
   state.changes$.subscribe((change) => {
     gateways?.onChange(change)
+    // `previous` marks an update such as a status change, which triggers no sync, so check that status here.
     if (change.kind === 'ingresses' && change.previous !== undefined) status?.wake([change.key])
     if (change.kind === 'services' && change.key === flags['publish-service']) status?.wake()
   })
@@ -57,6 +58,7 @@ export async function startReporting(
     gateways?.onAccepted(result)
     if (result.ingresses.length > 0) status?.wake(result.ingresses.map(keyOf))
   }
+  // The Services and statuses of Gateways depend on the TCP and UDP ports, so treat this as a change of Gateways.
   const onStreamPorts = (): void => gateways?.onAccepted({ routes: [], haveGatewaysChanged: true })
   return { report, refresh: reporter.refresh, status, onStreamPorts }
 }
@@ -81,6 +83,8 @@ function startStatus(
     cluster,
     pod,
     served: (keys) => {
+      // `lastGood` lists the Ingresses that nginx has accepted. Return their current objects, which have the latest
+      // status.
       const [{ ingresses: served }, { ingresses }] = [quarantine.lastGood, view.snapshot()]
       return [...(keys ?? served.keys())].flatMap((key) => {
         const { name = '', namespace } = served.get(key)?.metadata ?? {}

@@ -17,8 +17,8 @@ import type { Applying } from './start-applying.ts'
 /** The operations that `/dbg` can trigger. */
 export interface Sessions {
   /**
-   * Closes the HTTP/2 connections that carry a denied stream past its grace period. They otherwise stay open while they
-   * carry other requests. Returns the command's output.
+   * Closes the HTTP/2 connections that carry a stream whose access was revoked and whose grace period is over. Such a
+   * connection otherwise stays open while it carries other requests. Returns the command's output.
    */
   endStuck(): string
 }
@@ -57,6 +57,8 @@ export async function startSessions(
     const settings = pipeline.settings?.model.settings
     const masters = [nginx.pid ?? [], streams.nginx.pid ?? []].flat()
     for (const { pid, ageMs } of oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')) {
+      // Warn about an old worker that has outlived the grace period and cannot re-authorize its sessions, such as one
+      // without Lua.
       if (!settings?.['end-refused-sessions'] || ageMs < graceMs(settings) || isWatching(files.sessionsDir, pid))
         continue
       const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
@@ -77,6 +79,7 @@ export async function startSessions(
     rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
     ordersFor: (pid): WorkerInstructions => ({
       stop: oldWorkers.isStopping(pid),
+      // While this is true, a revoked HTTP/2 stream ends its whole connection, even if other requests share it.
       endsShared: performance.now() < endsSharedUntilMs,
     }),
     report,

@@ -27,6 +27,7 @@ interface StreamParts {
   readonly files: NginxFiles
   readonly push: DataPush
   readonly busyPorts: BusyPorts
+  /** The TCP/UDP nginx that a previous controller left running, if any. */
   readonly found: RunningNginx | undefined
   readonly beforeRestart: () => void
   /** Called when the set of served ports has changed. */

@@ -42,11 +42,14 @@ export interface SyncController {
 export function createController(parts: ControllerParts): SyncController {
   const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
+  // The resource versions of the cluster state from which the configuration was last generated.
   let renderedVersions = {}
   let syncs = 0
+  // The duration of the last successful `nginx -t`, from which the reload timeout is derived.
   let testMs = 0
   let timer: NodeJS.Timeout | undefined
   const parallelTests = Math.min(availableParallelism() + 1, 4)
+  // The file names that are free for `nginx -t`. Concurrent tests each need their own.
   const candidates: string[] = []
   let candidateCount = 0
   const onRetry = (error: unknown): void => parts.report({ kind: 'push-failed', error })
@@ -59,6 +62,8 @@ export function createController(parts: ControllerParts): SyncController {
     beforeUpdate: () => {
       renderedVersions = state.seenVersions()
     },
+    // `names` are the host names of ExternalName Services. Resolving to true makes the synchronizer generate the
+    // configuration again, with the Secrets and addresses that have arrived.
     settle: async (names, hasStarted) => {
       if (hasStarted) streams.note()
       const following = names && resolver.follow(names)

@@ -60,6 +60,7 @@ export function createHandover(
     { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
     pending: PendingReload,
   ): Promise<void> => {
+    // Writes nginx.conf with a new ID, starts or reloads nginx, and waits until a worker responds with that ID.
     const loadBy = async (act: () => Promise<void>): Promise<void> => {
       const config = withConfigId(text, files.runDir)
       await files.writeConfig(config.text)
@@ -77,6 +78,7 @@ export function createHandover(
         writeFileSync(files.routesFile, (pending.lines ?? []).join(''), { mode: 0o600 })
         pending.lines = undefined
       },
+      // nginx fills the shared dictionaries that this reload recreates from the seed file.
       seed: async () =>
         writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
           mode: 0o600,
@@ -87,6 +89,7 @@ export function createHandover(
       'take-over': () => push.takeOver(),
     }
     textBefore = nginx.pid === undefined ? undefined : (textBefore ?? readFileSync(files.configFile, 'utf8'))
+    // `isForeign` means that another controller process started this nginx, so its dynamic data is unknown.
     const running = textBefore === undefined ? undefined : { text: textBefore, isForeign }
     for (const step of handoverSteps(text, running)) await steps[step]()
     textBefore = undefined

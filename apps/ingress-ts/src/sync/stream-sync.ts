@@ -51,9 +51,11 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const { nginx, wanted, report, clock = systemClock } = parts
   /** The desired state from which the tables were last written. */
   let written: WantedStreams | undefined
+  // The desired state that nginx was last seen to serve.
   let accepted: WantedStreams | undefined
   let hasExited = false
   let nextReloadMs = 0
+  // A stopped nginx counts as up to date if there are no streams to serve.
   const isServed = ({ text, hasStreams }: WantedStreams): boolean =>
     nginx.pid === undefined ? !hasStreams : nginx.loaded === text
   const acceptIfServed = (): void => {
@@ -66,6 +68,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     nginx.files.forgetTables()
     throw new Error('another controller has taken over')
   }
+  // Starts or reloads nginx if needed. A reload first waits for the rate limit and, with `enable-serial-reloads`, for
+  // the old workers to exit.
   const configure = async (signal: AbortSignal): Promise<void> => {
     const mustWait = (): boolean => written?.model.settings['enable-serial-reloads'] === true && nginx.hasOldWorkers()
     while (!signal.aborted && nginx.pid !== undefined && (clock.nowMs() < nextReloadMs || mustWait()))
@@ -107,6 +111,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   })
   const tableLoop = loopOf(async () => {
     const next = wanted()
+    // With SSL passthrough, the tables are needed even if this nginx has no ports.
     if (next.hasStreams || next.hasPassthrough || nginx.pid !== undefined) {
       await requireOwnership()
       nginx.files.writeTables(next.tables)

@@ -61,6 +61,7 @@ export function exportSpans(
     const error = await new Promise((resolve) =>
       exporter.export(
         rows.map((row) => spanOf(row, resource)),
+        // Code 0 is `ExportResultCode.SUCCESS`.
         (result) => resolve(result.code === 0 ? undefined : (result.error ?? 'failed')),
       ),
     ).catch(String)
@@ -70,6 +71,7 @@ export function exportSpans(
     if (error !== undefined && !isFailing) log.warn('failed to export spans, dropping them', { error: String(error) })
     isFailing = error !== undefined
   }
+  // Sends a batch if it is full or `isDue` is set. Otherwise starts the timer for a partial batch.
   const next = (isDue: boolean): void => {
     if (running !== undefined || queue.length === 0) return
     if (!isDue && queue.length < batchSize) {
@@ -91,6 +93,7 @@ export function exportSpans(
       next(false)
     },
     close: async () => {
+      // Send batches until the queue is empty or an export fails.
       for (next(true); running !== undefined && !isFailing; next(true)) await running
       count('dropped', queue.splice(0).length)
       await exporter.shutdown().catch(() => {})
