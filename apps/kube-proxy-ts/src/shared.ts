@@ -17,6 +17,7 @@ export interface ProxyServeOptions {
   readonly configFile: ConfigFile | undefined
   /** Returns the configuration that a restart with the same flags would load from a file with this text. */
   readonly loadText: (text: string) => Promise<LoadedConfiguration>
+  /** The value of `--master`, the API server's URL, or an empty string. */
   readonly master: string
   readonly nftablesLayout: NftLayout
   /** The process information for `/flagz` and `/statusz`. */

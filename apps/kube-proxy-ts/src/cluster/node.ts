@@ -35,8 +35,9 @@ const addressLimitMs = 30_000
 const podCidrLimitMs = 5 * 60_000
 
 /**
- * Waits until the Node has an IP address and, with `detectLocalMode: NodeCIDR`, pod CIDRs. In other modes, it logs an
- * error after 30 s and returns the Node without an address, or `undefined` if the Node does not exist.
+ * Waits until the Node has an IP address and, with `detectLocalMode: NodeCIDR` (`usesPodCidrs`), pod CIDRs. Without
+ * that mode, the wait ends after 30 s: it logs an error and returns the Node without an address, or `undefined` if the
+ * Node does not exist.
  *
  * @throws Error in NodeCIDR mode when the wait exceeds five minutes, or the signal's reason when it is aborted
  */
@@ -67,6 +68,7 @@ export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOpti
       log.error('Failed to retrieve node IPs', { node: nodeName, err })
       return node
     }
+    // Poll quickly for the first two seconds, and then once a second.
     await clock.sleep(Math.min(1000, waitedMs < 2000 ? 50 : 1000), signal)
   }
 }

@@ -18,6 +18,7 @@ export interface WatchConfigOptions {
   readonly file: ConfigFile
   /** Returns the reasons why a restart with this text might fail, or an empty list if it would succeed. */
   readonly obstaclesTo: (text: string) => Promise<readonly string[]>
+  /** Called with whether the file differs from the running configuration. */
   readonly onPending: (isPending: boolean) => void
   readonly restart: (reason: string) => void
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
@@ -49,6 +50,7 @@ export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void 
         file: file.path,
         err: obstacles.join('; '),
       })
+    // An unchanged real path means that the file was written in place, not replaced by a symlink swap.
     else if ((await realpath(file.path).catch(() => undefined)) === file.realPath) {
       // If the file changed again during the check, leave the decision to the next event.
       if (text === (await readFile(file.path, 'utf8').catch(() => undefined)))
@@ -58,6 +60,7 @@ export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void 
         file: file.path,
       })
   }
+  // Handle the changes one at a time.
   let turn = Promise.resolve()
   return watchFile(file.path).subscribe((state) => {
     turn = turn.then(() => onChange(state))

@@ -39,6 +39,7 @@ export function healthUpdated(health: ProxyHealth, family: string, nowMs: number
 export function healthQueued(health: ProxyHealth, family: string, nowMs: number, isUnused = false): ProxyHealth {
   const known = health.families[family]
   if (known?.queuedAtMs !== undefined && known.isUnused === isUnused) return health
+  // `known` comes second, so that its `queuedAtMs` wins.
   return { families: { ...health.families, [family]: { queuedAtMs: nowMs, ...known, isUnused } } }
 }
 
@@ -92,6 +93,8 @@ export function healthResponse(
       ]),
   )
   const body = {
+    // While the response is 200, `lastUpdated` is the current time. Otherwise it is the time of the last successful
+    // sync.
     lastUpdated: print(isOk ? nowMs : latest),
     currentTime: print(nowMs),
     ...(isEligible === undefined ? {} : { nodeEligible: isEligible }),

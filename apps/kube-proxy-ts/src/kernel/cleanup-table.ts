@@ -20,6 +20,7 @@ interface TableCleanup {
   readonly iptables: Iptables
   readonly variant: IptablesVariant
   readonly table: string
+  /** `all` removes every chain of the proxy. `obsolete` removes only those of IPVS and userspace mode. */
   readonly scope: CleanupScope
 }
 
@@ -69,6 +70,7 @@ async function cleanUpUnreadable(
     const listing = await iptables.listChain(table, chain)
     if (listing === undefined) continue
     chains.push(chain)
+    // A chain with native nft rules exists, but has no printable listing.
     if (typeof listing === 'string') onListed?.(listing)
   }
   if (chains.length === 0) return []
@@ -78,6 +80,7 @@ async function cleanUpUnreadable(
   // The nat table has per-Service chains, whose names are unknown without a listing. The chains of other tables have
   // fixed names and can be deleted.
   if (table === 'nat') return unreferenced
+  // Build a minimal listing that declares these chains, and plan their removal from it.
   const declarations = chains.map((chain) => `:${chain} - [0:0]\n`).join('')
   return iptables.restore([planCleanup(`*${table}\n${declarations}`, scope)]).then(
     () => [],

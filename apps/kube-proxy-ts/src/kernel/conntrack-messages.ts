@@ -65,6 +65,7 @@ export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: 
     const type = data.readUInt16LE(at + 4)
     if (type === NLMSG.ERROR || type === NLMSG.DONE) {
       const code = data.readInt32LE(at + 16)
+      // ENOENT means that an entry to delete is already gone.
       if (code < 0 && code !== -ENOENT) throw new ConntrackError(`netlink request failed: ${getSystemErrorName(code)}`)
       if (type === NLMSG.DONE) return true
     } else {
@@ -77,6 +78,7 @@ export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: 
 }
 
 function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily): DumpedEntry | undefined {
+  // Returns the offset of a nested attribute, or -1. An attribute has a 4-byte header (length, type) before its value.
   const inside = (parent: number, type: number): number =>
     parent < 0 ? -1 : find(data, parent + 4, parent + data.readUInt16LE(parent), type)
   const [original, reply] = [find(data, start, end, CTA.TUPLE_ORIG), find(data, start, end, CTA.TUPLE_REPLY)]

@@ -8,6 +8,7 @@ import type { NetlinkSocket } from './netlink.ts'
 
 interface DumpedGroup extends FlowGroup {
   count: number
+  /** The netlink attributes that identify each entry of the group, for deleting it. */
   readonly identities: string[]
 }
 
@@ -48,6 +49,7 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
         const identities = groups.toSorted((a, b) => a.count - b.count).flatMap((group) => group.identities)
         for (let at = 0; at < identities.length; at += batchEntries) {
           socket.send(encodeDeletions(family, identities.slice(at, at + batchEntries)))
+          // The kernel replies only to failed deletions. Decoding the replies throws for any real error.
           for (let data = socket.receive(); data !== undefined; data = socket.receive())
             decodeDatagram(data, family, () => {})
           await nextTurn()

@@ -16,6 +16,7 @@ const dumpAttempts = 5
 // The maximum number of `conntrack -D` calls per destination and round. Further endpoints wait for the next round, so
 // that other Services are not delayed.
 const walksPerDestination = 4
+/** Captures what the flows of a group share: the original destination and port, and the reply source and port. */
 const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/
 // Discard the output, because conntrack prints every flow that it deletes.
 const quiet: CommandOptions = { timeoutMs, onOutputLine: () => {} }
@@ -42,6 +43,7 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
         // A listing is interrupted if the table changes while it is read. Retry, and on the last attempt use the
         // partial listing.
         if (isInterrupted(result) && attempt < dumpAttempts) continue
+        // `outputOf` throws if the listing failed.
         if (!isInterrupted(result)) outputOf(args, result)
         const flows = [...groups.values()].flatMap(({ line, count }) =>
           parseConntrack(line).map((flow) => ({ ...flow, count })),
@@ -52,6 +54,7 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
     },
     async remove(family, stale) {
       const deleted: ListedGroup[] = []
+      // Start with the destinations that need the fewest calls.
       for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
         const [first] = groups
         if (groups.length > walksPerDestination && first?.groups === groups.length) {

@@ -1,6 +1,6 @@
 // Periodically runs the backend's audit, which compares the kernel's rules with those that the proxy installed. This
-// detects individual rules that another process changed, which the canary chains do not. With iptables, each audit
-// checks only a few chains, in rotation. Started by `watchKernel`.
+// detects individual rules that another process changed, whereas the canary chains detect only a flush of a whole
+// table. With iptables, each audit checks only a few chains, in rotation. Started by `watchKernel`.
 
 import type { Clock } from '@kubewire/daemon-kit'
 

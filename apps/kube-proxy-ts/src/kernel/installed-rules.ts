@@ -39,6 +39,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
     if (reading.kind !== 'unreadable') retryAtMs.delete(table)
     else {
       if (!retryAtMs.has(table)) logUnreadable(table, reading.reason, options)
+      // Wait 100 times as long as this attempt took.
       retryAtMs.set(table, startMs + 100 * (clock.nowMs() - startMs))
     }
     return reading
@@ -57,6 +58,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
       return { family, tables: { filter: await chainsOf('filter', filter), nat: await chainsOf('nat', nat) } }
     },
     async hasNatBecomeReadable() {
+      // Without an entry, the table is not known to be unreadable, so no attempt is due.
       const isDue = clock.nowMs() >= (retryAtMs.get('nat') ?? Number.POSITIVE_INFINITY)
       return isDue && (await attempt('nat')).kind !== 'unreadable'
     },

@@ -7,12 +7,13 @@ import { type Ip, type IpFamily, parseIp } from '@kubewire/kube-model'
 
 /**
  * Returns the candidate addresses for `nodePortAddresses`, or none if that setting is empty. Addresses on interfaces
- * without carrier are included only for the family of `nodeIp`.
+ * without carrier are included only for the family of `nodeIp`, and only if they may be needed.
  */
 export function interfaceAddresses(nodePortAddresses: readonly string[], nodeIp: Ip): readonly Ip[] {
   if (nodePortAddresses.length === 0) return []
   const running = runningAddresses()
-  // Skip /proc if possible, because reading the routing table gets slower as the cluster grows.
+  // `primary` selects only the node IP, so /proc is not needed if Node.js lists that address. Reading the routing table
+  // gets slower as the cluster grows.
   const isEnough = nodePortAddresses.every((entry) => entry === 'primary') && running.includes(nodeIp.text)
   const more = isEnough ? [] : kernelAddresses(nodeIp.family)
   const all = [...running, ...more].flatMap((text) => parseIp(text) ?? [])
@@ -39,6 +40,7 @@ function kernelAddresses(family: IpFamily): readonly string[] {
   return family === 4 ? localIpv4Routes() : ipv6Addresses()
 }
 
+/** Returns the addresses that the routing table marks with `/32 host LOCAL`. */
 function localIpv4Routes(): readonly string[] {
   return (
     readFileSync('/proc/net/fib_trie', 'latin1').match(/(?<=\|-- )[\d.]+(?=\n(?: +\/.*\n)* +\/32 host LOCAL)/g) ?? []

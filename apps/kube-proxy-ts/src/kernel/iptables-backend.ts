@@ -1,5 +1,5 @@
-// The `RuleBackend` of iptables mode, created by `startFamily`. It remembers the installed ruleset, and sends only the
-// difference to iptables-restore. A full sync first reads the installed rules back from the kernel.
+// The `RuleBackend` of iptables mode, created by `createBackend`. It remembers the installed ruleset, and sends only
+// the difference to iptables-restore. A full sync first reads the installed rules back from the kernel.
 
 import {
   auditChain,
@@ -51,6 +51,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
   let onListed = options.onFirstListing
   const read = (isFull: boolean): Promise<Ruleset> => {
     const started = isFull || installed === undefined ? reader.read(onListed) : Promise.resolve(installed)
+    // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
     started.catch(() => {})
     return started
   }
@@ -61,6 +62,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     async apply(built, _options, isFull) {
       const before = await (reading ?? read(isFull))
       reading = undefined
+      // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
       installed = undefined
       const written = await applySteps(planRestore(before, built.ruleset, { backend: options.variant }), options)
       installed = built.ruleset
@@ -71,6 +73,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       const audited = installed
       if (audited === undefined) return undefined
       if (await reader.hasNatBecomeReadable()) options.onNatReadable()
+      // Each audit checks the next few chains, and continues where the previous one stopped.
       const { due, next } = auditTurn(audited, auditPosition, auditedChains[options.variant])
       auditPosition = next
       for (const target of due) {
@@ -115,12 +118,14 @@ async function applySteps(
     await before
     const isSmall = input.reduce((sum, piece) => sum + piece.length, 0) <= maxSmallText
     before = keepsProgram && isSmall ? iptables.restoreNext(input.join('')) : iptables.restore(input)
+    // Avoid an unhandled rejection. The error is thrown where `before` is awaited.
     before.catch(() => {})
   }
   await before
   return written
 }
 
+/** Yields the text of a step in chunks, and adds the number of its rules to `written`. */
 function* countedPieces(step: RestoreStep, written: Record<string, number>): Generator<string> {
   for (const { text, table, rules } of printStepParts(step, pieceRules)) {
     written[table] = (written[table] ?? 0) + rules

@@ -93,6 +93,7 @@ const answerLimitMs = 2000
  */
 export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
   const name = `${family === 4 ? 'iptables' : 'ip6tables'}${variant === undefined ? '' : `-${variant}`}`
+  // Resolves when the last queued command has finished. It is `undefined` while no command runs.
   let turn: Promise<unknown> | undefined
   const serialized = <T>(start: () => Promise<T>): Promise<T> => {
     // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
@@ -118,6 +119,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     const result = await run(`${name}-restore`, restoreArgs, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
     if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
   }
+  // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or killed), and leaves other statuses to the
+  // caller.
   const command = async (args: readonly string[]): Promise<CommandResult> => {
     const result = await run(name, [...lockArgs, ...args])
     if (result.exitCode === 4)
@@ -148,6 +151,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     },
     async assertUsable() {
       const result = await command(['-t', 'nat', '-S', 'POSTROUTING'])
+      // "Incompatible" means that the table exists and contains native nft rules.
       if (result.exitCode !== 0 && !isIncompatible(result))
         throw failure('IPT_COMMAND', `${name} -t nat -S POSTROUTING`, result)
     },
@@ -196,6 +200,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (metNativeRule(result)) {
         const handle = await handleOfJump(table, chain, ruleArgs)
         if (handle !== undefined) await nft('delete rule', table, chain, 'handle', handle)
+        // Statuses 1 and 2 mean that the rule or a chain is missing.
       } else if (result.exitCode !== 0 && result.exitCode !== 1 && result.exitCode !== 2)
         throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)
     },

@@ -33,6 +33,7 @@ export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<reado
 }
 
 async function run(program: string, args: readonly string[], input?: string): Promise<string> {
+  // An empty input means that there is nothing to remove.
   if (input === '') return ''
   const { exitCode, signal, stdout, stderr } = await runCommand(program, args, {
     input: input ?? '',

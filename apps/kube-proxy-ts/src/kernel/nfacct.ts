@@ -38,7 +38,8 @@ export function createNfacct(): Nfacct {
 
 /**
  * Reports whether iptables rejects a rule with `-m nfacct` but accepts the same transaction without it. Some kernels
- * support the counters but not the match. The test rule goes into the canary chain, which no packet reaches.
+ * support the counters but not the match. The test rule goes into the canary chain, an empty marker chain that no
+ * packet reaches.
  */
 export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Promise<boolean> {
   const isAccepted = async (rules: string): Promise<boolean> => {

@@ -1,6 +1,6 @@
-// The `RuleBackend` of nftables mode, created by `startFamily`. A partial sync loads only the difference from the table
-// that was loaded last. A full sync computes the difference from the kernel's listing instead. After a failed sync, the
-// next one replaces the whole table.
+// The `RuleBackend` of nftables mode, created by `createBackend`. A partial sync loads only the difference from the
+// table that was loaded last. A full sync computes the difference from the kernel's listing instead. After a failed
+// sync, the next one replaces the whole table.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import {
@@ -28,7 +28,9 @@ import type { RuleBackend } from './rule-backend.ts'
 export interface NftBackendOptions {
   readonly family: IpFamily
   readonly nft: Pick<Nft, 'load' | 'listTable'>
+  /** `kube-proxy`, the default, has chains for each Service port. `flat` has a fixed number of chains. */
   readonly layout?: NftLayout
+  /** Whether this nft version accepts rules inside `add chain { … }`. */
   readonly takesRulesInChains: boolean
   /**
    * Whether the kernel can delete a chain in the same transaction that removes the last reference to it (Linux 6.2 and
@@ -64,6 +66,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
   return {
     prepare(isFull) {
       listing = (isFull || state.installed === undefined) && !state.hasFailed ? nft.listTable(family) : undefined
+      // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
       listing?.catch(() => {})
     },
     async apply(built, generatorOptions, isFull) {
@@ -79,6 +82,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
         return text
       }
       listing = undefined
+      // The kernel's state is unknown until the load succeeds.
       state.installed = undefined
       try {
         const changes =
@@ -126,9 +130,11 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
 }
 
 /**
- * Returns a description of the differences that need a resync, or `undefined` if there are none. A difference that
- * survives a resync, and may be due to how this nft version prints rules, is ignored from then on. If only such
- * differences were found, throws once so that they are logged.
+ * Returns a description of the differences that need a resync, or `undefined` if there are none.
+ *
+ * A difference marked `mayBeSpelling` may only be due to how this nft version prints rules. If it is still there after
+ * a resync, it is ignored from then on. If an audit finds only such recurring differences, this function throws so that
+ * they are logged once.
  */
 function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
   const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
@@ -216,6 +222,7 @@ async function removeEmptied(
   if (unwanted.length > 0) await nft.load(printNftRemoval(unwanted, family))
 }
 
+/** Parses a listing, and omits the flushed chains that await deletion, so that the audit does not report them. */
 function withoutEmptied(text: string, { emptied }: State) {
   const listed = parseNftListing(text)
   return { ...listed, chains: Object.fromEntries(Object.entries(listed.chains).filter(([name]) => !emptied.has(name))) }

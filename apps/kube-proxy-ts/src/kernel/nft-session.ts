@@ -9,6 +9,10 @@ import { createPersistentProcess } from './standing-program.ts'
  */
 export type NftSession = (text: string) => Promise<boolean>
 
+/**
+ * A harmless command that is sent after each transaction. Its output, `doneLine`, shows that nft has finished the
+ * transaction.
+ */
 const probeLine = 'describe tcp dport'
 const doneLine = 'payload expression, datatype inet_service (internet network service) (basetype integer), 16 bits'
 // A transaction must fit in one pipe write, so that nft never reads half of it if this process dies.
@@ -30,6 +34,7 @@ export function startNftSession(program: string): NftSession {
   const nft = createPersistentProcess('sh', ['-c', script, program], { probeLine, doneLine, timeoutMs: 60_000 })
   const run = (line: string): Promise<boolean> =>
     nft.feed(line).then(
+      // nft prints nothing for a successful transaction, so any other output is an error.
       ({ stdout }) => stdout === `${doneLine}\n`,
       () => false,
     )

@@ -57,6 +57,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
     if (exitCode !== 0)
       throw new NftError('IPT_NFT', `nft -f exited with status ${exitCode}: ${stderr.trim().slice(0, 2000)}`, exitCode)
   }
+  // Resolves when the last queued command has finished.
   let turn: Promise<unknown> = Promise.resolve()
   const run = (args: readonly string[], input = ''): Promise<CommandResult> => {
     const next = turn.then(() => runNft(args, { input }))

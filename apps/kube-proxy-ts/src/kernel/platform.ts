@@ -29,7 +29,9 @@ export type UsableFamily =
       readonly kind: 'nftables'
       readonly family: IpFamily
       readonly nft: Nft
+      /** Whether this nft version accepts rules inside `add chain { … }`. */
       readonly takesRulesInChains: boolean
+      /** Whether the kernel can delete a chain in the transaction that removes its last reference. */
       readonly deletesChainsAtOnce: boolean
     }
 
@@ -91,6 +93,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
   const found: UsableFamily[] = []
   const reasons: string[] = []
   const families = await kernelFamilies()
+  // The iptables variant, nft or legacy, that the kubelet uses, if it can be detected.
   const hinted = await hintedVariant(families)
   for (const family of families) {
     const iptables = createIptables(family, hinted)
@@ -119,6 +122,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
 }
 
 async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
+  // The `flat` layout keeps endpoints in sets and maps, so its small updates can go to a long-lived nft process.
   const nft = createNft(log, { hasSession: layout === 'flat' })
   const version = (await nft.version()).join('.')
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])

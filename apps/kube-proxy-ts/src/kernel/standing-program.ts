@@ -69,6 +69,7 @@ export function createPersistentProcess(
         clearTimeout(timer)
         current.tell = undefined
         hold(current.child, false)
+        // Retire the process if it has exited or has handled `maxTexts` inputs. Closing its input makes it exit.
         if (end !== 'done' || current.texts >= maxTexts) running = undefined
         if (running === undefined) current.child.stdin.end()
         if (timeout !== undefined) return reject(timeout)
@@ -102,7 +103,9 @@ type End = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
 
 interface Running {
   readonly child: ChildProcessWithoutNullStreams
+  /** The number of inputs that this process has received. */
   texts: number
+  /** The number of lines in those inputs. */
   lines: number
   /** The output for the current input. */
   output: { stdout: string; stderr: string }
@@ -112,6 +115,7 @@ interface Running {
 
 const maxOutput = 65_536
 
+/** Collects the output of a process, and settles the pending input when `doneLine` appears or the process exits. */
 function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Running {
   const current: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, tell: undefined }
   child.stdout.on('data', (chunk: Buffer) => {

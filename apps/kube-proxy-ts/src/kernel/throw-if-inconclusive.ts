@@ -10,6 +10,8 @@ import { isLockError } from './iptables.ts'
  * temporary reason. Returns `undefined` for any other error.
  */
 export function throwIfInconclusive(error: unknown): undefined {
+  // The iptables and nft wrappers set `cause` to the name of the fatal signal, or to the error from running the
+  // program.
   const cause = error instanceof Error ? error.cause : undefined
   if (isLockError(error) || cause === 'SIGKILL' || (cause instanceof CommandError && cause.isRetryable)) throw error
   return undefined

@@ -70,6 +70,7 @@ export function createProxyMetrics(
     metrics.conntrackDeleted.inc({ ip_family }, 0)
     for (const found_by of ['canary', 'audit']) metrics.foreignChanges.inc({ ip_family, found_by }, 0)
   }
+  // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.
   const isForeign = (name: string): boolean =>
     packetCounters.includes(name) || name.includes(mode === 'nftables' ? '_iptables_' : '_nftables_')
   for (const { name } of registry.registry.getMetricsAsArray())

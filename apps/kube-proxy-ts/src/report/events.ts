@@ -30,6 +30,7 @@ export function recordEvent(
     kind: 'Event',
     // The API server rejects a generateName that ends with a dot.
     metadata: { namespace, generateName: `${event.regarding.name}-` },
+    // `eventTime` must have microsecond precision.
     eventTime: `${new Date(nowMs).toISOString().replace('Z', '')}000Z`,
     reportingController: 'kube-proxy',
     reportingInstance: nodeName,
@@ -37,6 +38,7 @@ export function recordEvent(
     reason: event.reason,
     action: event.action,
     note: event.note.slice(0, 1024),
+    // The object's real UID is not known here, so its name is used instead.
     regarding: { apiVersion: 'v1', uid: event.regarding.name, ...event.regarding },
   }
   const path = `/apis/events.k8s.io/v1/namespaces/${namespace}/events`

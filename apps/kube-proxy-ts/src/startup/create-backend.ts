@@ -16,7 +16,7 @@ import { createLeftoverRemoval, type LeftoverRemoval, removingAfterApply } from 
 export interface BackendParts {
   /** Only set in nftables mode. */
   readonly serviceCidrs: Informer<ServiceCidr> | undefined
-  /** Learns which UDP endpoints the rules of an earlier proxy had. */
+  /** Tracks stale UDP flows. It is given the rules of an earlier proxy, to learn which UDP destinations they served. */
   readonly flows: UdpFlowTracker
   /** Called when conntrack may have UDP flows that the removed rules created. */
   readonly onStaleFlows: () => void
@@ -36,6 +36,7 @@ export function createBackend(
   const removal = createLeftoverRemoval(async () => {
     const listings: string[] = []
     const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
+    // Continue only if the removed rules served Services: an iptables `KUBE-SERVICES` chain, or an nftables table.
     if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
@@ -49,6 +50,7 @@ export function createBackend(
     areOldRulesActive = mayBeActive(leftovers)
     return leftovers
   }, shared)
+  // The callback receives the rules of the previous run. Chains of IPVS or userspace mode count as obsolete.
   const backend = backendOf(shared, usable, parts, (listing) => {
     flows.inherit(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)

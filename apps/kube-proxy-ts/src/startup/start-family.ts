@@ -19,12 +19,16 @@ import { createRunner, type SyncRunner } from '../sync/runner.ts'
 import { createBackend } from './create-backend.ts'
 import { startHealthPorts } from './start-health-ports.ts'
 
+/** The longest time between two syncs, even if nothing changes. */
 const fullIntervalMs = 3_600_000
+/** Node's native SHA-256, which is faster than the rule generator's own, for chain names. */
 const digest = (text: string): string => hash('sha256', text, 'binary')
 
 /** The informers, plus the kernel features that affect the rules. */
 export interface FamilyInputs extends WatchedObjects {
+  /** Whether the sysctl `nf_conntrack_tcp_be_liberal` is set. */
   readonly isTcpLiberal: boolean
+  /** Whether the kernel's nfacct packet counters are available. */
   readonly hasNfacct: boolean
 }
 
@@ -42,6 +46,7 @@ export interface RunningFamily {
    * family has no Services.
    */
   readonly leftoversRemoved: Promise<void>
+  /** Requests a sync, subject to the runner's rate limit. */
   readonly request: () => void
   /** Reports whether the NodePort addresses have changed since the last sync. */
   readonly haveAddressesChanged: () => boolean
@@ -125,6 +130,7 @@ export function startFamily(shared: ProxyContext, usable: UsableFamily, watched:
   let lastSync: Promise<boolean> = Promise.resolve(true)
   const sync = (): Promise<boolean> => {
     lastSync = lastSync.then(async () => {
+      // A health check node port that could not be opened counts as a failure, so that the runner retries.
       if (await syncRules()) return healthPorts.isComplete
       // After a failure, a sync counts as pending for `/healthz`, whatever triggered this one.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())

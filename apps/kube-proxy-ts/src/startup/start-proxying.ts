@@ -58,6 +58,7 @@ export async function startProxying(
   // Remove the IPVS state only after the old rules of both families are gone, because their iptables rules reference
   // its ipsets.
   const removeRest = async () => [
+    // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
     ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
     ...(await cleanUpIpvs(configuration)),
   ]

@@ -7,8 +7,8 @@ import { recordEvent } from '../report/events.ts'
 import type { ProxyContext } from '../shared.ts'
 
 /**
- * Starts both servers. If an address cannot be bound, rejects with `bindAddressHardFail`, and otherwise keeps retrying
- * in the background.
+ * Starts both servers. If an address cannot be bound and `bindAddressHardFail` is set, this rejects. Without that
+ * setting, it keeps retrying in the background.
  */
 export async function startServers(shared: ProxyContext): Promise<void> {
   const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = shared

@@ -74,12 +74,15 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const services = createServiceChanges(family)
   const slices = createSliceChanges(family)
   const triggers = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
+  // The keys of the Services that have a cluster IP of this family.
   const served = new Set<string>()
   const builder = createRulesetBuilder()
   const state: State = { hasSynced: false, lastFullMs: 0, isLargeCluster: false }
+  // Resolves when the current or last `apply` has ended. The conntrack cleanup waits for it.
   let settled: Promise<unknown> = Promise.resolve()
   let installed: BuiltRuleset | undefined
   let installedOptions: ProxyOptions | undefined
+  // Returns a check for stale UDP flows, based on the installed rules and the addresses on which they serve NodePorts.
   const staleFinder = () =>
     flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => settled)
@@ -109,6 +112,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
     },
     async sync() {
       const startMs = clock.nowMs()
+      // Clusters with very many endpoints skip the periodic full sync.
       const isHourly = startMs - state.lastFullMs >= fullEveryMs && !state.isLargeCluster
       const isFull = !state.hasSynced || isHourly
       const changedServices = services.accept()
@@ -131,6 +135,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
               generatorOptions.nodePortAddresses,
             )
             installedOptions = generatorOptions
+            // `flows.installed` records the new rules, and returns whether conntrack may now have stale entries.
             if (flows.installed(built, isFull) || hasNewAddresses) cleaner.markDirty()
           },
           () => {},

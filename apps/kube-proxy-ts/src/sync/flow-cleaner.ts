@@ -28,9 +28,12 @@ export function createFlowCleaner(
   const loop = createSyncLoop({
     clock,
     retriesOnChange: true,
+    // `beginCleanUp` returns `finish`, which makes the tracker forget the removed destinations once they are cleaned
+    // up.
     snapshot: () => tracker.beginCleanUp(),
     async plan(finish) {
       await settled()
+      // The finder returns the name of the Service port for a stale flow, and `undefined` for any other.
       const wasStale = tracker.staleFinder()
       const listed = await conntrack.list(family, (flow) => wasStale(flow) !== undefined)
       // Check the flows again, because a flow to an endpoint that was added during the listing is not stale.

@@ -1,6 +1,6 @@
-// Schedules the removal of rules that a previous proxy left in another mode or iptables variant. `startFamily` runs it
-// only after the new rules are installed. Remaining old rules may match packets before the new ones do, so a failed
-// removal is retried and counted in a metric.
+// Schedules the removal of rules that a previous proxy left in another mode or iptables variant. The removal runs only
+// after the new rules are installed. Remaining old rules may match packets before the new ones do, so a failed removal
+// is retried and counted in a metric.
 
 import { failedRemoval, type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
