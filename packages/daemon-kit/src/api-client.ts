@@ -7,9 +7,9 @@ import type { ConnectClusterOptions } from './cluster.ts'
 import type { Log } from './log.ts'
 
 /**
- * Watch options for large collections: a paged list instead of a streamed one. API servers before 1.37 compress a paged
- * list but not a streamed one, which is then eight times the size. Later versions compress a stream event by event,
- * which costs them more CPU.
+ * Watch options for large collections, which load the initial objects with a paged list instead of a streamed one. API
+ * servers before 1.37 compress only a paged list, so a streamed one is eight times the size. Later versions also
+ * compress a stream, but event by event, which costs them more CPU.
  */
 export const compressedList: WatchResourceOptions = { initialList: 'paged' }
 
@@ -32,7 +32,7 @@ export async function apiServerHost({
   context = '',
   server,
 }: ConnectClusterOptions): Promise<string> {
-  // If no kubeconfig selects a context, the service account is in use.
+  // Without a server URL or a usable kubeconfig, the in-cluster address from the environment applies.
   const url =
     server ?? (await readKubeconfig({ ...(path && { path }), context }).catch(() => undefined))?.cluster.server
   if (url !== undefined) return URL.canParse(url) ? new URL(url).host : url

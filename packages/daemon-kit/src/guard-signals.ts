@@ -9,6 +9,7 @@ export function guardSignals(): void {
   for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => {})
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.on(signal, () => {
+      // A count of 1 means that this is the only listener. 128 plus the signal number is the shell's convention.
       if (process.listenerCount(signal) === 1) process.exit(process.exitCode ?? 128 + constants.signals[signal])
     })
   // A SIGUSR1 that arrived while Node loaded the program has opened the debugger, or is about to.

@@ -125,6 +125,7 @@ async function handleRequest(
 }
 
 async function replyTo(options: EndpointOptions, request: IncomingMessage): Promise<EndpointReply> {
+  // Only the path and query are used, so the base URL is a placeholder.
   const url = new URL(request.url ?? '/', 'http://localhost')
   const handler = findRoute(options.routes, url.pathname)
   if (handler === undefined) return notFound

@@ -51,6 +51,7 @@ export function readManifestFolder(
   for (const [file, text] of [...texts].sort(([a], [b]) => compareText(a, b))) {
     const parsed = parseManifests(text, file)
     problems.push(...parsed.problems)
+    // If the file has parse errors, keep the objects that it declared before.
     const before = isWholeManifest(parsed.problems) ? undefined : previous.declared.get(file)
     declared.set(file, before ?? parsed.objects)
   }
@@ -68,6 +69,7 @@ export function readManifestFolder(
   }
   for (const [key, object] of wanted) {
     const before = previous.objects.get(key)
+    // A new object gets a UID made of its key and the version at which it appears.
     const uid = before?.metadata?.uid ?? `${key.replaceAll(/[^A-Za-z0-9.-]/g, '-')}-${version + 1}`
     const same = before && deepEqual(withIdentity(object, uid, Number(before.metadata?.resourceVersion)), before)
     if (same) {

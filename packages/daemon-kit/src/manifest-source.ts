@@ -133,6 +133,7 @@ async function* frames<T extends KubeObject>(
   const untilMs = Date.now() + (options.timeoutSeconds ?? 300) * 1000
   while (!signal.aborted && Date.now() < untilMs) {
     const oldest = state.history[0]?.version ?? state.folder.version + 1
+    // The history no longer has all changes since the requested version.
     if (version < oldest - 1 && version < state.folder.version) {
       yield { type: 'ERROR', status: { code: 410, reason: 'Expired', message: 'too old resource version' } }
       return
@@ -175,6 +176,7 @@ function nextChange(changed: Subject<void>, signal: AbortSignal, timeoutMs: numb
 function selection<T extends KubeObject>(resource: Resource<T>, scope: Scope): (object: KubeObject) => boolean {
   const labels = parseSelector(scope.labelSelector ?? '') ?? []
   const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
+  // The core group has no prefix: its `apiVersion` is just the version.
   const group = resource.group === '' ? resource.version : `${resource.group}/`
   return (object) =>
     object.kind === resource.kind &&

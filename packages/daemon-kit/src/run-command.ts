@@ -111,6 +111,7 @@ export function runCommand(
     if (signal?.aborted) return reject(new CommandError('KIT_COMMAND_ABORTED', `${program} was not started`, command))
     const child = startProgram(program, args, { stdio: 'pipe', cwd: options.cwd, env: options.env }, reject)
     if (child === undefined) return
+    // Why this function killed the program. It is thrown once the program has exited.
     let stopped: CommandError | undefined
     const stop = (code: CommandError['code'], why: string): void => {
       stopped ??= new CommandError(code, `${program} ${why}`, command, stderr.text())

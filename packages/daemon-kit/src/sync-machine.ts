@@ -76,6 +76,7 @@ function applyEvent(state: SyncState, event: SyncEvent, nowMs: number, limits: S
       // The changes were not applied, so mark the state dirty again to cause a retry.
       const failures = state.failures + 1
       const delayMs = Math.min((limits.retryMs ?? 1000) * 2 ** (failures - 1), limits.maxRetryMs ?? 30_000)
+      // With `retriesOnChange`, a change that arrived during the failed run cancels the delay.
       const retryAtMs = limits.retriesOnChange && state.isDirty ? undefined : nowMs + delayMs
       return { ...state, ...ended, isDirty: true, failures, retryAtMs }
     }
