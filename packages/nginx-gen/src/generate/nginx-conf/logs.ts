@@ -49,7 +49,7 @@ function accessLogPath(path: string, paths: ConfigPaths): string {
 function errorLogPath(settings: Model['settings'], paths: ConfigPaths): string {
   const path = settings['error-log-path']
   if (isStdout(path)) return paths.stdout ?? '/dev/stdout'
-  // `/dev/stderr` becomes the keyword `stderr`, with which nginx uses its inherited descriptor and opens no path.
+  // If `/dev/stdout` needs a replacement, `/dev/stderr` does too. With the keyword `stderr`, nginx opens no path.
   if (path === '/dev/stderr' && paths.stdout !== undefined) return 'stderr'
   return path === '/var/log/nginx/error.log' ? (paths.errorLog ?? path) : path
 }

@@ -48,7 +48,6 @@ export function mirrorSlots(count: number): number {
 }
 
 /** The transports whose classes are always in nginx.conf, so that adding a typical route or filter needs no reload. */
-/** - */
 export const commonTransports: readonly TargetTransport[] = [false, true].flatMap(listCommonTransports)
 
 function listCommonTransports(isHttp2: boolean): readonly TargetTransport[] {

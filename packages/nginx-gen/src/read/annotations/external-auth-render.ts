@@ -86,7 +86,6 @@ function isUrlInRouteData(
 }
 
 /** Returns `text` as an argument. Its literal prefix goes into the routing table if the auth URL does. */
-/** -DROP */
 function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
   return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
 }

@@ -133,6 +133,5 @@ function hintedEndpoints(
 }
 
 function targetText(port: ServicePort): string {
-  // -DROP
   return port.targetPort === undefined ? '0' : String(port.targetPort)
 }

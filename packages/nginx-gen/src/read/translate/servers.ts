@@ -213,7 +213,7 @@ function gatherAffinity(
     if (Object.hasOwn(locations, host)) locations[host]?.push(path)
     else locations[host] = [path]
   }
-  // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers).
-  // -DROP
+  // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers). `finishBackend` later
+  // replaces this `mode` with the backend's `affinityMode`.
   backend.affinity = { ...affinitySettings.cookie, mode: 'balanced', locations }
 }

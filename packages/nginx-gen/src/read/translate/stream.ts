@@ -93,7 +93,7 @@ function withBackend(
   if (found === undefined) return unserved(`has no ${protocol} port ${quoteFound(servicePort)}`)
   const backend = streamBackend(service, found, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
-  // In a running controller endpoints come and go, so a Service that has none at the moment is not reported.
+  // In a running controller endpoints come and go, so only an ExternalName Service is reported for having none.
   if (backend.endpoints.length === 0 && (host === undefined || isExternal)) return unserved('has no ready endpoint')
   return { service: { ...entry, endpoints: backend.endpoints, ...(host?.hasResolver && !isExternal && { backend }) } }
 }
