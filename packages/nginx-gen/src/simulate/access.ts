@@ -20,6 +20,8 @@ export interface AccessCheck {
 /**
  * Runs the access checks that apply to a request. Returns the checks that ran, the status of a denial (`undefined` if
  * the request continues), and the tag of the deciding check.
+ *
+ * @param levels - the directives of `http`, the server and each location, outermost first
  */
 export function checkAccess(
   levels: readonly (readonly SourceNode[])[],
@@ -54,6 +56,7 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
       passed.push(node)
       continue
     }
+    // Describe a final `deny all` by the allowed ranges that the client is not in, and the reverse.
     const others = passed.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
     const where = range === 'all' && others.length > 0 ? `none of ${others.join(', ')}` : range
     const what = `${state.request.clientAddress} is in ${where}`
@@ -77,6 +80,7 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
+  // With `auth-keepalive`, Lua sends the auth subrequest instead of `auth_request`.
   const luaAuthHook = effectiveDirectives(levels, 'access_by_lua_block').find(
     ({ code }) => code?.trim() === 'kubewire.ask()',
   )

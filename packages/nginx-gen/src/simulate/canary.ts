@@ -61,6 +61,7 @@ function affinityShare(main: Backend, alternative: Backend, request: SimulatedRe
     if (endpoints.length === 0) return false
     const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
     const label = backendLabel(name)
+    // The cookie names a backend by the same double MD5 hash as in lua/kubewire/backends.lua.
     return value !== undefined && /\|(.*)/.exec(value)?.[1] === hash(hash(label) + label)
   })
   return named && { probability: named === main ? 0 : 1, why: `the affinity cookie names ${named.name}` }
@@ -89,6 +90,7 @@ function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | un
   }
 }
 
+/** Returns 1 for the canary, 0 for the main backend, or `undefined` if the header does not decide. */
 function headerDecision(value: string, wanted: string | undefined, pattern: string | undefined): 0 | 1 | undefined {
   if (wanted !== undefined) return value === wanted ? 1 : undefined
   if (pattern !== undefined) {

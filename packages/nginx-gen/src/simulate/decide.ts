@@ -108,6 +108,7 @@ function outcomeOf(
   if (outcome.kind === 'other') return { kind: 'unknown', by: 'content' }
   if (outcome.kind === 'answer')
     return { kind: 'denied', by: status === 404 && location === undefined ? 'no-rule' : 'directive' }
+  // The only status left is the 404 of the built-in default backend.
   if (status !== undefined) return { kind: 'denied', by: 'no-rule' }
   return backends.length > 0 ? { kind: 'proxied', isPassthrough: false } : { kind: 'unknown', by: 'upstream' }
 }
@@ -116,6 +117,7 @@ function has({ steps }: Trace, fact: TraceStep['fact']): boolean {
   return steps.some((step) => step.fact === fact)
 }
 
+/** Explains a denial by the problems of the locations' Ingresses, or else by those of a ConfigMap. */
 function deniedBy(problems: readonly Problem[], locations: readonly Location[]): DecisionOutcome {
   const owners = new Set(locations.flatMap(({ route }) => (route.ingress ? printRef(route.ingress) : [])))
   const denying = problems.filter(({ effect }) => effect === 'denies' || effect === 'rejects')
@@ -145,6 +147,7 @@ export function serverFor(model: Model, host: string): Server | undefined {
   )
 }
 
+/** Finds the model's location by the variables that the request set: its Ingress and path. */
 function locationIn(server: Server | undefined, { variables }: Trace): Location | undefined {
   const own = server?.locations.filter(
     ({ route: { ingress } }) =>

@@ -52,6 +52,7 @@ export function beginAction(
     }
   }
   if (path !== undefined) values.set('gateway_target', target)
+  // A header that nginx sets itself is changed through a variable. `finishAction` applies the other changes.
   for (const change of requestChanges(action))
     if (change.variable !== undefined)
       values.set(change.variable, changedValue(variable(change.variable, state), change))
@@ -107,6 +108,10 @@ function changedValue(old: string | undefined, { action, name, value = '' }: Hea
   return action === 'add' && old ? `${old}${/^cookie$/i.test(name) ? '; ' : ','}${value}` : value
 }
 
+/**
+ * Returns the request target after a path change. The part after a replaced prefix keeps the client's encoding, unless
+ * the path has a dot segment.
+ */
 function changedTarget(change: ActionEntry['path'], prefix: string, { request, uri }: RequestState): string {
   const [, raw = '', query = ''] = /^([^?#]*)([^#]*)/.exec(request.target) ?? []
   if (!change?.isPrefix) return (change?.value ?? raw) + query

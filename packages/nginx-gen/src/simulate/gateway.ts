@@ -80,6 +80,7 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const meetsIngresses = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
   if (target === undefined) return undefined
   const isOfIngress = meetsIngresses && isForIngress(model, host, target.uri)
+  // On the host of an Ingress, a route can serve only ACME challenges.
   if (isOfIngress && !challengePath.test(target.uri)) return undefined
   const { table } = runningConfig(model)
   const routes = routesByName(model.gateway)
@@ -91,12 +92,14 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const { port, listener, found } = best
   const rejectsUnknown = full.scheme === 'https' && model.settings['ssl-reject-handshake']
   if (meetsIngresses && rejectsUnknown && found.hostnames.length === 0) return undefined
+  // No listener or route names this host, so an Ingress's alias or an Ingress without a host takes precedence.
   if (
     meetsIngresses &&
     (found.hostnames.length === 0 || [found.listener, ...found.hostnames].every((name) => name === anyHostname))
   ) {
     const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
     if (aliases.some((alias) => matchesHost(alias, host))) return undefined
+    // If the host's Ingress has only ACME challenge paths, look its other paths up on the catch-all host.
     const isSolved = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
     const caught = matchRoute(lookupIn(table), {
       ...normalized,
@@ -141,6 +144,7 @@ export function isPassedThrough({ gateway }: Model, { scheme, localPort }: Gatew
   return (scheme === 'https' ? (gateway?.passthrough ?? []) : []).some(({ own, hosts }) => {
     if (own?.httpsPort !== localPort) return false
     const isPassed = (name: string | undefined): boolean => hosts.some(({ hostname }) => hostname === name)
+    // The most specific hostname decides, whether it belongs to a passthrough listener or to an HTTPS one.
     return isPassed(names.find((name) => isPassed(name) || own?.httpsHostnames.includes(name)))
   })
 }
@@ -183,6 +187,7 @@ function candidates(
     .sort((a, b) => rank(a.found) - rank(b.found))
 }
 
+/** Simulates the request in nginx.conf, with a model of the Lua router that always chooses `target`. */
 function traceTarget(
   model: Model,
   request: SimulatedRequest,
@@ -190,12 +195,15 @@ function traceTarget(
   target: TargetEntry | undefined,
   prefix: string,
 ): Trace {
+  // The `ssl-client-*` headers that the router sets for the backend.
   const identity: Record<string, string> = {}
   const lua: LuaPort = (code, state) => {
     if (target === undefined) return { kind: 'answer', status: 404, what: 'no rule matches' }
     if (port.localPort === undefined && model.settings['use-forwarded-headers']) takeSharedOrigin(state)
+    // The schemes differ only for an ACME challenge that arrives over HTTPS.
     const listenerPort = state.request.scheme === port.scheme ? port.port : 443
     const clientPort = Number(state.values.get('gateway_forwarded_port') || listenerPort)
+    // Any Lua block other than the router is the rewrite phase of the rule's named location.
     if (!code.includes('kubewire.route_'))
       return (
         (target.action && beginAction(target.action, prefix, clientPort, state)) ??

@@ -63,6 +63,7 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
   const steps: TraceStep[] = []
   let location: readonly SourceNode[] = []
   for (const [at, step] of trace.steps.entries()) {
+    // The tag `enters-class` marks the router's jump to a shared named location.
     if (step.fact === 'enters-class') continue
     if (step.phase !== 'location' || !callsRouter(step.node)) {
       steps.push(step)

@@ -65,6 +65,7 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
     const { values } = state
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
     if (isRouterCall(code)) return enterRoute(dataPlane.routes ?? (() => undefined), state)
+    // `count_hop` runs for an error page, which falls back to the default backend if its own has no endpoints.
     if (
       code.trim() === 'kubewire.count_hop()' &&
       dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0
@@ -81,6 +82,7 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
     if (dataPlane.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
     const backend = variable('proxy_upstream_name', state)
     if (backend === '' || hasEndpoints(backend)) return undefined
+    // The substitute is the Service of the `default-backend` annotation.
     const substitute = values.get('substitute_backend') ?? ''
     const canaryShare = dataPlane.canaryShare?.(backend, state.request.headers) ?? 0
     if (canaryShare < 1 && values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)) {
@@ -136,6 +138,7 @@ function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffec
   if (redirectMode === 'tls' && !dataPlane.hasCertificate(host) && !hasMask) return undefined
   const named = variable('best_http_host', state) || state.request.host
   const target = state.request.target
+  // As in ingress-nginx, the redirect drops a trailing slash unless `preserve-trailing-slash` is set.
   const uri = variable('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target
   const port = variable('redirect_port', state)
   const bare = /^\[[^\]]*\]|^[^:]*/.exec(named)?.[0] ?? named

@@ -50,6 +50,7 @@ function locationsOf(level: readonly SourceNode[]): readonly ReadLocation[] {
 export function readLocation(node: SourceNode): ReadLocation {
   const [first = '', second] = node.args
   if (second !== undefined) return { node, modifier: first, text: second }
+  // The modifier may be written without a space, as in `=/path`.
   const glued = /^(=|\^~|~\*|~|@)(.*)$/s.exec(first)
   if (glued === null) return { node, modifier: '', text: first }
   return { node, modifier: glued[1] ?? '', text: glued[1] === '@' ? first : (glued[2] ?? '') }
@@ -95,6 +96,7 @@ function joined(prefix: ReadLocation, nested: SelectedLocation | undefined): Sel
   return { ...nested, path: [prefix.node, ...nested.path] }
 }
 
+/** Reports whether a nested match ends the search, which any match but a plain prefix does. */
 function isFinal(match: SelectedLocation): boolean {
   const { modifier } = readLocation(match.path.at(-1) as SourceNode)
   return modifier !== ''

@@ -119,11 +119,13 @@ function wildcard(names: readonly NamedServer[], host: string): ServerMatch | un
   return undefined
 }
 
+/** Returns the fixed end of a name with a leading wildcard: `*.example.org` gives `.example.org`. */
 function leadingLabel(name: string): string | undefined {
   if (name.startsWith('*.')) return name.slice(1)
   return name.startsWith('.') ? name : undefined
 }
 
+/** Returns the fixed start of a name with a trailing wildcard: `mail.*` gives `mail.`. */
 function closingLabel(name: string): string | undefined {
   return name.endsWith('.*') ? name.slice(0, -1) : undefined
 }

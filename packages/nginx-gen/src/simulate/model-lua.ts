@@ -19,17 +19,19 @@ export function modelLua(model: Model): LuaPort {
   return lua
 }
 
-/** Like `modelLua`, for a configuration with dynamic routing and this routing table. */
+/** Like `modelLua`, but for a configuration with dynamic routing and this routing table. The result is not cached. */
 export function routedLua(model: Model, routes: RouteLookup): LuaPort {
   return readModel(model, routes)
 }
 
 function readModel(model: Model, routes?: RouteLookup): LuaPort {
   const counts = new Map(model.backends.map((backend) => [backend.name, backend.endpoints.length]))
+  // The host names that must not use the wildcard certificate of another host's alias.
   const underAliases = new Set(namesUnderAliases(model))
   return kubewireLua({
     isUnderAlias: (host) => underAliases.has(host),
     hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),
+    // A qualified name includes the namespace and Service. The model has one only if ordinary names would collide.
     isQualified: (backend) => counts.has(backend),
     endpointCount: (backend) => counts.get(backend),
     canaryShare: (name, headers) => {

@@ -37,6 +37,7 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
   if (node === undefined || first === undefined) return undefined
   const port = /^127\.0\.0\.1:(\d+)$/.exec(first)?.[1]
   if (port !== undefined) return { kind: 'terminated', node, port: Number(port) }
+  // The map may name another stream server, which then forwards to the backend.
   const second = targetOf(({ args }) => args[0] === first) ?? first
   return { kind: 'passed', node, target: second.startsWith('$') ? 'the backend' : second }
 }

@@ -121,5 +121,6 @@ function isConditionTrue(node: SourceNode, state: RequestState): boolean {
 
 function remember(match: PatternMatch, state: RequestState): void {
   state.captures = capturesOf(match)
+  // Named groups also become variables, which outlast the next regex.
   for (const [name, text] of state.captures) if (!/^\d/.test(name)) state.values.set(name, text)
 }

@@ -102,6 +102,7 @@ export function simulateSource(
   }
 }
 
+/** The state of one simulation. `levels` has the directives of the blocks that the request is in, outermost first. */
 interface Run {
   readonly state: RequestState
   readonly http: readonly SourceNode[]
@@ -164,6 +165,9 @@ function enter(run: Run, path: readonly SourceNode[]): void {
   run.levels = [run.http, run.server.children, ...path.map((node) => node.children)]
 }
 
+/**
+ * Runs the phases that follow the rewrite directives: the Lua rewrite hook, the access checks and the content handler.
+ */
 function runContent(run: Run, location: SourceNode | undefined): RequestOutcome {
   const { state, steps, levels } = run
   const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
@@ -204,6 +208,7 @@ function errorPages(run: Run, outcome: RequestOutcome, depth: number): RequestOu
     const changed = node.args.find((arg) => arg.startsWith('='))
     run.steps.push({ phase: 'error-page', node, what: `${outcome.status} is answered by ${target}` })
     const made = errorPageOutcome(run, expand(target, run.state), outcome)
+    // Without an `=` argument, a successful error page keeps the original status.
     if (made.kind === 'answer' && changed === undefined && made.status < 300) return { ...made, status: outcome.status }
     return errorPages(run, made, depth + 1)
   }

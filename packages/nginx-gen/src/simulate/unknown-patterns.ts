@@ -24,6 +24,7 @@ export function unknownPatternSteps(block: SourceNode, target: string): readonly
     }))
 }
 
+/** Returns the regexes of all `location`, `if` and `rewrite` directives in a block, at any depth. */
 const patternsOf: (block: SourceNode) => readonly UsedPattern[] = oncePerObject((block: SourceNode) =>
   block.children.flatMap((node) => {
     const inner = node.children.length === 0 ? [] : patternsOf(node)

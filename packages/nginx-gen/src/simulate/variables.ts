@@ -140,6 +140,7 @@ function mapValue(map: SourceNode, state: RequestState): string {
     if (!match) continue
     const captures = capturesOf(match)
     for (const [group, text] of captures) if (!/^\d/.test(group)) state.values.set(group, text)
+    // The numbered groups of a map's regex are visible only in that entry's value.
     const outer = state.captures
     state.captures = captures
     const value = expand(entry.args[0] ?? '', state)
@@ -157,6 +158,7 @@ function plainKey(name: string): string {
   return name.startsWith('\\') ? name.slice(1) : name
 }
 
+/** Evaluates a `geo` block: the smallest range that contains the address wins. */
 function geoValue(geo: SourceNode, state: RequestState): string {
   const source = geo.args.length > 1 ? expand(geo.args[0] ?? '', state) : state.request.clientAddress
   const address = parseIp(source)

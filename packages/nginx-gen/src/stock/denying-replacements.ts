@@ -21,8 +21,8 @@ export interface Replacement {
 }
 
 /**
- * Returns the denials for the `unread` objects, and for the Ingresses in the snapshot that are invalid or have a
- * mistyped class.
+ * Returns the denials for the objects that could not be parsed (`unread`), and for the Ingresses in the snapshot that
+ * are invalid or have a mistyped class.
  */
 export function denyingReplacements(unread: readonly Unread[], context: Context): readonly Replacement[] {
   const { snapshot, options } = context
@@ -45,6 +45,7 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
     const salvaged = salvageIngress(candidate)
     if (salvaged === undefined) return []
     const { ingress } = salvaged
+    // Skip an Ingress that clearly belongs to another controller.
     if (classOf(ingress) && !hasOwnClass(ingress) && !isNearOwnClass(ingress)) return []
     const denial = denialFor(withFreeName(salvaged, taken), neighbours, context)
     if (denial === undefined) return []
@@ -65,6 +66,7 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
     const name = classOf(ingress)
     if (name === undefined || typeof ingressClasses.get(name)?.spec?.controller === 'string') return false
     const field = ingress.spec?.ingressClassName
+    // An API server does not create an Ingress whose class field and annotation differ. One with a uid already exists.
     const contradictsAnnotation =
       field !== options.ingressClass &&
       classOf({ ...ingress, spec: {} }) === options.ingressClass &&
@@ -102,12 +104,17 @@ function neighboursAmong(served: readonly Ingress[]): Neighbours {
   }
 }
 
+/**
+ * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if it has no access rules, or no
+ * host to deny.
+ */
 function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): Ingress | undefined {
   const { snapshot, options } = context
   const { ingress, hasAllAnnotations } = salvaged
   const hasOwnClass = ownClass(snapshot, options)(ingress)
   const neighbours = served.byNamespace.get(ingress.metadata?.namespace) ?? []
   const rules = salvaged.rules.flatMap(({ hosts, paths }) => {
+    // If the host is unknown, assume that it is one of those that the namespace already serves.
     if (hosts === undefined) return guessedRules({ hosts: neighbours.flatMap(hostsOf), paths }, served)
     return hasOwnClass
       ? hosts.map((host) => ({ host, http: { paths: paths ?? [] } }))

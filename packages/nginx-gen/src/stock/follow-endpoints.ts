@@ -21,6 +21,7 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
       objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
     ),
   )
+  // These features have endpoints outside `model.backends`.
   if (options.tcpServices || options.udpServices || options.sslPassthrough) return undefined
   // The Service of a `default-backend` annotation is used only while it has endpoints and the main backend has none.
   const substitutes = substitutesIn(model)

@@ -101,6 +101,7 @@ export interface GeneratedNginx {
 interface CachedResult extends Translated {
   readonly flags: Partial<ControllerOptions>
   readonly read: ReadObjects
+  /** The parsed objects by kind, before any replacement is added. */
   readonly given: ClusterSnapshot
   readonly renderer: Renderer
 }
@@ -142,6 +143,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
       throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
   const remembered = previous && cachedResults.get(previous)
+  // The previous result can be reused only if the options are the same.
   const before = deepEqual(remembered?.flags, flags) ? remembered : undefined
   const read = readObjects(objects, flags, { findProtections: protectionsUnder(flags.annotationsPrefix) }, before?.read)
   const given = indexObjects(read.objects, before?.given)
@@ -195,6 +197,7 @@ const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespace
  */
 function withNewEndpoints(
   before: CachedResult,
+  // `unread` lists the objects that could not be parsed.
   { unread }: ReadObjects,
   given: ClusterSnapshot,
 ): Translated | undefined {

@@ -52,6 +52,7 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
 
   const read = input.objects.find(isNamed)
   if (read !== undefined) return checked(object, read, [])
+  // Look among the objects that could not be parsed, and repair the ConfigMap if that is safe.
   const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isNamed(source))
   if (unread === undefined) return missing(object, 'the option configMap names it, but it is not among the objects')
 
@@ -92,6 +93,7 @@ function missing(object: ObjectRef, message: string): MainConfigMap {
   return closed(object, [{ code: 'NGX_NEEDS_OPTION', severity: 'error', object, path: '', message, fallback: '' }])
 }
 
+/** Returns a ConfigMap that denies every request, and reports `causes` as the reasons. */
 function closed(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
   return {
     configMap: denyingAll(object),

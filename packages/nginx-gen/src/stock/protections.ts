@@ -28,10 +28,12 @@ export function protectionsUnder(
   const prefix = `${annotationsPrefix}/`
   const names = annotations.flatMap(({ protective, names }) => (protective ? names : []))
   const keys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
+  // `decoded` is the object after validation, with its unknown fields. `given` is the object as the caller passed it.
   return (decoded, given) => {
     const object: Ingress & ConfigMap = decoded.object
     const isIngress = object.kind === 'Ingress'
     if (!isIngress && object.kind !== 'ConfigMap') return undefined
+    // The field where access rules belong. In the results, `steps` is the path to a field.
     const home = isIngress ? ['metadata', 'annotations'] : ['data']
     const inPlace = (isIngress ? object.metadata?.annotations : object.data) ?? {}
     const isOwnRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
@@ -39,6 +41,8 @@ export function protectionsUnder(
       .filter((key) => isOwnRule(key) && !inPlace[key])
       .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${home.join('.')}` }))
     const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, home, keys)
+    // An access rule whose value is `undefined`, such as an unset variable in the caller's code, would be dropped
+    // silently.
     const unset = entriesOf(home.reduce<unknown>(fieldOf, given))
       .filter(([key, value]) => value === undefined && (isIngress ? isOwnRule : isAccessRule)(key))
       .map(([key]) => ({ steps: [...home, key], message: 'expected string, got undefined' }))
@@ -103,6 +107,7 @@ function lostFields(decoded: Decoded, ingress: Ingress): readonly (Fault & { rea
  */
 function straysInMetadata({ misfits }: Decoded, { metadata, spec }: Ingress): Decoded['unknown'] {
   const known = new Map()
+  // `misfits` are the values of the wrong type, such as a `rules` list that was indented under `annotations`.
   const strays = misfits.flatMap(({ steps, key, value }) =>
     key === undefined ? [] : { steps, name: key, value, known },
   )

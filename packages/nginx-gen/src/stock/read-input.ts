@@ -41,6 +41,7 @@ export function readInput(input: ReadObjects, given: Partial<ControllerOptions>)
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
   const read = indexObjects([...withDefaultClass(input.objects), ...classes])
   const snapshot = { ...read, configMaps: withObjects(read.configMaps, main ? [main.configMap] : []).configMaps }
+  // `input.unread` lists the objects that could not be parsed.
   const denied = denyingReplacements(input.unread, {
     snapshot,
     options,

@@ -49,13 +49,16 @@ export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
   return tree.map((node) => (isScope(node) ? rewrite(node, { headers: [], native: [] }) : node))
 }
 
+/** Caches the result for each server block, as long as what it inherits is the same. */
 const rewriteServer = oncePerTerms(rewrite)
 
+/** Rewrites one block and the blocks inside it. */
 function rewrite(scope: Block, inherited: Inherited): Block {
   const children = scope.children.flatMap((node) => (node.kind === 'raw' ? parseConfig(node.text).value : node))
   const own = headersIn(children)
   const headers = lastOfEachName([...inherited.headers, ...own])
   const ownNative = named(children, nativeDirectives)
+  // The inherited native directives, which the block would lose once it gets one of the same name.
   const repeated = named(
     inherited.native,
     nativeDirectives.filter((name) => named(ownNative, [name]).length === 0),
@@ -71,6 +74,7 @@ function rewrite(scope: Block, inherited: Inherited): Block {
     .filter(isScope)
     .filter((node) => node.name === 'if' && named(node.children, ['return']).length === 0)
     .flatMap((node) => headersIn(node.children))
+  // A block that changes no header simply inherits everything.
   if (own.length + ownNative.length + conditional.length === 0) return { ...scope, children: rest }
 
   const added = headers

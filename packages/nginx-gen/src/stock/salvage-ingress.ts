@@ -62,6 +62,7 @@ export function salvageIngress({ source, kind: meant, protections }: Unread): Sa
 
 const unknownRule: SalvagedRule = { hosts: undefined, paths: undefined }
 
+/** Recovers the rules. `lost` names the fields that are missing because they were misspelled or misplaced. */
 function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly string[]): readonly SalvagedRule[] {
   const spec = fieldOf(source, 'spec')
   const rules = isMapping(spec) ? itemsOf(fieldOf(spec, 'rules')).map(salvageRule) : [unknownRule]
@@ -81,6 +82,7 @@ function salvageRule(rule: unknown): SalvagedRule {
   const paths = itemsOf(fieldOf(http, 'paths')).map(salvagePath)
   return {
     hosts: hosts.length > 0 ? hosts : undefined,
+    // The paths are known only if all could be read. An empty list counts only if the rule has no `http` at all.
     paths:
       isMapping(http) && (paths.length > 0 || rule['http'] == null) && paths.every((one) => one !== undefined)
         ? paths
@@ -113,6 +115,7 @@ function hasUnreadSnippet(annotations: unknown): boolean {
 
 /** Returns the domain names that occur anywhere in a value, such as `a.example` in `[https://a.example/]`. */
 function hostsIn(value: unknown): readonly string[] {
+  // Replace JSON escapes such as `\n`, whose letter would otherwise become part of a name.
   const text = jsonText(value).replaceAll(/\\[a-z]/g, ' ')
   return text.match(/(?:\*\.)?(?:[a-z0-9][\w-]*\.)+[a-z](?:[\w-]*[a-z0-9])?/gi) ?? []
 }
@@ -121,6 +124,7 @@ function nameIn(value: unknown): string | undefined {
   return jsonText(value).match(/[a-z0-9][a-z0-9.-]{0,252}/i)?.[0]
 }
 
+/** Reports whether a rule's host and paths pass the controller's validation. */
 function isPlain(rule: NonNullable<NonNullable<Ingress['spec']>['rules']>[number]): boolean {
   return inspect({ spec: { rules: [rule] } }, { deepInspect: true }) === undefined
 }

@@ -34,6 +34,7 @@ interface ServerContext {
   readonly hasCertificates: boolean
 }
 
+/** Adapts one server, or returns `[]` to drop the status server. The result is cached for each server and context. */
 const standaloneServer = oncePerTerms((server: Block, context: ServerContext): Block | [] => {
   if (server.children.some((one) => has(one, 'listen', context.statusAddress))) return []
   return context.missingCertificate === undefined

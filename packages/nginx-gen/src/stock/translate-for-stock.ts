@@ -64,6 +64,7 @@ function missingModuleErrors(
   const inspect = (object: Problem['object'], field: string, entries: readonly [string, unknown][]): void => {
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
       const directives = nestedDirectives(snippetDirectives(snippetNode(String(text)).text))
+      // `hasStockForm` is true for the headers-more directives that response-headers.ts can replace.
       const found = directives.find((one) => ofAddedModule.test(one.name) && !hasStockForm(one))
       if (found !== undefined) report(object, `${field}["${key}"]`, found.name)
     }

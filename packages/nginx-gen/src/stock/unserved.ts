@@ -77,6 +77,7 @@ function settingProblems(
     return [
       needsModule(object, `escaping the return address of ${key}`, 'the sign-in page loses what follows the first &'),
     ]
+  // A URL needs a resolver unless its host is an IP address.
   const isLookedUp =
     ['auth-url', 'global-auth-url', 'mirror-target'].includes(key) && !/^\w+:\/\/(?:\[|[\d.]+(?:[:/$]|$))/.test(value)
   if (!isLookedUp || resolvers.length > 0) return []

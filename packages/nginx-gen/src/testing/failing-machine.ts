@@ -50,6 +50,7 @@ export class FailingMachine extends Simulation {
     Object.assign(port, replaced)
   }
 
+  /** Advances the clock by this many seconds, and lets the synchronizer work in each step. */
   async pass(seconds: number): Promise<this> {
     for (let steps = 4 * seconds; steps > 0; steps--) {
       await this.runPushes()

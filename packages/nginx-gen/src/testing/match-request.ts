@@ -41,6 +41,7 @@ function toServe(
   const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
   if (doubt !== undefined && !(pass && hasRule && !routed?.isUncertain))
     throw new Error(`the answer is not known: ${doubt}`)
+  // If the objects have no creation times, the result must be the same in every order of creation.
   if (controller.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
     throw new Error(
       'the answer is not known: the older of several Ingresses or routes wins, and they have no creationTimestamp',
@@ -48,6 +49,7 @@ function toServe(
   const message = (): string => {
     const { steps = [] } = explainRequest(first)
     const { namespace, ingress_name: name } = first.variables
+    // Show the problems of the Ingress that served the request, or all problems if none did.
     const problems = (controller.problems ?? []).filter(
       ({ code, object }) =>
         !code.startsWith('CLI_ASSUMED') &&
@@ -56,6 +58,8 @@ function toServe(
     // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always listed.
     const rejections = (controller.problems ?? []).filter(({ effect }) => effect === 'rejects')
     return [
+      // For each backend, show `404` for the built-in one, and otherwise its second spelling, which is the one with the
+      // path.
       `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
       ...steps
         .filter(({ kind }) => kind !== 'detail')
@@ -92,6 +96,7 @@ function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: Expe
     ...model.backends.flatMap(namesOf),
   ]
   if (known.includes(`${name}${port}`)) return `backend ${name}${port}${path}`
+  // A name without a namespace is accepted if only one namespace has it.
   const inAnyNamespace = [...new Set(known)].filter((one) => one.endsWith(`/${name}${port}`))
   if (inAnyNamespace.length === 1) return `backend ${inAnyNamespace[0]}${path}`
   const own = known.filter((one) => one.startsWith(`${name}:`))

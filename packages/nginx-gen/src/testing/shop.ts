@@ -76,6 +76,7 @@ type BlockNode = Extract<ConfigNode, { kind: 'block' }>
 function serverOf({ tree }: Shop, host: string): ConfigTree {
   const http = blocksIn(tree, 'http')[0]
   const server = blocksIn(http?.children ?? [], 'server').find(({ children }) =>
+    // The host is the first argument of `server_name`.
     linesOf({ kind: 'block', name: 'x', args: [], children }).some((line) => line.split(/[ ;]/)[1] === host),
   )
   return server?.children ?? []

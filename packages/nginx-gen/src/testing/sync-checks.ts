@@ -42,9 +42,12 @@ export function problemsOf(cluster: SimulatedCluster): readonly string[] {
 
 /** Returns the sorted Ingress hosts in the routing table of the running nginx. */
 export function hostsIn({ nginx }: Running): readonly string[] {
-  return Object.keys(nginx?.data.routes ?? {})
-    .filter((key) => /^[a-z*]/.test(key))
-    .sort()
+  return (
+    Object.keys(nginx?.data.routes ?? {})
+      // Keys that start with a capital or `_` are not Ingress hosts.
+      .filter((key) => /^[a-z*]/.test(key))
+      .sort()
+  )
 }
 
 /**

@@ -104,6 +104,7 @@ export class SimulatedCluster {
   /** Creates the pipeline of a newly started controller. */
   newPipeline(): Pipeline {
     const now = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
+    // Like an informer's store, each collection always shows the current objects.
     const live = (name: string): ObjectCollection<KubeObject> => ({
       get size() {
         return now(name).size

@@ -12,7 +12,9 @@ export interface SiteOptions {
   /** An empty string gives a rule without a host. */
   readonly host?: string | readonly string[]
   readonly path?: string
+  /** The name of the Service. */
   readonly to?: string
+  /** The name of the TLS Secret. */
   readonly tls?: string
   /** The minute of its creationTimestamp, from 0 to 9. */
   readonly minute?: number

@@ -64,6 +64,7 @@ export class Simulation extends SimulatedCluster {
   /** The synchronizer's interface to nginx and the clock. A test may replace its functions. */
   readonly port: SyncPort = this.#createPort()
   #waiting: { readonly name: string; readonly resolve: () => void }[] = []
+  /** The routes for the reload in progress, which `amendReload` can still change. */
   #handed: Record<string, string> | undefined
   #fault: string | undefined
   #wakeMs = 0
@@ -118,6 +119,7 @@ export class Simulation extends SimulatedCluster {
     }
   }
 
+  /** Runs until the synchronizer is idle. Throws if it does not get there. */
   async settled(): Promise<this> {
     const setbacks = (): number => this.reports.filter(({ kind }) => kind === 'failed' || kind === 'rejected').length
     const before = setbacks()
@@ -127,6 +129,7 @@ export class Simulation extends SimulatedCluster {
     return this
   }
 
+  /** Injects a crash of a worker, the nginx master or the controller. */
   async suffer(fault: (typeof faults)[number]): Promise<void> {
     if (fault === 'master') {
       this.nginx = undefined
@@ -166,6 +169,7 @@ export class Simulation extends SimulatedCluster {
     })
   }
 
+  /** Records a violation for each route whose named location or file the running nginx lacks. */
   #checkRoutes(after: string): void {
     const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
     // Without a router, no server reads the routing table.

@@ -11,11 +11,13 @@ local sessions = require("kubewire.sessions")
 local sockets = require("kubewire.sockets")
 local streams = require("kubewire.streams")
 
+-- The maximum numbers of stuck sessions and of sessions to check in one query.
 local most_reported = 20
 local most_per_question = 250
 -- With a tick every second, this polls on every second tick.
 local poll_seconds = 1.5
 
+-- This worker's open sessions (see sessions.lua).
 local known = sessions.new()
 local address, own_file
 local exit_time, client_fd
@@ -63,6 +65,7 @@ local function ask(asked)
     return nil
   end
   orders, answer_time, told_refused_count = answer, ngx.now(), question.refusedCount
+  -- Some rules have changed, so drop the ended streams before their sessions are submitted again.
   if not answer.changed or answer.changed[1] then
     streams.forget_closed(known)
   end
@@ -81,6 +84,7 @@ local function catch_up()
   end
 end
 
+-- Sends an empty query if the counts of ended or denied sessions have changed.
 local function report()
   if not is_failing and (next(ended) or known.refused_count ~= told_refused_count) then
     ask({})

@@ -113,6 +113,8 @@ function _M:question(asked)
   return { sessions = described, left = left, refusedCount = self.refused_count }
 end
 
+-- Stores the decision on one session. `reason` is false if it is allowed, and `heir` is an object that has taken it
+-- over.
 local function take_verdict(self, session, reason, note, now)
   if not session.site then
     join_site(self, session, note.site or "")
@@ -128,6 +130,7 @@ end
 -- Applies the controller's response. Without one, denied sessions stay denied, because nginx cannot have received a
 -- change either.
 function _M:take(asked, answer, now)
+  -- If the query was lost, report its ended sites again.
   for _, name in ipairs(not answer and self.told_left or {}) do
     self.left[name] = not self.by_site[name] or nil
   end

@@ -54,6 +54,7 @@ local function current(name)
   return dict:get(prefix .. "host:" .. name)
 end
 
+-- Stages the entries that differ, with "" for a removal. Returns their names and the first error.
 local function stage(hosts, is_whole, version)
   local staged = {}
   local function put(name, text)

@@ -32,6 +32,7 @@ function _M.start(ratio, is_parent_based, trusts_parent)
   local random = var.request_id .. math.random()
   local trace_id = parent and parent.trace_id or ngx.md5("trace" .. random)
   local span_id = ngx.md5("span" .. random):sub(1, 16)
+  -- Sample by the last 32 bits of the trace ID.
   local is_sampled = tonumber(trace_id:sub(25), 16) < tonumber(ratio) * 2 ^ 32
   if parent and is_parent_based == "true" then
     is_sampled = parent.is_sampled
