@@ -111,7 +111,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   })
   const tableLoop = loopOf(async () => {
     const next = wanted()
-    // With SSL passthrough, the tables are needed even if this nginx has no ports.
+    // With `hasPassthrough`, the HTTP nginx reads the tables too, for TLS passthrough to headless Services.
     if (next.hasStreams || next.hasPassthrough || nginx.pid !== undefined) {
       await requireOwnership()
       nginx.files.writeTables(next.tables)

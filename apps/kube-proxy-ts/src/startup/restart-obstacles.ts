@@ -23,8 +23,10 @@ export async function restartObstacles(
   if (configuration === undefined) return problems.map(printProblem)
   const unsupported = whyUnsupported(configuration)
   if (unsupported !== undefined) return [unsupported]
+  // Some settings can be tested only by applying them to the kernel, so a change to one of them is an obstacle.
   const untried = untriedChanges(running.configuration, configuration)
   if (untried.length > 0) return untried.map((field) => `only a restart can show whether the new ${field} works`)
+  // Check that the kubeconfig loads. This sends no request.
   await (await connectCluster(clusterOptions(configuration, running.master))).close()
   const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)
   const silent = createLog({ format: 'json', write() {} })

@@ -45,6 +45,10 @@ async function watchAddresses(
   }
 }
 
+/**
+ * Resyncs when the canary chain, an empty marker chain, disappears. That shows that another program has flushed
+ * iptables.
+ */
 function watchFlush(
   shared: ProxyContext,
   { family, iptables }: Extract<UsableFamily, { readonly kind: 'iptables' }>,
