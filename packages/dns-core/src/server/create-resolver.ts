@@ -100,7 +100,9 @@ interface ReusableState {
   readonly input: ReadObjects
   readonly snapshot: ClusterSnapshot
   readonly indexes: KeptIndexes
+  /** The Namespaces that objects refer to but the input lacks, which are assumed to exist. */
   readonly assumed: readonly KubeObject[]
+  /** The Services and slices that may get no records. */
   readonly suspects: RecordlessCandidates
 }
 
@@ -130,6 +132,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
   const before = previous && reusableStates.get(previous)
   const input = readObjects(objects, options, {}, before?.input)
+  // If no object was added or removed, the same Namespaces are missing as before.
   const assumed = before && input.hasSameNames ? before.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumed), before?.snapshot)
   const indexes = new KeptIndexes(snapshot, before?.indexes)
@@ -183,6 +186,7 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
       const { query, responses } = await exchange(dnsPacket.encode({ ...packet }), client)
       const [first, ...more] = responses.map(toPacket)
       if (first === undefined) return undefined
+      // A zone transfer has several messages, whose answers are joined.
       const whole = { ...first, answers: [first, ...more].flatMap(({ answers }) => answers) }
       return query?.transport === 'udp' ? truncated(whole, replyLimit(query)) : whole
     },
@@ -194,6 +198,7 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
  * omitted that kind on purpose.
  */
 function missingNamespaces({ namespaces }: ClusterSnapshot, assumed: readonly KubeObject[]): readonly Problem[] {
+  // `namespaces` includes the assumed ones, so equal counts mean that the input had none.
   if (namespaces.size === assumed.length) return []
   return assumed.map((namespace) => ({
     code: 'MODEL_ASSUMED',

@@ -28,9 +28,13 @@ export type Answer =
   | {
       readonly kind: 'reply'
       readonly reply: Reply
+      /** The listener, zone and view that handled the query. */
       readonly facts: ServerFacts
+      /** The plugin that answered, or an empty string if the server built the reply itself. */
       readonly plugin: string
+      /** Set if the cache allows resending this reply without running the plugins. */
       readonly repeat?: Repeat
+      /** Restricts `repeat` to certain clients. */
       readonly condition?: RepeatCondition
       /**
        * Whether the reply depends on more than the cluster objects of the query name, because it follows a CNAME or is
@@ -71,10 +75,12 @@ export interface Listener {
   answer(query: Query, observe?: ChainObserver, acceptsEncoded?: boolean): Eventually<Answer>
 }
 
+/** One zone of a server block, with the block's plugin chain. */
 interface ZoneBlock {
   readonly zone: Name
   readonly block: RunningBlock
   readonly chain: Chain
+  /** Whether any plugin of the block handles queries. If not, queries get REFUSED. */
   readonly answers: boolean
   /** The plugins that decide whether this block handles a query. */
   readonly views: readonly NamedPlugin[]
@@ -160,6 +166,7 @@ function createListener(
   const server = `${scheme}://${bind[0] ?? ''}:${port}`
   const entries = zoneBlocksOf(group, server, ports)
   const longestFirst = entries.toSorted((a, b) => b.zone.length - a.zone.length)
+  // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `dropped`.
   const dropped: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
   const refused: Answer = { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: dropped, plugin: '' }
   // COMPAT: queries of classes other than IN are accepted only if some block of the listener has one of these plugins.
@@ -204,6 +211,7 @@ function createListener(
     const startMs = ports.nowMs()
     const answeredBy: Context['answeredBy'] = { plugin: '' }
     return whenReady(answer(inner, [...lookups, inner], answeredBy), (result) => {
+      // Record the looked-up names in the outer query, so that the cache evicts its reply when one of them changes.
       outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
       const { reply, plugin } = result.kind === 'reply' ? result : { reply: undefined, plugin: '' }
       const given = reply === undefined ? { plugin } : { reply, plugin }

@@ -24,6 +24,7 @@ export interface QueryExplanation extends Explanation {
   readonly openAlias?: string
 }
 
+/** A step of the explanation that is still being filled in. `where` names the plugin, and `what` is its result. */
 interface OpenStep extends Pick<Explanation, 'kind' | 'name'> {
   result?: string
   where: string
@@ -74,6 +75,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       step.what = servers === undefined ? outcomeText(outcome) : forwardedText(servers)
     },
     abort(cause) {
+      // The innermost running plugin threw the exception, and the plugins that called it are interrupted.
       const [thrower = root, ...callers] = stack.splice(1).reverse()
       queryStack.splice(1)
       thrown = cause instanceof Error ? cause.message : String(cause)
@@ -98,6 +100,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
     return {
       ...root,
       ...(hasNoBlock ? { why } : {}),
+      // `why` is printed after the word "because".
       ...(thrown === undefined ? {} : { why: `of an exception: ${thrown}` }),
       outcome,
       ...(zone === undefined ? {} : { zone }),

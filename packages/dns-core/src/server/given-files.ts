@@ -28,8 +28,10 @@ export function givenFiles(files: { readonly [path: string]: string }): GivenFil
   return {
     missing,
     readFile,
+    // The files never change, so all have the same stamp.
     fileStamp: (path) => (readFile(path) === undefined ? undefined : ''),
     listDirectory(directory) {
+      // End a non-empty path with a slash.
       const prefix = cleanPath(directory).replace(/[^/]$/, '$&/')
       const isBelow = (path: string): boolean => (prefix === '' ? !path.startsWith('/') : path.startsWith(prefix))
       return matching(directory, isBelow).map((path) => path.slice(prefix.length))

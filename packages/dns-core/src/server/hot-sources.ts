@@ -60,6 +60,10 @@ function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
   return plugins.filter(({ plugin }) => plugin.handle !== undefined)
 }
 
+/**
+ * Reports whether a pre-encoded response may bypass a plugin: always, because it leaves answers unchanged
+ * (`isTransparent`), or for the queries that its `ignores` accepts.
+ */
 function maySkip({ plugin }: NamedPlugin): boolean {
   return plugin.isTransparent === true || plugin.ignores !== undefined
 }
@@ -78,6 +82,7 @@ function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): Sk
       for (const { plugin } of steps) plugin.onChange?.(listener)
     },
     ignores: (query) => steps.every(({ plugin }) => plugin.ignores?.(query) ?? true),
+    // One NXDOMAIN may cover all names below `suffix` only if no other server block serves some of them.
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, blockZones) && steps.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {

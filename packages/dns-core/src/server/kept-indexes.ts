@@ -17,6 +17,7 @@ interface Filled {
 export class KeptIndexes {
   readonly #snapshot: ClusterSnapshot
   readonly #filled = new Map<string, Filled>()
+  /** For each collection, the position of each object in the input, by key. It is built on first use. */
   readonly #places = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
 
   constructor(snapshot: ClusterSnapshot, before?: KeptIndexes) {
@@ -37,6 +38,7 @@ export class KeptIndexes {
     const index: ZoneIndex = {
       serials: own().serials,
       apply: (change, nowMs) => own().apply(change, nowMs),
+      // A resolver's objects never change, so the index is always synced and has no changes to report.
       markSynced: () => {},
       hasSynced: () => true,
       onChange: () => {},
@@ -56,6 +58,7 @@ export class KeptIndexes {
     return { index, close: () => {} }
   }
 
+  /** Returns the index for a watch request, after applying the differences between its snapshot and this resolver's. */
   #index(key: string, request: WatchRequest, keepsZones: boolean): ZoneIndex {
     const { index, snapshot } = this.#filled.get(key) ?? {
       index: createZoneIndex({ keepsZones }),

@@ -30,6 +30,7 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
       }
     }
   }
+  // Then merge the addresses that are served by the same blocks into one listener.
   const byBlocks = new Map<string, ListenerGroup<B>>()
   for (const group of byAddress.values()) {
     const id = `${group.scheme} ${group.port} ${group.members.map(({ block }) => blocks.indexOf(block))}`
@@ -40,6 +41,7 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
   return [...byBlocks.values()]
 }
 
+/** Returns the addresses that a block binds, with interface names resolved. `''` stands for all addresses. */
 function addressesOf({ plugins, bind }: ServerPlan, ports: Ports): readonly string[] {
   // As in Go, `0.0.0.0` and `::` each mean all addresses of both families.
   if (bind.length === 0 || bind.some((text) => ['0.0.0.0', '::'].includes(parseGoIp(text) ?? ''))) return ['']

@@ -111,6 +111,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
   }
 }
 
+/** Reports whether a `file` directive lacks its zone file. That is a start error only if reloading is disabled. */
 function lacksZoneFile(plans: readonly ServerPlan[], missing: ReadonlySet<string>): boolean {
   return plans
     .flatMap(({ plugins }) => plugins.filter(({ definition }) => definition.name === 'file'))

@@ -100,6 +100,7 @@ export function isWatched(request: WatchRequest, kind: WatchedKind, object: Kube
   const labels = object.metadata?.labels
   if (kind === 'ImportedSlice' && labels?.[importedServiceLabel] === undefined) return false
   const phase = (object as { readonly status?: { readonly phase?: string } }).status?.phase
+  // The only field selector in use excludes Pod phases, so a substring test is enough.
   if (kind === 'Pod' && scope.fieldSelector.includes(`status.phase!=${phase}`)) return false
   return matchesSelector(parseSelector(scope.labelSelector) ?? [], labels)
 }

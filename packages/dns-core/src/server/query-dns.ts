@@ -66,6 +66,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects) })
   const errors: string[] = []
   let hasThrown = false
+  // The server turns a plugin's exception into SERVFAIL. Detect it by its metric, to rethrow it below.
   const add = (metric: string): void => {
     hasThrown ||= metric === 'coredns_panics_total'
   }

@@ -58,6 +58,7 @@ export function unansweredServices(
   const open = [...(candidates?.services ?? services)].sort(compareObjects)
   const headless = new Set(open.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name))
   const withSlices = new Set<string>()
+  // Find the headless Services that have a slice. The slices are not scanned if there is no headless Service.
   for (const { metadata } of headless.size > 0 ? endpointSlices : []) {
     const name = metadata?.labels?.[serviceNameLabel] ?? ''
     if (headless.has(name)) withSlices.add(objectKey(metadata?.namespace, name))

@@ -36,6 +36,10 @@ export function dnsOf(
   }
 }
 
+/**
+ * Returns the addresses of an object such as `svc/shop/api`: the IPs of a workload's Pods, the cluster IPs of a
+ * Service, or the ready endpoints of a headless one.
+ */
 function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
   const { text, snapshot, pods = [] } = resolvePlace(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
   if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs?.flatMap(({ ip }) => ip ?? []) ?? [])

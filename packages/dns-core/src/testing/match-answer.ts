@@ -22,7 +22,10 @@ export interface DnsUnderTest {
    * @throws Error when there is no such object
    */
   addressesOf?(name: string): readonly string[]
-  /** Returns the reason why a real cluster might answer differently, if that could change the assertion's result. */
+  /**
+   * Returns the reason why a real cluster might answer differently, if that could change the assertion's result.
+   * `isMet` says whether the reply matched, and `namesObject` whether an object such as `svc/shop/api` was expected.
+   */
   doubtAbout?(
     question: string,
     assertion?: { readonly isMet: boolean; readonly namesObject: boolean },
@@ -56,13 +59,16 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
   }
 }
 
+/** Validates an expectation, and returns a function that lists the differences of a reply from it. */
 function comparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | undefined) => readonly string[] {
   if (namesObject(expected) && dns.addressesOf !== undefined) {
     const wanted = dns.addressesOf(expected)
     return (seen) => {
       const records = (seen?.answer ?? []).map((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
       const found = records.flat()
+      // A reply has addresses of only one IP family, so compare it with the object's addresses of that family.
       const ofFamily = wanted.filter((one) => one.includes(':') === found[0]?.includes(':'))
+      // The two sets are equal if their union is no larger than the smaller one.
       const isSame =
         found.length > 0 && new Set([...found, ...ofFamily]).size === Math.min(found.length, ofFamily.length)
       return isSame ? [] : [`expected the addresses of ${expected} (${wanted.join(', ')})`]
@@ -93,6 +99,7 @@ const types: { readonly [key: string]: string } = {
 function checked(reply: ExpectedReply): ExpectedReply {
   const fields = Object.entries(reply ?? {}).filter(([, value]) => value !== undefined)
   const isWellTyped = fields.every(([key, value]) => types[key] === (Array.isArray(value) ? 'array' : typeof value))
+  // `ordered` and `serial` alone would assert nothing.
   if (!isWellTyped || fields.every(([key]) => key === 'ordered' || key === 'serial'))
     throw new Error(`expected records, or an object with ${Object.keys(types).join(', ')}, found ${quoteFound(reply)}`)
   const { rcode } = reply

@@ -63,12 +63,14 @@ interface Exchange {
   readonly timeoutMs: number
   stopTimer: () => void
   connection: Connection | undefined
+  /** The exchange's node in `pending`, which is the handle for removing it. */
   place: WaitingListNode<Exchange> | undefined
 }
 
 /** A UDP socket is closed after this many queries, so that learning its source port is of little use to a spoofer. */
 const maxDatagramUses = 256
 const sweepIntervalMs = 1000
+/** How long a handshake counts against `maxHandshakes`. */
 const handshakeTurnMs = 20
 
 /** Sends queries to one upstream over reused connections. @beta */
@@ -77,6 +79,7 @@ export class ConnectionPool {
   private readonly options: ExchangeOptions
   /** The idle connections, least recently used first. */
   private idle: Connection[] = []
+  /** The exchanges that wait for a free connection. */
   private readonly waiting = new Set<Exchange>()
   /** All unfinished exchanges, queued or sent, oldest first. */
   private readonly pending = new WaitingList<Exchange>()
@@ -157,6 +160,7 @@ export class ConnectionPool {
     for (const exchange of this.waiting) {
       if (!this.hasRoom()) return
       this.waiting.delete(exchange)
+      // The time spent in the queue does not count against the handshake or the response.
       if (this.ports.maxHandshakes !== undefined) this.restartTimer(exchange)
       this.start(exchange)
     }
@@ -200,6 +204,7 @@ export class ConnectionPool {
 
   private receive({ exchange }: Connection, message: Uint8Array): void {
     const isResponse = message.length >= 12 && (readUint16(message, 2) & 0x8000) !== 0
+    // Ignore a message that is not a response (the QR bit) or has the wrong ID, and keep waiting.
     if (!isResponse || readUint16(message, 0) !== exchange?.id) return
     this.finish(exchange, readResponse(message, this.ports.network === 'udp', exchange.acceptsEncoded))
     this.startWaiting()
@@ -208,6 +213,7 @@ export class ConnectionPool {
   private fail(connection: Connection, cause: unknown): void {
     if (connection.exchange === undefined) this.retire(connection)
     else {
+      // The upstream may have closed a reused TCP connection while it was idle, so the caller should retry.
       const wasCached = this.ports.network === 'tcp' && connection.uses > 1
       const error = exchangeErrorText(cause, this.describe(connection))
       this.finish(connection.exchange, exchangeFailure(error, false, wasCached))

@@ -31,10 +31,12 @@ export function exchangeFailure(error: string, isTimeout = false, wasCached = fa
 
 const truncatedFlag = 0x200
 
+/** Returns the header and question of a datagram that ends inside a record, with TC set. Otherwise `undefined`. */
 function readCutMessage(bytes: Uint8Array): Message | undefined {
   const questionEnd = skipName(bytes, 12) + 4
   let at = questionEnd
   while (at < bytes.length) {
+    // A record's name is followed by 10 bytes, of which the last two are the length of its data.
     at = skipName(bytes, at) + 10
     at += readUint16(bytes, at - 2)
   }

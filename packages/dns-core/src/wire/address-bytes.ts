@@ -7,6 +7,7 @@ export function writeIpv4(bytes: Uint8Array, offset: number, text: string): void
   let at = offset
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i)
+    // 46 is the character code of `.`, and 48 that of `0`.
     if (code === 46) {
       bytes[at++] = value
       value = 0
@@ -32,6 +33,7 @@ export function readIpv4(bytes: Uint8Array, offset: number): string {
   return `${octets[bytes[offset] ?? 0]}${octets[bytes[offset + 1] ?? 0]}${octets[bytes[offset + 2] ?? 0]}${bytes[offset + 3]}`
 }
 
+/** The text of each octet followed by a dot. */
 const octets: readonly string[] = Array.from({ length: 256 }, (_, value) => `${value}.`)
 
 /** Formats the 16 bytes at `offset` as an IPv6 address (RFC 5952). An IPv4-mapped address ends in dotted notation. */
@@ -62,6 +64,7 @@ function writeGroup(bytes: Uint8Array, offset: number, group: number): void {
   bytes[offset + 1] = group & 0xff
 }
 
+/** Finds the first longest run of zero groups, which is the one that `::` replaces. */
 function longestZeros(groups: readonly number[]): { readonly start: number; readonly length: number } {
   let best = { start: 0, length: 0 }
   for (let i = 0; i < groups.length; i++) {

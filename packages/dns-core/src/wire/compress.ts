@@ -23,6 +23,7 @@ export function writeName(
   offsets: NameOffsets | undefined,
   mayPoint: boolean,
 ): number {
+  // Take the fast path for a name other than the root that ends with a dot (code 46) and has no escapes.
   if (offsets === undefined && name.length > 1 && name.charCodeAt(name.length - 1) === 46 && !name.includes('\\')) {
     return writePlainName(bytes, start, limit, name)
   }
@@ -35,6 +36,7 @@ export function writeName(
         if (at < maxPointer) offsets.set(rest, at)
       } else if (mayPoint) {
         if (at + 2 > limit) return -1
+        // A pointer is the offset with its two high bits set.
         bytes[at] = 0xc0 | (known >> 8)
         bytes[at + 1] = known & 0xff
         return at + 2
@@ -73,6 +75,7 @@ function writePlainName(bytes: Uint8Array, start: number, limit: number, name: s
   return lengthAt + 1
 }
 
+/** Returns the index of the first unescaped dot, or the length of the name if it has none. */
 function labelEnd(name: string): number {
   const dot = name.indexOf('.')
   const slash = name.indexOf('\\')
@@ -84,11 +87,13 @@ function labelEnd(name: string): number {
   return name.length
 }
 
+/** Writes the first `end` characters of `name` as one label, and returns the offset after it, or -1. */
 function writeLabel(bytes: Uint8Array, start: number, limit: number, name: string, end: number): number {
   let at = start + 1
   for (let i = 0; i < end; i++) {
     if (at >= limit) return -1
     let code = name.charCodeAt(i)
+    // A backslash (code 92) escapes the next character, or starts a three-digit decimal byte.
     if (code === 92) {
       const digits = name.slice(i + 1, i + 4)
       if (/^[0-9]{3}$/.test(digits)) {

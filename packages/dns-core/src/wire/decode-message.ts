@@ -65,6 +65,7 @@ function readRecord(
 ): { record: DnsRecord; end: number } | undefined {
   const isQuestionName = questionName !== undefined && readUint16(bytes, start) === questionPointer
   const owner = isQuestionName ? { name: questionName, end: start + 2 } : readName(bytes, start)
+  // The owner name is followed by 10 bytes: the type, class, TTL and data length.
   if (!owner || owner.end + 10 > bytes.length) return undefined
   const type = readUint16(bytes, owner.end)
   const at = owner.end + 10
@@ -121,6 +122,7 @@ function readData(bytes: Uint8Array, at: number, end: number, type: number): Rec
 function readSoa(bytes: Uint8Array, start: number, end: number): RecordData | undefined {
   const mname = readName(bytes, start)
   const rname = mname && readName(bytes, mname.end)
+  // The two names are followed by five 32-bit numbers.
   if (!mname || !rname || rname.end + 20 !== end) return undefined
   return {
     kind: 'soa',
@@ -161,6 +163,7 @@ function readStrings(bytes: Uint8Array, start: number, end: number): string[] | 
   return strings
 }
 
+/** Decodes an OPT record. Its class is the UDP size, and its TTL packs the extended code, version and DO bit. */
 function ednsOf(record: DnsRecord): NonNullable<Message['edns']> {
   const ttl = record.ttlSeconds
   const options: { code: number; data: Uint8Array }[] = []

@@ -27,10 +27,12 @@ const ignore: DecodedQuery = { kind: 'ignore' }
 export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   if (bytes.length < 12) return ignore
   const flags = readUint16(bytes, 2)
+  // Never answer a response (the QR bit).
   if (flags & 0x8000) return ignore
   const code = (flags >> 11) & 15
   if (code !== opcode.QUERY && code !== opcode.NOTIFY) return refuse(bytes, rcode.NOTIMP)
   const [answers, authorities, additionals] = [readUint16(bytes, 6), readUint16(bytes, 8), readUint16(bytes, 10)]
+  // A NOTIFY may have one answer, and an IXFR one authority record. The additional section may have OPT and TSIG.
   if (readUint16(bytes, 4) !== 1 || answers > 1 || authorities > 1 || additionals > 2) {
     return refuse(bytes, rcode.FORMERR)
   }
@@ -104,6 +106,7 @@ function refuseQuestion(bytes: Uint8Array): DecodedQuery {
   const end = (readName(bytes, 12)?.end ?? bytes.length) + 4
   if (end > bytes.length) return { kind: 'refuse', rcode: rcode.FORMERR, bytes: header }
   const reply = Uint8Array.from([...header, ...bytes.subarray(12, end)])
+  // Set the question count to 1.
   reply[5] = 1
   return { kind: 'refuse', rcode: rcode.FORMERR, bytes: reply }
 }

@@ -11,6 +11,7 @@ export function encodeQuery(query: Omit<Query, 'client' | 'local' | 'sizeBytes' 
 }
 
 const scratch = new Uint8Array(65_535)
+/** The size of the SOA record that `writeIxfrSoa` writes. */
 const ixfrSoaBytes = 34
 
 /** Like `encodeQuery`, without a copy: the result is valid until the next call. */
@@ -32,12 +33,17 @@ export function writeQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array
     const { udpSize, version, dnssecOk, options } = query.edns
     const start = at
     at = writeOpt(bytes, at, { udpSize, extendedRcode: 0, dnssecOk, options })
+    // `writeOpt` always writes version 0, so patch in the query's. Then set the additional count to 1.
     bytes[start + 6] = version
     writeUint16(bytes, 10, 1)
   }
   return bytes.subarray(0, at)
 }
 
+/**
+ * Writes an SOA record in which only the serial matters. Its owner points to the question (0xc00c), its type is 6 and
+ * its class 1. Its 22 bytes of data are two root names and five numbers. The authority count is set to 1.
+ */
 function writeIxfrSoa(bytes: Uint8Array, start: number, serial: number): number {
   writeUint16(bytes, 8, 1)
   writeUint16(bytes, start, 0xc00c)

@@ -14,6 +14,7 @@ export function writeEncodedRecords(out: Uint8Array, encoded: EncodedRecords): v
   if (firstAddress > 0) {
     let start = questionEnd
     for (let i = 0; i < encoded.aliases.length; i++) start = skipRecord(message, start)
+    // The address records come after the CNAMEs and have equal size, so rotating their bytes rotates the records.
     const length = end - start
     const shift = (length / addressCount) * firstAddress
     for (let i = 0; i < length; i++) out[start + i] = message[start + ((i + shift) % length)] as number

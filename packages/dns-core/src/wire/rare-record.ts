@@ -92,6 +92,7 @@ const kindNumbers: { readonly [K in RareKind]: number } = {
   TLSA: 52,
 }
 
+/** Decodes record data by wrapping it in a response with one answer of class IN, whose owner is the root. */
 function decodeOnce(kind: RareKind, data: Uint8Array): unknown {
   const message = Buffer.alloc(dataOffset + data.length)
   message.writeUInt16BE(0x8000, 2)

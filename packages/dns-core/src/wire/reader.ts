@@ -13,6 +13,8 @@ export interface ReadName {
  */
 export function readName(bytes: Uint8Array, start: number, mayPoint = true): ReadName | undefined {
   let at = start
+  // `end` is set at the first pointer, where the name ends in the message. `total` counts the name's bytes in wire
+  // format, and `count` the characters of its text.
   let end = -1
   let total = 1
   let count = 0
@@ -31,6 +33,7 @@ export function readName(bytes: Uint8Array, start: number, mayPoint = true): Rea
     total += length + 1
     if (total > 255) return undefined
     count = readLabel(bytes, at + 1, length, count)
+    // A dot ends each label.
     codes[count++] = 46
     at += length + 1
   }
@@ -66,6 +69,7 @@ export function readUint32(bytes: Uint8Array, at: number): number {
   return readUint16(bytes, at) * 65536 + readUint16(bytes, at + 2)
 }
 
+/** For each byte, whether it is printed without an escape. */
 const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => {
   const special = '.();@"\\ '
   return code > 32 && code < 127 && !special.includes(String.fromCharCode(code))
@@ -74,11 +78,13 @@ const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => 
 /** A reusable buffer for the characters of a name. An escaped byte takes up to four. */
 const codes: number[] = Array.from({ length: 1024 }, () => 0)
 
+/** Appends a label's text to `codes` at index `from`, and returns the new length. */
 function readLabel(bytes: Uint8Array, start: number, length: number, from: number): number {
   let count = from
   for (let i = start; i < start + length; i++) {
     const code = bytes[i] ?? 0
     if (!plainBytes[code]) {
+      // Write a backslash (92), followed by three decimal digits if the byte is not printable.
       codes[count++] = 92
       if (code < 32 || code > 126) {
         codes[count++] = 48 + Math.floor(code / 100)

@@ -13,7 +13,9 @@ export interface ScannedResponse extends Message {
   readonly encoded: EncodedRecords
 }
 
+/** Larger responses go to the full decoder. */
 const maxMessageBytes = 1232
+/** The two high bits that mark a compression pointer. */
 const pointerTag = 0xc000
 const truncatedFlag = 0x200
 const emptyOptBytes = 11
@@ -26,6 +28,7 @@ const nameLengths = new Uint8Array(maxMessageBytes)
 /** Validates a response and locates its records. Returns `undefined` if it needs the full decoder. */
 export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
   const flags = readUint16(bytes, 2)
+  // The header's counts are at offsets 4 (questions), 6 (answers), 8 (authority) and 10 (additional).
   if (bytes.length > maxMessageBytes || readUint16(bytes, 4) !== 1 || (flags & truncatedFlag) !== 0) return undefined
   nameLengths.fill(0, 0, bytes.length)
   const nameEnd = scanName(bytes, 12)
@@ -59,11 +62,13 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
   const aliases: Name[] = []
   let addressCount = 0
   let leastTtlSeconds = 2 ** 31 - 1
+  // Each owner must be a pointer to the current name of the chain, which is at first the question's name.
   let ownerPointer = pointerTag | 12
   let end = start
   for (let i = 0; i < answerCount; i++) {
     if (readUint16(bytes, end) !== ownerPointer) return undefined
     const type = readUint16(bytes, end + 2)
+    // The 2-byte pointer is followed by 10 bytes: the type, class, TTL and data length.
     const data = end + 12
     leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, data - 6))
     end = data + readUint16(bytes, data - 2)
@@ -75,8 +80,10 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
     const target = readName(bytes, data)?.name
     if (target === undefined) return undefined
     aliases.push(target)
+    // Later owners point to this target, or to the same place if the target is itself only a pointer.
     ownerPointer = end - data === 2 ? readUint16(bytes, data) : pointerTag | data
   }
+  // The authority section must have one record in a negative response, and none otherwise.
   if (readUint16(bytes, 8) !== (addressCount === 0 ? 1 : 0)) return undefined
   if (addressCount === 0) {
     const ownerEnd = scanName(bytes, end)
@@ -98,6 +105,7 @@ function scanName(bytes: Uint8Array, start: number): number {
   let size = bytes[at]
   for (; size !== undefined && size > 0 && size < 64; size = bytes[at]) at += size + 1
   const target = readUint16(bytes, at) - pointerTag
+  // The name ends with the root (1 byte) or with a pointer to a known name. 0 means that it is invalid.
   const tailLength = size === 0 ? 1 : target >= 0 && target < start ? (nameLengths[target] as number) : 0
   if (tailLength === 0 || at - start + tailLength > 255) return -1
   for (let label = start; label < at; label += (bytes[label] as number) + 1)

@@ -95,6 +95,7 @@ function writeSoa({ bytes, limit, offsets }: WriteTarget, start: number, soa: So
   return at
 }
 
+/** Writes a length-prefixed string. An `at` of -1, from an earlier write that did not fit, is passed on. */
 function writeString(target: WriteTarget, at: number, text: string): number {
   if (at < 0 || at + 1 > target.limit) return -1
   target.bytes[at] = text.length

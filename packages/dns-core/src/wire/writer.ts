@@ -16,6 +16,7 @@ import { writeRecord, writeUint16 } from './write-record.ts'
  */
 export const fragmentBytes = { 4: 1480, 6: 1220 } as const
 
+/** The buffer that all replies are encoded into. */
 const scratch = new Uint8Array(65535 + 512)
 
 /** The length of an encoded message, and how many records of each section fit in it. */
@@ -131,6 +132,7 @@ function writeSections(query: Query, reply: Reply, limit: number, offsets: NameO
 function writeHeader(query: Query, reply: Reply, truncated: boolean, counts: readonly [number, number, number]): void {
   writeUint16(scratch, 0, query.id)
   const recursionDesired = reply.recursionDesired ?? query.recursionDesired
+  // Byte 2 has QR, the opcode, AA, TC and RD. Byte 3 has RA, AD, CD and the low bits of the response code.
   scratch[2] =
     0x80 | (query.opcode << 3) | (reply.authoritative ? 4 : 0) | (truncated ? 2 : 0) | (recursionDesired ? 1 : 0)
   scratch[3] =

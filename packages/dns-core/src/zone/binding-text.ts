@@ -39,10 +39,12 @@ export function parseBindingText(
     if (number === undefined || bytes === undefined || parameters.has(number)) return undefined
     parameters.set(number, bytes)
   }
+  // Room for the 2-byte priority and the longest target name.
   const head = new Uint8Array(258)
   head[0] = Number(priority) >> 8
   head[1] = Number(priority) & 255
   const end = writeName(head, 2, head.length, name, undefined, false)
+  // The wire format requires parameters in ascending order of their keys.
   const rows = [...parameters].sort(([a], [b]) => a - b)
   return Uint8Array.from([
     ...head.subarray(0, end),

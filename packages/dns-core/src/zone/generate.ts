@@ -46,6 +46,7 @@ function fillTemplate(template: string, value: bigint): string | { readonly erro
   // COMPAT: a backslash before any character but `$` or a backslash is dropped together with that character (miekg/dns
   // generate.go).
   const text = template.replaceAll(
+    // Matches an escaped `$` or backslash, any other escape, `$$`, or `$` with an optional `{…}` modifier.
     /\\([$\\])|\\.|\$\$|\$(?:\{([^}]*)\})?/gs,
     (whole, escaped: string | undefined, modifier: string | undefined) => {
       if (escaped !== undefined) return escaped
@@ -61,6 +62,7 @@ function fillTemplate(template: string, value: bigint): string | { readonly erro
   return failure ?? text
 }
 
+/** Formats a number according to `OFFSET[,WIDTH[,BASE]]`. */
 function fillModifier(modifier: string, value: number): string | { readonly error: string } {
   const [offset = '', width = '0', base = 'd', none] = modifier.split(',')
   if (none !== undefined) return { error: 'modifier' }

@@ -8,6 +8,7 @@ export function parseLocationText(tokens: readonly string[]): Uint8Array | undef
   const latitude = readAngle(reader, 90, 'NS')
   const longitude = readAngle(reader, 180, 'EW')
   const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', none] = tokens.slice(reader.at)
+  // The altitude, in centimeters.
   const meters = altitude === undefined ? undefined : centimeters(altitude)
   const sizes = [size, horizontal, vertical].map((text) => precision(centimeters(text)))
   if (latitude === undefined || longitude === undefined || meters === undefined || none !== undefined) return undefined
@@ -30,6 +31,10 @@ const maxCentimeters = 9e9
 /** The encoding of 0 degrees latitude or longitude. */
 const equator = 2 ** 31
 
+/**
+ * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE`, and encodes it in thousandths of an arc second from `equator`.
+ * `letters` lists the positive hemisphere and then the negative one.
+ */
 function readAngle(
   reader: { readonly words: readonly string[]; at: number },
   maxDegrees: number,

@@ -45,6 +45,7 @@ export function parseRecordLine(
     const ttl: number | undefined = hasTtl ? undefined : parseTtl(text)
     const found = recordClass === undefined ? classNumber(text) : undefined
     if (ttl !== undefined) [ttlSeconds, hasTtl] = [ttl, true]
+    // `ANY` is also the name of a type, and is read as one here.
     else if (found !== undefined && found !== rrClass.ANY) recordClass = found
     else break
   }
@@ -61,6 +62,7 @@ export function parseRecordLine(
   const dataTokens = tokens.slice(at + 1)
   const open = dataTokens.find(({ isOpen }) => isOpen)
   if (open !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, open)
+  // `\#` starts the generic form, which may have any number of tokens.
   const extra = dataTokens[0]?.text === '\\#' ? undefined : dataTokens[maxTokenCounts.get(type) ?? dataTokens.length]
   if (extra !== undefined) return fail('garbage after rdata', extra)
   const data = parseData(type, dataTokens, defaults.origin)
@@ -205,6 +207,7 @@ function soaData(texts: readonly string[], nameAt: (index: number) => Name | und
   return { kind: 'soa', mname, rname, serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds }
 }
 
+/** Resolves the escapes of a text, and splits it into strings of at most 255 bytes. */
 function splitLongText(text: string): string[] {
   const bytes = unescapeText(text)
   if (bytes.length <= 255) return [bytes]

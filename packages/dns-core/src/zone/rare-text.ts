@@ -188,6 +188,7 @@ function base32Text(bytes: Buffer): string {
   return bits === 0 ? text : text + (base32Digits[(value << (5 - bits)) & 31] ?? '')
 }
 
+/** Converts type names to the form `UNKNOWN_N`, in which dns-packet accepts any type by its number. */
 function typesOf(tokens: readonly string[]): string[] | undefined {
   const numbers = tokens.map(typeNumber)
   return numbers.includes(undefined) ? undefined : numbers.map((number) => `UNKNOWN_${number}`)

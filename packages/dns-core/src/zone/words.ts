@@ -28,9 +28,12 @@ export function decodeZoneText(bytes: Uint8Array): string {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
     const text = Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
-    return text
-      .replace(/^\xef\xbb\xbf/, '')
-      .replaceAll(/\\\\|\\?([\x80-\xff])/g, (whole, byte?: string) => (byte ? `\\${byte.charCodeAt(0)}` : whole))
+    return (
+      text
+        .replace(/^\xef\xbb\xbf/, '')
+        // Leave an escaped backslash alone. A non-ASCII byte becomes `\DDD`, whether or not it was escaped.
+        .replaceAll(/\\\\|\\?([\x80-\xff])/g, (whole, byte?: string) => (byte ? `\\${byte.charCodeAt(0)}` : whole))
+    )
   }
 }
 
@@ -72,6 +75,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
       // COMPAT: the column is the one after the token, or that of its last character at the end of a line (miekg/dns
       // scan.go).
       const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
+      // `readQuoted` ends past the text if the closing quote is missing.
       tokens.push({ text: tokenText, isQuoted, isOpen: end > text.length, place: `${line}:${column}` })
       line += text.slice(i, end).split('\n').length - 1
       i = end

@@ -69,6 +69,7 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
       const same = records.get(name)
       if (same === undefined) records.set(name, [record])
       else same.push(record)
+      // The name exists, and so do its ancestors in the zone, even if they have no records (empty non-terminals).
       for (let at = name; isUnder(origin, at) && at !== origin; at = parentName(at)) existing.add(at)
     }
   }

@@ -21,7 +21,10 @@ export interface ZoneResult {
   readonly additional: readonly DnsRecord[]
 }
 
-/** The zone, query type and DO bit of a lookup. `external` resolves a CNAME target through the whole server. */
+/**
+ * The zone, query type and DO bit of a lookup, which the functions below receive as `at`. `external` resolves a CNAME
+ * target through the whole server.
+ */
 export interface ZoneQuery {
   readonly zone: ZoneData
   readonly type: number
@@ -38,6 +41,7 @@ export function lookupZoneData(at: ZoneQuery, name: Name): Eventually<ZoneResult
     if (type === rrType.SOA) return result('success', soaOf(at), nsOf(at))
     if (type === rrType.NS) return result('success', nsOf(at), [], glueOf(at, zone.apexNs))
   }
+  // Going down from the apex, a DNAME or a delegation takes precedence over all names below it.
   for (const ancestor of ancestorsOf(zone, name)) {
     const dname = recordsOf(zone, ancestor, rrType.DNAME)[0]
     if (dname !== undefined && ancestor !== name) return followDname(at, name, ancestor, dname)
@@ -88,6 +92,7 @@ function followAlias(at: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<Z
         if (cut !== undefined) return { ...cut, answer }
       }
     }
+    // The apex's SOA and NS records are not in `records`, so such a query also goes through the whole server.
     const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
     if (!zone.records.has(folded) || isApexQuery) return finishOutside(at, answer, target)
     const next = recordsOf(zone, folded, rrType.CNAME)
@@ -103,6 +108,7 @@ function followAlias(at: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<Z
   }
 }
 
+/** Completes a CNAME chain by resolving its last target through the whole server. */
 function finishOutside(at: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
   return whenReady(at.external(target), (reply): ZoneResult => {
     const all = [...answer, ...(reply?.answer ?? [])]
@@ -119,6 +125,7 @@ function externalKind(reply: Reply | undefined): ZoneResultKind {
   return reply.rcode === rcode.NOERROR && reply.answer.length === 0 ? 'nodata' : 'success'
 }
 
+/** Answers a name below a DNAME with that record and a synthesized CNAME, which is then followed (RFC 6672). */
 function followDname(at: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
   const target = targetOf(dname) ?? '.'
   const cnameTarget = `${name.slice(0, name.length - owner.length)}${target === '.' ? '' : target}`
@@ -133,6 +140,7 @@ function followDname(at: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): 
 function delegationAt(at: ZoneQuery, ancestor: Name, name: Name): ZoneResult | undefined {
   if (ancestor === at.zone.origin) return undefined
   const servers = recordsOf(at.zone, ancestor, rrType.NS)
+  // The DS records of a zone cut belong to the parent zone, so they are answered here.
   if (servers.length === 0 || (at.type === rrType.DS && ancestor === name)) return undefined
   const authority = [...servers, ...signed(at, ancestor, rrType.DS, 'only signed')]
   return { kind: 'delegation', answer: [], authority, additional: glueOf(at, servers) }
@@ -148,6 +156,7 @@ function ancestorsOf(zone: ZoneData, name: Name): Name[] {
   return names.reverse()
 }
 
+/** Returns the closest ancestor of `name` that exists, at which a wildcard may apply (RFC 4592 §3.3.1). */
 function closestEncloser(zone: ZoneData, name: Name): Name {
   let at = parentName(name)
   while (!zone.existing.has(at) && labelsOf(at).length > labelsOf(zone.origin).length) at = parentName(at)

@@ -75,6 +75,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
           tokens[0].text === '$INCLUDE'
             ? includedRecords(line, { ...start, origin, ttlSeconds }, read)
             : generatedRecords(line, { ...start, origin }, read)
+        // A `failure` is in the directive itself, and needs this line's position. An `error` already has its own.
         if ('failure' in inner) return fail(inner.failure)
         if ('error' in inner) return inner
         for (const record of inner.records) records.push(record)
