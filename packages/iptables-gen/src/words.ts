@@ -6,6 +6,7 @@
 export function splitWords(line: string): string[] {
   const words: string[] = []
   let word = ''
+  // Whether an argument has started. Testing for a non-empty text would lose the empty argument `""`.
   let isWord = false
   let isQuoted = false
   for (let i = 0; i < line.length; i++) {

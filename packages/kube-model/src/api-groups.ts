@@ -14,6 +14,7 @@ export const builtInVersions: ReadonlyMap<string, string> = byKind({
   'networking.k8s.io/v1': 'Ingress IngressClass NetworkPolicy ServiceCIDR',
 })
 
+/** The kinds that this project reads: the built-in ones, and ServiceImport of the Multi-Cluster Services API. */
 const ownVersions = new Map([...builtInVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
 
 /**
@@ -27,6 +28,7 @@ export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
   if (group.endsWith('.x-k8s.io')) return group !== own
   // A custom resource's group is a domain name, and k8s.io and kubernetes.io are reserved.
   if (!/^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group) || /(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return false
+  // A group that resembles the expected one, or consists only of some of its labels, is taken to be a typo.
   return nearestWord(group, [own]) === undefined && !group.split('.').every((label) => own.split('.').includes(label))
 }
 

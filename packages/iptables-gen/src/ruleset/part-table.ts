@@ -83,6 +83,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     const after = new PartTable(this.maker, frame, parts)
     after.#ownCounts = this.#ownCounts
     after.#change = { from: markOf(this.parts), parts: changes }
+    // If this table's rules have been counted, derive the new count from the changes. Otherwise count on demand.
     if (this.#ruleCount === undefined) return after
     let count = this.#ruleCount + countFrame(frame) - countFrame(this.frame)
     for (const change of changes) {
@@ -104,6 +105,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
     if (this.#ruleCount !== undefined) return this.#ruleCount
     const names = [...this.frame.values()].filter(({ policy }) => policy === undefined).map(({ name }) => name)
     const missing = new Set(names.filter((name) => !this.#frameCounts.has(name)))
+    // Called for its side effect: generating the chains records their rule counts.
     if (missing.size > 0) this.frameChains(missing)
     const shared = names.reduce((sum, name) => sum + (this.#frameCounts.get(name) ?? 0), 0)
     this.#ruleCount = this.parts.reduce((sum, part) => sum + this.#countOwn(part), shared)
@@ -240,6 +242,7 @@ function comparedParts<P extends Part>(old: readonly P[], now: readonly P[]): re
       j += 1
       continue
     }
+    // Negative if `a` was removed, positive if `b` was added, and 0 if `b` replaces `a`.
     const order = a === undefined ? 1 : b === undefined ? -1 : compareText(a.key, b.key)
     changes.push({
       ...(a !== undefined && order <= 0 ? { before: a } : {}),

@@ -7,6 +7,7 @@ import type { PacketState } from '../packet.ts'
 
 /** The assumption that a match, taken without its `!`, is true or false for the packet. */
 export interface MatchAssumption {
+  /** Identifies what is being tested. Assumptions with different subjects are independent of each other. */
   readonly subject: string
   /** For interface matches, the interface name, which may end in `+`. Empty for other matches. */
   readonly name: string
@@ -15,6 +16,7 @@ export interface MatchAssumption {
 
 /** Everything that one path has assumed so far. */
 export interface Assumed {
+  /** The assumptions that are all true on this path. */
   readonly claims: readonly MatchAssumption[]
   /** One entry for each rule that was assumed not to match. At least one assumption in each entry is false. */
   readonly misses: readonly (readonly MatchAssumption[])[]
@@ -24,13 +26,15 @@ export interface Assumed {
 export const nothingAssumed: Assumed = { claims: [], misses: [] }
 
 /**
- * Returns the assumption that a match succeeds. Most unsupported modules keep per-rule state, so assumptions about them
- * apply only to the rule that `ruleId` identifies.
+ * Returns the assumption that a match succeeds. Most unsupported modules keep per-rule state, so assumptions about
+ * them, and about `-m physdev`, apply only to the rule that `ruleId` identifies. `-m owner` gives the same result in
+ * every rule.
  */
 export function assumptionOf(match: Match, packet: PacketState, ruleId: string): MatchAssumption {
   const holds = !('negated' in match && match.negated === true)
   if (match.kind === 'in-interface') return { subject: match.kind, name: match.name, holds }
-  // DNAT changes the route, and can change the result of a set or address type match.
+  // DNAT changes the route, and can change the result of a set or address type match. Including `isDnat` in the subject
+  // keeps assumptions from before and after DNAT apart.
   const { isDnat } = packet
   if (match.kind === 'out-interface') return { subject: `${match.kind} ${isDnat}`, name: match.name, holds }
   const at = match.kind === 'physdev' || (match.kind === 'opaque' && match.module !== 'owner') ? ruleId : ''
@@ -48,6 +52,7 @@ export function assumeAll({ claims, misses }: Assumed, more: readonly MatchAssum
 
 /** Adds the assumption that at least one of `claims` is false. Returns `undefined` if that contradicts the path. */
 export function assumeNotAll(assumed: Assumed, claims: readonly MatchAssumption[]): Assumed | undefined {
+  // Drop those that are already known to be true. If only one remains, it must be the false one.
   const open = claims.filter((assumption) => !follows(assumed.claims, assumption))
   if (open.length === 0) return undefined
   return open.length === 1 ? assumeAll(assumed, open.map(opposite)) : { ...assumed, misses: [...assumed.misses, open] }

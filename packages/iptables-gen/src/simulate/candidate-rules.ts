@@ -6,6 +6,7 @@ import { oncePer } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 
+/** Chains with at most this many rules are not worth indexing. */
 const shortChain = 32
 
 /**
@@ -16,6 +17,7 @@ export function candidateRules(rules: readonly Rule[], packet: PacketState): Ite
   const { destination, destinationPort, isDestinationUnknown } = packet
   if (rules.length <= shortChain || isDestinationUnknown || destinationPort === undefined) return rules.entries()
   const index = indexOf(rules)
+  // The key `undefined` holds the rules that require neither a single address nor a single port.
   return [undefined, destination.text, destinationPort].flatMap((key) => index.get(key) ?? []).sort(([a], [b]) => a - b)
 }
 

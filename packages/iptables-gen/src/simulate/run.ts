@@ -10,6 +10,7 @@ import { forward, type HookStage, input, loopback, output, postrouting, prerouti
 import type { Outcome, Trace, TraceStep } from './trace.ts'
 import { type ChainResult, type PacketBranch, type StepList, type WalkLimits, walkChain } from './walk-chain.ts'
 
+/** The number of times that one simulation may fork at a match that it cannot evaluate. */
 const maxUndecided = 2000
 
 /**
@@ -61,6 +62,7 @@ function runOutgoing(run: Run, start: PacketBranch): void {
       finish(run, branch, 'output')
       continue
     }
+    // A packet that the host sends to itself comes back in on `lo`, with its source as SNAT left it.
     const source = parseIp(branch.packet.snatSource ?? '') ?? branch.packet.source
     const back = { ...branch, packet: { ...branch.packet, source, inInterface: 'lo' } }
     for (const end of runStages(run, loopback, [back], 'input')) finish(run, end, 'input')
@@ -102,6 +104,7 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
   const isSkipped = stage.table === 'nat' && (branch.packet.connection !== 'NEW' || branch.packet.isUntracked === true)
   if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'through' }]
   const { isBeforeTracking: _, ...rest } = branch.packet
+  // The raw table runs before conntrack, except for a packet that comes back over loopback and is already tracked.
   const isFirst = stage.table === 'raw' && !loopback.includes(stage)
   const packet: PacketState = { ...rest, hook: stage.hook, ...(isFirst ? { isBeforeTracking: true } : {}) }
   return walkChain(table, chain, { ...branch, packet }, stage, run.limits).map((result) => {

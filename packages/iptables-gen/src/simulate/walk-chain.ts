@@ -41,7 +41,9 @@ export interface ChainResult {
 
 /** The limits of one simulation, shared by all chains that the packet traverses. */
 export interface WalkLimits {
+  /** How many more times a path may fork at a match that cannot be evaluated. */
   branchesLeft: number
+  /** Set once `branchesLeft` is used up and a path has been omitted. */
   isCut: boolean
   /** The number of rule matches so far, over all paths. */
   matches: number
@@ -62,6 +64,7 @@ export function walkChain(
   if (depth > maxDepth)
     throw new LimitError(`chains form a loop or are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
+  // The paths that are still in this chain, and so reach the next rule.
   let open: PacketBranch[] = [start]
   for (const [i, rule] of candidateRules(chain.rules, start.packet)) {
     if (open.length === 0) break
@@ -92,6 +95,7 @@ export function walkChain(
   ]
 }
 
+/** The chance that a rule matches, given that its `unknown` matches, which cannot be evaluated, all succeed. */
 interface RuleMatch {
   readonly probability: number
   readonly unknown: readonly Match[]
@@ -125,6 +129,8 @@ function runRule(rule: Rule, branch: PacketBranch, at: RuleLocation, walk: Walk)
   if (match.unknown.length === 0) return enter(branch.assumed)
   const ruleId = `${stage.table} ${stage.hook} ${at.chain.name} ${at.position}`
   const assumptions = match.unknown.map((one) => assumptionOf(one, branch.packet, ruleId))
+  // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
+  // that case out.
   const hit = assumeAll(branch.assumed, assumptions)
   const miss = assumeNotAll(branch.assumed, assumptions)
   if (hit === undefined) return [skipped({})]
@@ -199,6 +205,7 @@ function applyTarget(rule: Rule, branch: PacketBranch, context: Walk): readonly 
   }
 }
 
+/** Forks the path at a target that is not modelled, because it may either continue with the next rule or accept. */
 function pastUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
   const branch = assuming(entered, `${unmodelledTarget} ${name} neither changes nor drops the packet`)
   return [

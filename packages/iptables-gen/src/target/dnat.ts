@@ -18,6 +18,7 @@ export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   print: ({ address, port }) => `DNAT --to-destination ${port === undefined ? address : joinHostPort(address, port)}`,
   parse: ([option, ...rest]) => {
     const match = /^\[?([0-9a-fA-F.:]+?)\]?(?::([0-9]{1,5}))?$/.exec(option?.values[0] ?? '')
+    // Try the whole value as an address first, because the end of a bare IPv6 address can look like a port.
     const whole = parseIp(option?.values[0] ?? '')
     if (rest.length > 0) return undefined
     if (whole !== undefined) return { kind: 'dnat', address: whole.text }

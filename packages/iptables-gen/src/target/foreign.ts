@@ -52,6 +52,7 @@ function forgetSet(args: readonly string[], packet: PacketState): TargetEffect {
 function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEffect {
   const to = valueAfter(args, '--to-destination') ?? valueAfter(args, '--to') ?? ''
   const [, v6, v4, first, last = first] = /^(?:\[(.+)\]|([\d.]*))(?::(\d+)(?:-(\d+))?)?$/.exec(to) ?? []
+  // An empty address, as in `--to-destination :8080`, changes only the port.
   const destination = v4 === '' ? packet.destination : parseIp(v6 ?? v4 ?? to)
   const destinationPort = first !== undefined && first === last ? Number(first) : packet.destinationPort
   const keepsPort =
@@ -60,6 +61,10 @@ function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEf
   return { kind: 'accept', packet: { ...packet, destination, destinationPort, isDnat: true } }
 }
 
+/**
+ * Simulates NETMAP, which replaces the network part of an address and keeps the host part. It changes the destination
+ * before routing, and the source at the other hooks.
+ */
 function netmap(args: readonly string[], packet: PacketState): TargetEffect {
   const network = parseCidr(valueAfter(args, '--to') ?? '')
   if (network === undefined) return { kind: 'unknown' }
@@ -70,6 +75,7 @@ function netmap(args: readonly string[], packet: PacketState): TargetEffect {
 }
 
 function tproxy(args: readonly string[], packet: PacketState): TargetEffect {
+  // `--on-port 0` means the packet's own destination port.
   const proxyPort = Number(valueAfter(args, '--on-port')) || packet.destinationPort
   const bits = parseMark(valueAfter(args, '--tproxy-mark') ?? '0/0')
   if (proxyPort === undefined || bits === undefined) return { kind: 'unknown' }
@@ -103,6 +109,7 @@ function redirect(args: readonly string[], packet: PacketState): TargetEffect {
 function connmark(args: readonly string[], packet: PacketState): TargetEffect {
   if (packet.isUntracked || packet.isBeforeTracking) return { kind: 'continue', packet }
   const { mark, connectionMark = 0 } = packet
+  // The default, -1, has all bits set.
   const maskOf = (option: string): number => Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? -1)
   const set = (field: 'mark' | 'connectionMark', cleared: number, bits: number): TargetEffect => {
     const old = packet[field] ?? 0
@@ -111,6 +118,7 @@ function connmark(args: readonly string[], packet: PacketState): TargetEffect {
   }
   if (args.includes('--save-mark')) return set('connectionMark', maskOf('--ctmask'), mark & maskOf('--nfmask'))
   if (args.includes('--restore-mark')) return set('mark', maskOf('--nfmask'), connectionMark & maskOf('--ctmask'))
+  // The remaining options, such as `--set-xmark`, have the same syntax as those of MARK.
   const bits = markTarget.parse([{ name: args[0] ?? '', negated: false, values: args.slice(1) }], 'MARK')
   return bits === undefined || args.length > 2 ? { kind: 'unknown' } : set('connectionMark', bits.mask, bits.value)
 }

@@ -36,6 +36,7 @@ export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>
       case '--xor-mark':
         return { kind: 'mark', value, mask: 0 }
       default:
+        // `--and-mark` clears the bits that are not in its value.
         return { kind: 'mark', value: 0, mask: ~value >>> 0 }
     }
   },

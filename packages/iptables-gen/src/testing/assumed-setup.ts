@@ -48,6 +48,7 @@ export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: Cl
   if (setup.podCidr !== undefined) return false
   if (isIn([...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? []))) return true
   if ([...pods].some(({ spec, status }) => !spec?.hostNetwork && status?.podIP === client.text)) return true
+  // An address in a possible Pod network may or may not be a Pod. The IPv6 documentation range counts as external.
   return isIn(possiblePodNetworks) && !isIn(['2001:db8::/32']) ? undefined : false
 }
 
@@ -77,8 +78,10 @@ export function whyNotKnown(
   isExternal: boolean,
 ): string | undefined {
   const name = printRef(refOf(service, 'Service'))
+  // `CLI_NO_PODS` reports a Service for which the objects contain no matching Pod or workload.
   if (isComplete === false && problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === name))
     return `the Pods of ${name} are not in the files; pass isComplete if there are none`
+  // Under a Local policy, a Pod whose node is not known may well run on the node under test.
   const isUnplaced = [...endpointSlices].some(
     ({ metadata, endpoints = [] }) =>
       `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}` === keyOf(service) &&

@@ -19,12 +19,16 @@ export interface ServiceMutation {
   readonly endpoints: readonly number[]
 }
 
-/** The number of possible changes. `changeOf` accepts any integer below it. */
+/**
+ * The number of possible changes: the product of the choices for the Service, the kind of change, the type, three flags
+ * and nine endpoints. `changeOf` accepts any integer below it.
+ */
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 
 /** Decodes an integer into a change, so that a test can generate changes from random numbers. */
 export function changeOf(number: number): ServiceMutation {
   let rest = number
+  // Takes the next digit of the number, in a base that is the number of choices.
   const take = (choices: number): number => {
     const choice = rest % choices
     rest = Math.floor(rest / choices)
@@ -34,6 +38,7 @@ export function changeOf(number: number): ServiceMutation {
   const isSet = (): boolean => take(2) === 1
   return {
     index: take(serviceCount),
+    // `endpoints` is listed twice to make it the most frequent change.
     kind: pick(['service', 'endpoints', 'endpoints', 'gone']),
     type: pick(['ClusterIP', 'NodePort', 'LoadBalancer']),
     isLocal: isSet(),

@@ -33,6 +33,10 @@ import { simulatePacket } from '../simulate/run.ts'
 import { isPodAddress, throughBalancer, whyNotKnown, withNode } from './assumed-setup.ts'
 import { localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
 
+/**
+ * The arguments of `toDeliver`: the client, the destination, the expected results (`landsOn`), and optionally whether
+ * the source is masqueraded.
+ */
 interface Expectation {
   readonly from: string
   readonly to: string
@@ -82,6 +86,7 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const objects = withNode(objectsUnderTest(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot }
+  // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
   const source = endpointOf(from.replace(/^node( +|$)/, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11'), input).ip
   if (/^(?:svc|services?)\//i.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchFrom(client, setup, { ...input, problems }, expectation, rules)
@@ -96,6 +101,7 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   return result
 }
 
+/** Simulates the packet for a client that is known to be, or not to be, a Pod, and compares the result. */
 function matchFrom(
   { source, isPod, usesBalancer }: Client,
   setup: PacketSetup,
@@ -128,6 +134,7 @@ function matchFrom(
       protocol: protocol?.toLowerCase() ?? destination.protocol ?? 'tcp',
       source,
       destination: destination.ip,
+      // An arbitrary ephemeral port.
       sourcePort: 40_000,
       destinationPort: destination.port,
       inInterface: 'eth0',
@@ -140,6 +147,7 @@ function matchFrom(
   })
   const found = [...new Set(ends)].sort()
   const rewritten = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
+  // Every result must be expected, and every expected result must occur.
   const pass =
     found.every((end) => wanted.some((fits) => fits(end))) &&
     wanted.every((fits) => found.some(fits)) &&
@@ -198,6 +206,7 @@ function landingOf(token: string, input: Objects): (end: string) => boolean {
   }
 }
 
+// Appends the Pod's name to an `ip:port` result, if an EndpointSlice names one.
 function withPodName(end: string, { endpointSlices }: ClusterSnapshot): string {
   const address = end.replace(/^\[|\]?:\d+$/g, '')
   const { name, namespace } =
@@ -206,6 +215,7 @@ function withPodName(end: string, { endpointSlices }: ClusterSnapshot): string {
   return name === undefined ? end : `${end} (pod/${namespace}/${name})`
 }
 
+/** Returns the steps of an explanation, at any depth, that belong to a Service. */
 function serviceSteps(step: Explanation): readonly Explanation[] {
   return [...(step.origin?.length ? [step] : []), ...(step.steps ?? []).flatMap(serviceSteps)]
 }

@@ -15,6 +15,7 @@ export function emptyNftLoadModel(): NftLoadModel {
 /** Applies one transaction. Throws if the kernel would reject it, and the model is then in an undefined state. */
 export function applyNftLoad(model: NftLoadModel, text: string): void {
   for (const line of text.split('\n')) if (line !== '') applyLine(model, line)
+  // At the end of the transaction, every chain, set or map that a rule or element refers to must exist.
   for (const [name, { rules }] of model.chains)
     for (const rule of rules) for (const to of namesIn(rule)) requireName(model, to, `chain ${name}`)
   for (const [name, { elements }] of model.containers)
@@ -39,6 +40,7 @@ function applyLine(model: NftLoadModel, line: string): void {
   if (command === 'add chain') addChain(model, name, body)
   else if (command === 'add rule') addRules(model, name, [body])
   else if (command === 'add set' || command === 'add map') addContainer(model, name, body)
+  // `slice(2, -2)` removes the `{ ` and ` }` around the elements.
   else if (command === 'add element') addElements(model, name, body.slice(2, -2))
   else if (command === 'delete element') deleteElement(model, name, body.slice(2, -2))
   else if (command === 'flush chain') setRules(model, name, [])
@@ -64,6 +66,7 @@ function setRules(model: NftLoadModel, name: string, rules: readonly string[]): 
   model.chains.set(name, { ...chain, rules })
 }
 
+/** Deletes a chain. Like the kernel, it fails unless the chain exists and is empty. */
 function requireEmpty(model: NftLoadModel, name: string): void {
   if (model.chains.get(name)?.rules.length !== 0) throw new Error(`chain ${name} is not there, or not empty`)
   model.chains.delete(name)

@@ -11,6 +11,7 @@ export interface PacketTable {
   readonly rows: readonly PacketRow[]
 }
 
+// Endpoints on the node under test (`edge-1`), and on another node.
 const here = (address: string, conditions = {}) => ({ addresses: [address], nodeName: 'edge-1', conditions })
 const there = (address: string, conditions = {}) => ({ addresses: [address], nodeName: 'edge-2', conditions })
 

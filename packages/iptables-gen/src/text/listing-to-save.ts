@@ -14,6 +14,7 @@ const tables: ReadonlyMap<string, string> = new Map([
  * @returns `undefined` unless the text consists of complete tables, each appearing once
  */
 export function listingToSave(text: string): string | undefined {
+  // A table starts at `-P PREROUTING`, or at a `-P INPUT` that does not directly follow such a line.
   const listings = text
     .split(/^(?=-P PREROUTING )|(?<!^-P PREROUTING .*\r?\n)^(?=-P INPUT )/m)
     .filter((part) => /^-[PNA] /m.test(part))

@@ -12,7 +12,9 @@ const knownTypes = /^(hash|bitmap):(ip|net|port)(,(ip|net|port))*$/
 export function parseIpSets(text: string): ReadonlyMap<string, readonly IpSetMember[]> {
   const sets = new Map<string, IpSetMember[]>()
   for (const line of text.split('\n')) {
+    // `value` is the set's type in a `create` line, and a member in an `add` line.
     const [command, name = '', value = '', ...options] = line.trim().split(/\s+/)
+    // These options change how members match, which the simulator does not model.
     const isPlain = !options.some((word) => ['netmask', 'bitmask', 'nomatch'].includes(word))
     if (command === 'create' && isPlain && knownTypes.test(value)) sets.set(name, [])
     if (command !== 'add') continue

@@ -40,6 +40,7 @@ interface PendingTarget {
 }
 
 interface ParserState {
+  /** The matches that need no `-m` module, such as `-s` and `-p`. */
   readonly header: Match[]
   readonly modules: Module[]
   target: PendingTarget | undefined
@@ -100,8 +101,8 @@ function readModuleOption(
   const known =
     transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = state.target
-  // Handwritten rules may have match options after the target. `--mask` exists in both CONNMARK and `-m recent`, and
-  // goes to the target here.
+  // An option directly after the target belongs to the target, unless a match module knows it, since handwritten rules
+  // may put match options last. `--mask` exists in both CONNMARK and `-m recent`, and always goes to the target here.
   if (target?.after === state.modules.length && (known === undefined || name === '--mask')) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
     return takeOption(words, start, negated, arity, target.options)

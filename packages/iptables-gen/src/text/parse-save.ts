@@ -16,6 +16,7 @@ export interface ParseSaveOptions {
   readonly fileName?: string
 }
 
+/** A chain whose rules are still being read. */
 interface OpenChain {
   readonly policy: Policy | undefined
   readonly rules: Rule[]
@@ -69,6 +70,7 @@ function declaredChains(lines: readonly string[]): ReadonlySet<string> {
   return new Set(names)
 }
 
+/** Applies one line to the table's chains. Returns false if the line is invalid. */
 function readLine(line: string, chains: Map<string, OpenChain>, declared: ReadonlySet<string>): boolean {
   if (line.startsWith(':')) {
     const [name = '', policy = ''] = line.slice(1).split(' ')
@@ -78,6 +80,7 @@ function readLine(line: string, chains: Map<string, OpenChain>, declared: Readon
   }
   const args = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
   const [command, name = ''] = args
+  // These commands are accepted, but have no effect on the result.
   if (command === '-X' || command === '-F' || command === '-N') return name !== ''
   if ((command !== '-A' && command !== '-I') || !isName(name) || !hasOnlyNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }

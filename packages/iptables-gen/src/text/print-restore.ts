@@ -33,6 +33,7 @@ export function printSaveChain(chain: Chain, family: IpFamily): string {
  */
 export function printRestore(ruleset: Ruleset): string {
   const parts: string[] = []
+  // The reverse order puts the filter table before nat, as kube-proxy does.
   for (const name of [...tableNames].reverse()) {
     const table = ruleset.tables[name]
     if (table === undefined) continue

@@ -27,6 +27,7 @@ export function printRestoreRule(rule: Rule, family: IpFamily): string {
 export function printRestoreArguments({ matches, target }: Rule, family: IpFamily): string {
   const style = restoreStyles[family]
   let [protocol, destination, others] = ['', '', '']
+  // After this loop, `header` is the number of header matches, and so the index of the first module.
   let header = 0
   for (; header < matches.length; header++) {
     const match = matches[header] as Match
@@ -38,6 +39,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     else others += args
   }
   const headerModule = header === 0 ? -1 : headerModuleIndex(matches, header)
+  // If no module takes the header matches (`headerModule` is -1), they come first.
   let text = headerModule < header ? protocol + destination + others : ''
   for (let i = header; i < matches.length; i++) {
     const match = matches[i] as Match
@@ -91,6 +93,7 @@ function headerModuleIndex(matches: readonly Match[], header: number): number {
   return headerModule
 }
 
+/** Appends those of the first `header` matches that `isWanted` selects. */
 function addWhere(
   text: string,
   matches: readonly Match[],

@@ -44,12 +44,14 @@ function causesOf(object: ApiObject): readonly FieldError[] {
   }
 }
 
+/** Validates a copy of the Service, after applying the API server's defaults to it. */
 function serviceCauses(given: ApiObject): readonly FieldError[] {
   // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread.
   const spec = Object.assign({}, objectAt(given, 'spec'))
   spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
   const service = { ...given, spec }
   setServiceDefaults(service)
+  // A manifest may give only one of `clusterIP` and `clusterIPs`, so derive the other.
   const first = textAt(spec, 'clusterIP')
   if (spec['clusterIPs'] === undefined && first !== '') spec['clusterIPs'] = [first]
   else if (first === '' && textsAt(spec, 'clusterIPs').length > 0) spec['clusterIP'] = textsAt(spec, 'clusterIPs')[0]
@@ -63,6 +65,7 @@ function serviceCauses(given: ApiObject): readonly FieldError[] {
 export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObject): readonly ObjectFault[] {
   const { namespace = '', name, generateName } = metadata as ApiObject['metadata']
   const validateName = kind === 'Service' || kind === 'Namespace' ? dnsLabelProblem : subdomainProblem
+  // The API server would generate a name, so use a valid placeholder.
   const named = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
   const causes = validateMeta(named, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
   const problem = namespace === '' ? undefined : dnsLabelProblem(namespace)

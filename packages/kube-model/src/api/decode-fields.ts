@@ -40,6 +40,7 @@ export interface Decoded {
 }
 
 interface DecodeOptions {
+  /** Looks up the schema of an API type (a "message", as in protobuf) by its name. */
   readonly messageOf: MessageOf
   /**
    * Normalizes the copy to the stored form: an empty optional field is dropped, and a null list item becomes an empty
@@ -48,6 +49,7 @@ interface DecodeOptions {
   readonly isAsStored: boolean
 }
 
+/** The state of one run. `steps` is the path to the current value, and is pushed and popped during the descent. */
 interface Decoding extends DecodeOptions, Omit<Decoded, 'object'> {
   readonly steps: (string | number)[]
 }
@@ -119,6 +121,8 @@ function decodeValue(value: Json, type: FieldType, decoding: Decoding, key?: str
     return btoa(value.map((one) => String.fromCharCode(Number(one))).join(''))
   if (!fits(value, type)) {
     decoding.misfits.push({ steps: [...steps], key, type, value })
+    // In the stored form, a list or object in the wrong position, or a scalar instead of one, becomes an empty value,
+    // so that readers of the copy can rely on its structure. A scalar of the wrong type is kept.
     const isScalar = typeof value !== 'object' && typeof zeroOf(type) !== 'object'
     return isAsStored && !isScalar ? (zeroOf(type) ?? 0) : value
   }
@@ -140,6 +144,7 @@ function decodeValue(value: Json, type: FieldType, decoding: Decoding, key?: str
   return result
 }
 
+/** Returns the empty value of a string, list or object type, and `undefined` for the other types. */
 function zeroOf({ kind }: FieldType): Json | undefined {
   if (kind === 'string' || kind === 'bytes') return ''
   if (kind === 'list') return []

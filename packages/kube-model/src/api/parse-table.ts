@@ -116,6 +116,7 @@ function parseField(text: string, group: string): FieldSchema {
   if (!match) throw new Error(`field table: cannot read ${JSON.stringify(text)}`)
   const [, name = '', number = '0', pointer, wraps = '', base = '', always, mergeKey, retain, listKeys, atomic] = match
   let type = baseType(base, group)
+  // Each `[]` or `{}` prefix has two characters. Apply them from the innermost, which is the last.
   for (let i = wraps.length - 2; i >= 0; i -= 2) {
     type = { kind: wraps.slice(i, i + 2) === '[]' ? 'list' : 'map', of: type }
   }

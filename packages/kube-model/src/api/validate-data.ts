@@ -33,7 +33,10 @@ function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly str
   return causes
 }
 
-/** Validates a ConfigMap. `old` is the stored version, for an update. */
+/**
+ * Validates a ConfigMap. `old` is the stored version, for an update. The unused second parameter gives the function the
+ * signature of mini-apiserver's validators.
+ */
 export function validateConfigMap(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const data = objectAt(object, 'data')
   const binary = objectAt(object, 'binaryData')
@@ -45,6 +48,7 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
     (sum, value) => sum + new TextEncoder().encode(String(value)).length,
     0,
   )
+  // Binary values are in base64, where four characters encode three bytes.
   const bytes = Object.values(binary).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, texts)
   if (bytes > maxDataBytes) causes.push(tooLong('', maxDataBytes))
   return old ? [...causes, ...immutableCauses(object, old, ['data', 'binaryData'])] : causes
@@ -62,6 +66,7 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   const data = objectAt(secret, 'data')
   const type = textAt(secret, 'type')
   const causes = dataKeyCauses(data, 'data')
+  // The values are in base64, where four characters encode three bytes.
   const bytes = Object.values(data).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, 0)
   if (bytes > maxDataBytes) causes.push(tooLong('data', maxDataBytes))
   for (const key of requiredKeys[type] ?? []) if (data[key] === undefined) causes.push(required(`data[${key}]`))
@@ -89,6 +94,7 @@ function dockerCauses(data: JsonObject): FieldError[] {
       JSON.parse(text)
       return []
     } catch {
+      // Approximate the messages of Go's JSON decoder.
       const why =
         text === ''
           ? 'unexpected end of JSON input'

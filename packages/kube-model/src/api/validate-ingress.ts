@@ -13,12 +13,16 @@ import { portNameProblems } from './validate-service.ts'
 export const classAnnotation = 'kubernetes.io/ingress.class'
 const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix']
 
-/** Validates an Ingress. `old` is the stored version, for an update. */
+/**
+ * Validates an Ingress. `old` is the stored version, for an update. The unused second parameter gives the function the
+ * signature of mini-apiserver's validators.
+ */
 export function validateIngress(ingress: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(ingress, 'spec')
   const causes: FieldError[] = []
   const className = spec['ingressClassName']
   const annotation = ingress.metadata.annotations?.[classAnnotation]
+  // The API server checks this only on creation.
   if (!old && annotation !== undefined && className !== undefined && annotation !== className) {
     causes.push(
       invalidValue(

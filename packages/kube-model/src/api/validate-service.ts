@@ -40,7 +40,10 @@ export function setServiceDefaults(service: ApiObject): void {
   if (spec['type'] === 'LoadBalancer') spec['allocateLoadBalancerNodePorts'] ??= true
 }
 
-/** Validates a Service after defaulting. `old` is the stored version, for an update. */
+/**
+ * Validates a Service after defaulting. `old` is the stored version, for an update. The unused second parameter gives
+ * the function the signature of mini-apiserver's validators.
+ */
 export function validateService(service: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const type = textAt(spec, 'type')
@@ -209,6 +212,7 @@ function balancerCauses(spec: JsonObject, type: string): FieldError[] {
   const only = "may only be used when `type` is 'LoadBalancer'"
   const causes: FieldError[] = []
   const ranges = textsAt(spec, 'loadBalancerSourceRanges')
+  // The API server spells this field path with a capital L.
   if (ranges.length > 0 && !isBalancer) causes.push(forbiddenField('spec.LoadBalancerSourceRanges', only))
   else {
     ranges.forEach((range, i) => {

@@ -32,7 +32,10 @@ function inOrder(slice: ApiObject): void {
   }))
 }
 
-/** Validates an EndpointSlice after defaulting. `old` is the stored version, for an update. */
+/**
+ * Validates an EndpointSlice after defaulting. `old` is the stored version, for an update. The unused second parameter
+ * gives the function the signature of mini-apiserver's validators.
+ */
 export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const type = textAt(slice, 'addressType')
   const causes: FieldError[] = []
@@ -91,6 +94,10 @@ function endpointCauses(endpoint: JsonObject, path: string, type: string): Field
   ]
 }
 
+/**
+ * Validates one address. A wrong IP family is reported at `field`, the path of the list, and any other error at
+ * `element`, the path of the address.
+ */
 function addressCauses(address: string, field: string, element: string, type: string): FieldError[] {
   if (type === 'FQDN') {
     const problem = subdomainProblem(address)

@@ -20,5 +20,6 @@ function decodeEither(text: string): readonly DecodedDocument[] {
   if (!/^\s*\{/.test(text)) return decodeYamlStream(text)
   const json = decodeJsonStream(text)
   // Fall back to YAML after a JSON error, unless two JSON objects have already been read, which YAML does not allow.
+  // The error is the last entry of `json`, so in that case there are more than two entries.
   return json.length > 2 || json.every((document) => 'value' in document) ? json : decodeYamlStream(text)
 }

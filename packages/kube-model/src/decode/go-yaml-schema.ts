@@ -33,6 +33,7 @@ export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
   ],
 })
 
+/** Defines a scalar type for js-yaml. `read` returns `undefined` for text that is not of this type. */
 function scalar(name: string, read: (text: string) => unknown, prefix = 'tag:yaml.org,2002:'): Type {
   return new Type(prefix + name, {
     kind: 'scalar',
@@ -46,12 +47,15 @@ function parseInteger(text: string): number | undefined {
   const [, sign, digits] =
     /^([-+]?)(0x[\da-f]{1,16}|0b[01]+|0o?[0-7]+|[1-9]\d{0,19}|0)$/i.exec(text.replaceAll('_', '')) ?? []
   if (digits === undefined) return undefined
+  // In YAML 1.1, a leading zero means octal.
   const value = Number(digits.replace(/^0(?=\d)/, '0o'))
+  // `0 - value` avoids the negative zero that `-value` gives for `-0`.
   return sign === '-' ? 0 - value : value
 }
 
 function parseFloating(text: string): number | undefined {
   if (!/^[-+.\d]/.test(text)) return undefined
+  // JSON has neither infinity nor NaN. Both become NaN here, which yaml-stream.ts reports as an error.
   if (/^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/.test(text)) return Number.NaN
   const plain = text.replaceAll('_', '')
   if (!/^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i.test(plain)) return undefined

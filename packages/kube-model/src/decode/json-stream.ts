@@ -30,6 +30,10 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
 /** The offsets of each member of an object or array: `start` for its key, and `value` for its value. */
 type Members = ReadonlyMap<string | number, { readonly start: number; readonly value: number }>
 
+/**
+ * Returns the offset of a field, or of its nearest existing ancestor. `known` caches the members of each object or
+ * array by the offset of its opening bracket.
+ */
 function offsetOf(text: string, root: number, path: FieldPath, known: Map<number, Members>): number {
   let found = { start: root, value: root }
   for (const step of path) {

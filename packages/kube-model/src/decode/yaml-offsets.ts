@@ -25,6 +25,8 @@ export function yamlOffsets(text: string, options: LoadOptions): (path: FieldPat
     for (const step of path) {
       const { children, value } = unwrap(node)
       const inner = (value as Readonly<Record<string | number, unknown>> | null)?.[step]
+      // A mapping's children are its keys, each followed by its value. Of duplicate keys, take the one whose value is
+      // in effect.
       const at =
         typeof step === 'number'
           ? step

@@ -31,6 +31,7 @@ export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   return [...documents, decodeDocument(text.slice(start), start, budget)]
 }
 
+/** The number of values that `toJson` may still create, shared by all documents of a text. */
 interface Budget {
   nodes: number
 }
@@ -75,6 +76,7 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
  * @param budget - the remaining limit on alias expansion, which also applies to overridden values
  */
 export function repeatedYamlKeys(text: string, start: number, budget: Budget = { nodes: 0 }): readonly RepeatedKey[] {
+  // Allow for converting both sides of each comparison.
   budget.nodes = Math.max(budget.nodes, 0) + 2 * text.length
   const isEqual = (a: unknown, b: unknown): boolean => {
     try {

@@ -33,6 +33,7 @@ export function attachRoute<L extends ParentListener>(
   if (ofKind.length === 0)
     return error('NotAllowedByListeners', `has no matching listener that admits the kind ${route.kind}`)
   const allowed = ofKind.filter(({ ref, object }) =>
+    // By default, a listener admits only routes from its own namespace.
     allowsNamespace(scope, { from: 'Same', ...object.allowedRoutes?.namespaces }, ref, route.namespace),
   )
   if (allowed.length === 0)
@@ -41,6 +42,7 @@ export function attachRoute<L extends ParentListener>(
         'NotAllowedByListeners',
         `does not admit routes of namespace ${route.namespace} (see allowedRoutes.namespaces of its listeners)`,
       ),
+      // With a selector, the result could change if the Namespace had other labels.
       dependsOnLabels: ofKind.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector'),
     }
   const matching = allowed.filter(({ hostname }) => hostnames.some((name) => hostnamesIntersect(hostname, name)))

@@ -42,6 +42,8 @@ export function resolveTlsPolicies(scope: ResolveContext): TlsPolicies {
     const ref = refOf(object, 'BackendTLSPolicy')
     const { targetRefs = [], validation } = object.spec ?? {}
     const targets = targetRefs.filter((one) => isCoreKind(one, 'Service'))
+    // `fault` is the error of a CA reference that cannot be resolved. `rejection` also keeps the policy from being
+    // accepted.
     const { caBundles, fault } = resolveCaBundles(scope, ref, validation?.caCertificateRefs ?? [], 'InvalidKind')
     const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
     const rejection = validation?.subjectAltNames?.length
@@ -54,6 +56,7 @@ export function resolveTlsPolicies(scope: ResolveContext): TlsPolicies {
       cause === undefined
         ? { hostname: validation?.hostname ?? '', caBundles }
         : { ...cause, reason: 'UnsupportedProtocol', message: `${printRef(ref)} is invalid: ${cause.message}` }
+    // Policies are visited oldest first, so a target that is already in the map belongs to an older policy.
     const free = targets
       .map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
       .filter((key) => !byTarget.has(key))
@@ -113,6 +116,7 @@ export function resolveBackend(
   const transport = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
   const port =
     service.spec?.ports?.find((one) => one.port === reference.port && (one.protocol ?? 'TCP') === transport) ??
+    // An ExternalName Service need not declare its ports.
     (service.spec?.type === 'ExternalName' ? { port: reference.port } : undefined)
   if (port === undefined)
     return { reason: 'BackendNotFound', message: `${printRef(to)} has no ${transport} port ${reference.port}` }
@@ -122,6 +126,7 @@ export function resolveBackend(
     (skipsVerification ? unverified : undefined)
   if (tls !== undefined && route.kind === 'TCPRoute')
     return { reason: 'UnsupportedProtocol', message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(to)}` }
+  // Routes that forward raw connections (TCP, UDP and TLS) do not originate TLS to the backend.
   if (isStreamKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
   if (isFault(tls)) return tls
   const protocol = port.appProtocol?.toLowerCase() ?? ''
