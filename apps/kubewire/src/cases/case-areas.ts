@@ -1,4 +1,5 @@
-// The areas of scenarios: whose a file is, its schema, and who runs it in this process.
+// Lists the areas that a scenario file of `kubewire test` can cover: connections, dns, proxy and ingress. read-case.ts
+// uses the list to detect and validate a file's area, and `kubewire schema` prints the schemas.
 
 import type { Input } from '@kubewire/analysis'
 import { createLibraryBench, isDnsCase, runDnsCase } from '@kubewire/dns-core/cases'
@@ -14,19 +15,23 @@ import { dnsSchema } from './schemas/dns.ts'
 import { ingressSchema } from './schemas/ingress.ts'
 import { proxySchema } from './schemas/proxy.ts'
 
-/** One area. */
+/** One kind of scenario file, with its schema and the function that runs it in this process. */
 export interface CaseArea {
   readonly name: 'connections' | 'dns' | 'proxy' | 'ingress'
-  /** Whether a file's keys are of this area. */
+  /** Reports whether a file belongs to this area, judging by its top-level keys. */
   readonly claims: (data: CaseFile['data']) => boolean
   readonly schema: GenericSchema<
     unknown,
     CaseFile['data'] & { readonly manifests?: readonly string[]; readonly environment?: string }
   >
+  /**
+   * Returns one result per assertion (a "probe"). Only the `connections` area uses `manifests` and `environment`. For
+   * the other areas, the caller has already merged them into `file`.
+   */
   readonly run: (file: CaseFile, manifests?: Input, environment?: Environment) => Promise<readonly ProbeResult[]>
 }
 
-/** The areas, in the order in which they are asked whose a file is. */
+/** A file belongs to the first area in this list that matches it. */
 export const caseAreas: readonly CaseArea[] = [
   {
     name: 'connections',
@@ -71,7 +76,8 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
     flagErrors,
     safety,
   } = parse(ingressSchema, file.data)
-  // The round trip of the configuration is not an assertion of the file.
+  // `runIngressCase` always adds a check that the generated nginx.conf parses back. Return early, so that this check
+  // does not let a file without assertions pass.
   if (
     !hasContent([
       admission,
@@ -88,12 +94,14 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
   const unasked = isMapping(admission)
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []
+  // `'data'` simulates the requests against dynamic routing (the Lua routing table), not one server block per host.
   return [...runIngressCase(file, await makePairs(certificates), 'data'), ...unasked]
 }
 
 const skipped = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })
 
-// Self-signed ones do: nothing here checks who signed.
+// Creates a key pair for each certificate that the scenario declares. Self-signed certificates are enough, because the
+// simulation does not verify the issuer.
 async function makePairs(specs: readonly CertificateSpec[]): Promise<ReadonlyMap<string, KeyPair>> {
   if (specs.length === 0) return new Map()
   const { makeCertificate } = await import('@kubewire/mini-apiserver')

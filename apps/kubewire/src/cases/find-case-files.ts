@@ -1,4 +1,4 @@
-// The scenario files of folders and paths, in order of their names.
+// Expands the path arguments of `kubewire test` into a list of scenario files.
 
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,9 +6,9 @@ import { compareText } from '@kubewire/kube-model'
 import { InputError } from '../exit-code.ts'
 
 /**
- * Every YAML file below the folders, and the files themselves.
+ * Returns the given files, with each directory replaced by the YAML files below it, sorted by path.
  *
- * @throws InputError when a path cannot be read or a folder holds none
+ * @throws InputError when a path cannot be read, or a directory contains no YAML file
  */
 export async function findCaseFiles(paths: readonly string[]): Promise<readonly string[]> {
   const found: string[] = []

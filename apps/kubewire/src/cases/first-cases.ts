@@ -1,7 +1,7 @@
-// What `kubewire test --init` writes: one scenario for each area, small, complete and right, over one folder of
-// manifests.
+// The example files that `kubewire test --init` writes: one manifest file, and a small passing scenario each for DNS
+// queries, packets and HTTP requests.
 
-/** Files by name, below the folder of the scenarios. */
+/** File contents by path, relative to the scenario directory. */
 export const firstCases: { readonly [name: string]: string } = {
   'manifests/tea.yaml': `# Example manifests. To test your own, list their directory under \`manifests\` in each scenario.
 apiVersion: v1

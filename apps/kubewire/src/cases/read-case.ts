@@ -1,5 +1,5 @@
-// A scenario file → its area and its data, or what is wrong with it, with the line. A misspelt key is an error: it would
-// be a question that nobody asks.
+// Parses and validates a scenario file for `kubewire test`, and detects its area (connections, dns, proxy or ingress).
+// An unknown key is an error, because a misspelt assertion would otherwise be skipped silently.
 
 import { basename, dirname } from 'node:path'
 import type { CaseFile } from '@kubewire/kube-model/cases'
@@ -7,22 +7,22 @@ import { parseYaml } from '@kubewire/kube-model/manifest'
 import { decodeValue, isMapping, printMisfit } from '@kubewire/manifests/internal'
 import { type CaseArea, caseAreas } from './case-areas.ts'
 
-/** A file that can be run, before its manifests are read. */
+/** A valid scenario file whose manifests have not been read yet. */
 export interface ReadableCase {
   readonly file: CaseFile
   readonly area: CaseArea
-  /** Files and folders whose objects the cluster begins with, as they are written. */
+  /** The files and directories that contain the cluster's initial objects, as written in the scenario. */
   readonly manifests: readonly string[]
-  /** In their place, an environment of the nearest kubewire.yaml. */
+  /** The name of an environment in the nearest kubewire.yaml. It is an alternative to `manifests`. */
   readonly environment?: string | undefined
 }
 
-/** What is wrong with a file, each with its place. */
+/** The validation errors of a file. Each message starts with `path:line`. */
 export interface CaseFaults {
   readonly faults: readonly string[]
 }
 
-/** Reads one file; every fault is found at once. */
+/** Parses the text of one scenario file. All schema errors are returned together, in line order. */
 export function readCase(path: string, text: string): ReadableCase | CaseFaults {
   const parsed = parseYaml(text)
   if ('error' in parsed) return { faults: [`${path}:${parsed.line}: expected YAML: ${parsed.error}`] }
@@ -47,7 +47,8 @@ export function readCase(path: string, text: string): ReadableCase | CaseFaults 
 const whatIsAsked =
   'expected connections, queries (dns), config with a nodeName (proxy), or requests and a cluster or manifests (ingress)'
 
-// An Ingress scenario is told by its cluster, which may come from manifests alone.
+// Adds an empty `cluster` key for area detection. An ingress scenario is recognized by that key, but may omit it when
+// all its objects come from manifests.
 function withCluster(data: { readonly [key: string]: unknown }): CaseFile['data'] {
   return 'cluster' in data ? data : { ...data, cluster: [] }
 }

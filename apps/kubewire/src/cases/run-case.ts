@@ -1,4 +1,5 @@
-// One scenario from its file to its probes: manifests, cluster, area. What goes wrong on the way is a failed probe.
+// Runs one validated scenario for `kubewire test`: loads its manifests, builds its cluster and evaluates its
+// assertions. The result of one assertion is called a probe.
 
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
@@ -12,9 +13,9 @@ import { noteLines } from '../output/output.ts'
 import type { ReadableCase } from './read-case.ts'
 
 /**
- * Runs a scenario.
+ * Runs a scenario. An unexpected error while evaluating it, or a scenario without assertions, gives one failed probe.
  *
- * @throws InputError when one of its manifests cannot be read
+ * @throws InputError when one of its manifests cannot be read, or an assertion is malformed
  */
 export async function runCase(scenario: ReadableCase, output: Output): Promise<CaseResult> {
   const { file, area, manifests } = scenario
@@ -41,6 +42,8 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   })
   try {
     if (area.name === 'connections') return done(await area.run(file, input, environment))
+    // The other areas read only the file's data. `fillCluster` adds the manifests' objects to that data, and replaces
+    // placeholders such as `{{service/shop/tea}}` with addresses.
     const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
     return done(await area.run({ ...file, data }))
   } catch (error) {
@@ -49,7 +52,10 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   }
 }
 
-/** The one that is named; for a scenario without any objects, the only one. */
+/**
+ * Returns the environment of kubewire.yaml that the scenario names. A scenario that names none and has no objects of
+ * its own gets the only environment of the nearest kubewire.yaml, if that file exists.
+ */
 function environmentOf({ file, manifests, environment: name }: ReadableCase): Environment | undefined {
   if (name === undefined && (manifests.length > 0 || 'cluster' in file.data)) return undefined
   const config = configAbove(dirname(file.path))
@@ -58,7 +64,10 @@ function environmentOf({ file, manifests, environment: name }: ReadableCase): En
   return config && chooseEnvironment(config, name)
 }
 
-/** The scenario's own settings override those of its environment. */
+/**
+ * Returns the scenario's data with the environment's Pod CIDRs (proxy scenarios) or controller flags and ConfigMap
+ * (ingress scenarios) added. The scenario's own settings take precedence.
+ */
 function withSettings(
   { file: { data }, area }: ReadableCase,
   environment: Environment | undefined,

@@ -1,18 +1,20 @@
-// What the schemas of all scenarios share.
+// Keys and helpers that the schemas of all scenario files (connections, dns, proxy, ingress) share.
 import { sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { settings, text, withoutBlanks } from './values.ts'
 
-/** Keys that are not read. */
+/** Keys for remarks to human readers. They may have any value, and are ignored. */
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
 
-/** A Kubernetes object. What it holds is up to the generators. */
+/**
+ * A Kubernetes object. Only its kind and name are checked here; the libraries that read the object validate the rest.
+ */
 const manifest = v.looseObject(
   { kind: text, metadata: v.looseObject({ name: text }, 'a name') },
   'a Kubernetes object with kind and metadata',
 )
 
-/** The keys of every scenario. */
+/** The top-level keys that every scenario file may have. */
 export const fileKeys = {
   ...remarks,
   scenario: v.unknown(),
@@ -28,12 +30,15 @@ export const changeKeys = {
   delete: withoutBlanks(sequenceOf(settings({ kind: text, name: text }, { apiVersion: text, namespace: text }))),
 }
 
-/** Whether a value is more than empty lists and mappings. */
+/** Reports whether a value contains anything other than `undefined`, empty lists and empty mappings, at any depth. */
 export function hasContent(value: unknown): boolean {
   return typeof value === 'object' && value !== null ? Object.values(value).some(hasContent) : value !== undefined
 }
 
-/** An assertion, which is an error unless `compares` holds. */
+/**
+ * Wraps the schema of an assertion so that it rejects a value that would compare nothing and so always pass. By
+ * default, that is a value without content.
+ */
 export function assertion<T>(
   schema: v.GenericSchema<unknown, T>,
   compares: (value: T) => boolean = hasContent,

@@ -1,4 +1,5 @@
-// Scenarios of `connections`, `requireLogin` and `isolated`.
+// The schema of scenario files with end-to-end assertions (`connections`, `requireLogin` and `isolated`).
+// connection-cases.ts runs them.
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { fileKeys } from './common.ts'
@@ -11,7 +12,10 @@ const expected = v.pipe(
 )
 const request = { note: v.unknown(), from: text, method: text, headers: settingsByName }
 
-/** A file. */
+/**
+ * The schema of a whole file. `complete: true` declares that the objects are the whole cluster, so a missing object
+ * does not exist.
+ */
 export const connectionsSchema = settings(
   {},
   {
@@ -24,5 +28,5 @@ export const connectionsSchema = settings(
   { assertions: ['connections', 'isolated', 'requireLogin'] },
 )
 
-/** Its content. */
+/** The validated content of a connections scenario. */
 export type ConnectionsCase = v.InferOutput<typeof connectionsSchema>

@@ -1,4 +1,6 @@
-// Scenarios of `queries`. See test/conformance/cases/dns/README.md.
+// The schema of DNS scenario files (`queries`), which `kubewire test` validates against.
+// test/conformance/cases/dns/README.md describes the keys. A "blank" is null, `''`, `[]`, `{}`, `false` or `0`; see
+// values.ts.
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
@@ -35,10 +37,13 @@ const reply = mapping(
   { rejectsNull: true },
 )
 
-/** A blank is not the default: stored scenarios rely on its answer being whole, as over TCP. */
+/**
+ * A blank means `tcp`, although the default is `udp`. Existing scenarios with a blank transport rely on an untruncated
+ * answer.
+ */
 const transport = respelt((value) => (isBlank(value) ? 'tcp' : value), word(['udp', 'tcp']))
 
-/** The key alone adds an OPT record. */
+/** `edns: true` or a blank adds an OPT record with default values. */
 const edns = respelt(
   (value) => (value === true || isBlank(value) ? {} : value),
   settings({}, { udpSize: respelt((value) => (isBlank(value) ? 0 : value), count), do: presenceFlag, version: count }),
@@ -46,6 +51,7 @@ const edns = respelt(
 
 const queries = sequenceOf(
   settings(
+    // `ordered` only modifies the comparison, so `expect` needs at least one other key.
     { q: text, expect: assertion(reply, (one) => Object.keys(one).some((key) => key !== 'ordered')) },
     {
       transport,
@@ -57,7 +63,7 @@ const queries = sequenceOf(
   ),
 )
 
-/** A file. */
+/** The schema of a whole DNS scenario file. */
 export const dnsSchema = settings(
   {},
   {

@@ -1,4 +1,6 @@
-// Scenarios of `requests`. See test/conformance/cases/ingress/README.md.
+// The schema of ingress scenario files (`requests`), which `kubewire test` validates against.
+// test/conformance/cases/ingress/README.md describes the keys. A "blank" is null, `''`, `[]`, `{}`, `false` or `0`; see
+// values.ts.
 
 import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'
@@ -26,7 +28,7 @@ import {
 const textOrTexts = v.union([texts, scalar], 'a string or a list of them')
 const statuses = v.union([count, withoutBlanks(sequenceOf(count))], 'a status or a list of them')
 const bound = respelt((value) => (isBlank(value) ? 0 : value), number)
-/** `[5]` is at least 5. */
+/** A `[min, max]` pair. `[5]` means at least 5. */
 const range = respelt(
   (value) => (Array.isArray(value) && value.length === 1 ? [...value, Number.MAX_SAFE_INTEGER] : value),
   v.strictTuple([bound, bound], '[least, most]'),
@@ -82,7 +84,8 @@ const response = mapping(
   { rejectsNull: true },
 )
 
-// An empty `upstream` asserts that some backend gets the request, and a `status` of null is any status.
+// Rejects an `expect` that compares nothing. An empty `upstream` counts, because it asserts that some backend gets the
+// request. A `status` of null does not count, because it matches any status.
 const expected = assertion(
   response,
   ({ upstream, status, ...rest }) => upstream !== undefined || hasContent([status ?? [], rest]),
@@ -147,7 +150,7 @@ const admission = v.union(
   'a list',
 )
 
-/** A file. */
+/** The schema of a whole ingress scenario file. */
 export const ingressSchema = settings(
   {},
   {

@@ -1,4 +1,6 @@
-// Scenarios of `flows`. See test/conformance/cases/proxy/README.md.
+// The schema of proxy scenario files (`flows`), which `kubewire test` validates against.
+// test/conformance/cases/proxy/README.md describes the keys. A "blank" is null, `''`, `[]`, `{}`, `false` or `0`; see
+// values.ts.
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
@@ -23,17 +25,22 @@ import {
 } from './values.ts'
 
 const family = v.picklist(['IPv4', 'IPv6'])
-/** As a value; `family` is for keys. */
+/** An IP family as a value: case-insensitive, and IPv4 if blank. `family` is the strict form, for mapping keys. */
 const ruleFamily = respelt((value) => (isBlank(value) ? 'IPv4' : value), word(family.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(
   text,
   v.check((name) => /^(?:tcp|udp|sctp|icmp|icmpv6)$/i.test(name), 'TCP, UDP or SCTP'),
 )
+/** Expected iptables rules, by family, table and chain. */
 const saved = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), family)
+/** Expected nftables objects, by family, object type and name. */
 const tables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
 
-/** Another word, such as `outside`, has always meant `external`. One that is close to the other two is a mistake. */
+/**
+ * Any word other than `node` and `pod`, such as `outside`, means `external`, which existing scenarios rely on. A word
+ * within one edit of `node` or `pod` is rejected as a typo.
+ */
 const clientKind = v.pipe(
   text,
   v.transform((kind): unknown =>
@@ -49,7 +56,7 @@ const flow = mapping(
       v.transform((from) => ({ kind: 'external' as const, ...from })),
     ),
     to: mapping({ ip: text, port: count, protocol }, {}),
-    // Without a verdict, it asserts `accept`.
+    // An `expect` without a verdict asserts `accept`.
     expect: respelt(
       (value) => (value !== null && isEmpty(value) ? {} : value),
       mapping(
@@ -66,7 +73,7 @@ const flow = mapping(
   remarks,
 )
 
-/** What may be asserted at the start and after each step. */
+/** The assertions that are allowed both at the top level (the initial state) and in each step. */
 const stateKeys = {
   ...remarks,
   flows: sequenceOf(flow),
@@ -115,6 +122,7 @@ const sync = settings(
   },
   { assertions: ['rulesTotal'] },
 )
+/** The fields of an entry of a step's `conntrackTable`. */
 const trackedKeys = {
   id: count,
   protocol,
@@ -126,6 +134,7 @@ const trackedKeys = {
   replyPort: count,
 }
 const seededSourceKeys = { src: text, srcPort: count }
+/** The required fields of a conntrack entry that a step's `seed` creates. */
 const seededKeys = {
   protocol,
   origDst: text,
@@ -136,7 +145,7 @@ const seededKeys = {
 
 const flowKeys = { ...trackedKeys, ...seededKeys, ...seededSourceKeys }
 
-/** Without `op`, it asserts that the flow which it names is deleted. */
+/** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
 const conntrackFate = assertion(
   settings({}, { op: word(['keep', 'delete']), ...remarks, ...flowKeys }, { assertions: Object.keys(flowKeys) }),
   ({ op, id, origDst }) => hasContent([op, id, origDst]),
@@ -164,7 +173,10 @@ const step = settings(
   { assertions: [...Object.keys(stateKeys), 'largeClusterMode', 'conntrack', 'remaining'] },
 )
 
-/** The other fields of KubeProxyConfiguration, which kube-proxy's own rules check. */
+/**
+ * The remaining fields of KubeProxyConfiguration. Any value passes here, because kube-proxy's configuration validation
+ * checks them later.
+ */
 const configurationKeys = v.entriesFromList(
   [
     'bindAddress',
@@ -206,7 +218,7 @@ const config = settings(
   },
 )
 
-/** A file. */
+/** The schema of a whole proxy scenario file. */
 export const proxySchema = settings(
   { config },
   { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, family), steps: sequenceOf(orBlank(step)) },

@@ -1,10 +1,14 @@
-// The values of scenarios. Early releases did not check their types, so stored files spell them in several ways. Each
-// spelling that has one meaning is read as that: `'2'` is 2, `[GET]` is GET, and `shop` is [shop] where a list is expected.
+// Lenient value schemas, from which the schemas of scenario files are built. Early releases did not check types, so
+// existing files spell values in several ways. Every unambiguous spelling is accepted: `'2'` is 2, `[GET]` is GET, and
+// `shop` is [shop] where a list is expected.
 
 import { isMapping, mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 
-/** A schema that first rewrites its input. Editors and error messages still name the usual spelling. */
+/**
+ * Returns a schema that normalizes its input with `respell` before validating it. The JSON Schema for editors and the
+ * error messages still describe the canonical spelling.
+ */
 export function respelt<T>(
   respell: (value: unknown) => unknown,
   schema: v.GenericSchema<unknown, T>,
@@ -16,17 +20,17 @@ function isScalar(value: unknown): boolean {
   return ['string', 'number', 'boolean'].includes(typeof value)
 }
 
-/** Whether a value is null, `''`, `[]` or `{}`. */
+/** Reports whether a value is null, `''`, `[]` or `{}`. */
 export function isEmpty(value: unknown): boolean {
   return value === null || value === '' || (typeof value === 'object' && Object.keys(value).length === 0)
 }
 
-/** Whether a value is one that people and templates write for "none". */
+/** Reports whether a value is a "blank": empty, `false` or `0`. People and templates write these to mean "none". */
 export function isBlank(value: unknown): boolean {
   return isEmpty(value) || value === false || value === 0
 }
 
-/** The text of a scalar, also of one that is alone in a list. */
+/** Returns a scalar, or the only item of a list of one scalar, as a string. */
 function textIn(value: unknown): string | undefined {
   const [only] = Array.isArray(value) && value.length === 1 ? value : [value]
   return isScalar(only) ? String(only) : undefined
@@ -51,7 +55,7 @@ export const count = v.pipe(number, v.integer())
 /** A flag that `[]` and `{}` turn on, as in `noApiServer: {}`. */
 export const presenceFlag = respelt((value) => (isEmpty(value) ? Boolean(value) : value), flag)
 
-/** One of some words, in any case. */
+/** Returns a schema for one of `words`, ignoring case and surrounding white space. */
 export function word<const Words extends readonly string[]>(words: Words): v.GenericSchema<unknown, Words[number]> {
   const asWord = (value: unknown): unknown => {
     const written = textIn(value)?.trim().toLowerCase()
@@ -60,7 +64,9 @@ export function word<const Words extends readonly string[]>(words: Words): v.Gen
   return respelt(asWord, v.picklist(words))
 }
 
-/** A list of scalars. */
+/**
+ * Returns a schema for a list of scalars. A single scalar is read as a list of one, and `''` or `{}` as an empty list.
+ */
 export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, readonly T[]> {
   const asList = (value: unknown): unknown => {
     if (value === '' || (isMapping(value) && Object.keys(value).length === 0)) return []
@@ -69,28 +75,31 @@ export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<un
   return respelt(asList, sequenceOf(item))
 }
 
-/** The same as `text`, but editors take numbers and booleans for it too. */
+/** Parses like `text`, but its JSON Schema also allows numbers and booleans, so that editors do not flag them. */
 const anyScalar = respelt((value) => textIn(value) ?? value, scalar)
 
 export const texts = listOf(anyScalar)
 
-/** A list whose blank items are left out. */
+/** Wraps a list schema so that blank items are dropped. */
 export function withoutBlanks<T>(list: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
   return respelt((value) => (Array.isArray(value) ? value.filter((item) => !isBlank(item)) : value), list)
 }
 
-/** Texts that assert nothing, so that items of null, `[]` and `{}` can be left out. */
+/**
+ * A list of strings that configures a scenario rather than asserts something, so items of null, `[]` and `{}` can
+ * safely be dropped.
+ */
 export const settingTexts = respelt(
   (value) => (Array.isArray(value) ? value.filter((item) => item === '' || !isEmpty(item)) : value),
   texts,
 )
 
-/** A mapping without needed keys, which may be written as a blank. */
+/** Wraps the schema of a mapping without required keys, so that a blank is read as `{}`. */
 export function orBlank<T>(schema: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
   return respelt((value) => (isBlank(value) ? {} : value), schema)
 }
 
-/** A mapping in which these keys have these values when they are absent or blank. */
+/** Wraps the schema of a mapping so that keys that are absent or blank get their value from `defaults`. */
 export function withDefaults<T>(defaults: object, schema: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
   const complete = (value: unknown): unknown => {
     if (!isMapping(value)) return value
@@ -103,8 +112,10 @@ export function withDefaults<T>(defaults: object, schema: v.GenericSchema<unknow
 type Entries = Record<string, v.GenericSchema>
 
 /**
- * A mapping in which an optional key counts as absent when it has a blank that is none of its values: `scheme: ''`, but not
- * `body: ''`. That does not hold for `assertions`, which would then pass unseen.
+ * Returns the schema of a mapping that drops an optional key whose value is blank and not valid for that key. For
+ * example, `scheme: ''` is dropped, but `body: ''` is kept.
+ *
+ * Keys listed in `assertions` are never dropped, because a dropped assertion would pass unnoticed.
  */
 export function settings<const Needed extends Entries, const Optional extends Entries>(
   needed: Needed,
@@ -122,13 +133,13 @@ export function settings<const Needed extends Entries, const Optional extends En
   )
 }
 
-/** Headers, variables and the like. The items of a list are joined with commas. */
+/** A mapping of names to strings, such as headers or variables. A list value is joined with commas. */
 export const textsByName = respelt(
   (value) => (Array.isArray(value) && value.length === 0 ? {} : value),
   mappingOf(respelt((value) => (Array.isArray(value) && value.every(isScalar) ? value.join() : value), anyScalar)),
 )
 
-/** The same, where they assert nothing: a name without a value is left out. */
+/** Like `textsByName`, for settings rather than assertions: a name whose value is null is dropped. */
 export const settingsByName = respelt(
   (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(([, one]) => one !== null)) : value),
   textsByName,
