@@ -4,6 +4,7 @@
 const unitMs: { readonly [unit: string]: number } = {
   ns: 1e-6,
   us: 1e-3,
+  // Go accepts both the micro sign (U+00B5) and the Greek letter mu (U+03BC), which look alike.
   µs: 1e-3,
   μs: 1e-3,
   ms: 1,
@@ -20,13 +21,15 @@ export function parseGoDuration(text: string): number | undefined {
   const match = /^([+-]?)(.*)$/s.exec(text)
   const body = match?.[2] ?? ''
   if (body === '0') return 0
-  // The micro signs are escaped, because a single character outside Latin-1 makes V8 store a whole bundle with two
-  // bytes per character.
+  // The two regexes write the micro signs as escapes, because esbuild escapes non-ASCII characters in strings and keys,
+  // but not in regexes. One character outside Latin-1 would make V8 store the whole bundle with two bytes per
+  // character.
   if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(body)) return undefined
   let ms = 0
   for (const [, digits, unit] of body.matchAll(/([0-9]*\.?[0-9]*)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
     ms += Number(digits) * (unitMs[unit ?? ''] ?? Number.NaN)
   }
+  // The test for 0 avoids returning a negative zero for `-0s`.
   return match?.[1] === '-' && ms !== 0 ? -ms : ms
 }
 
@@ -44,6 +47,7 @@ export function printGoDuration(ms: number): string {
   return minutes > 0 ? `${minutes}m${seconds}` : seconds
 }
 
+/** Prints a number with at most nine decimals, and without trailing zeros. */
 function trim(value: number): string {
   return value.toFixed(9).replace(/\.?0+$/, '')
 }

@@ -120,6 +120,7 @@ function parseIp4(text: string): Ip | undefined {
   let dots = 0
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i)
+    // 46 is the code of `.`, and 48 to 57 are those of the digits.
     if (code === 46) {
       if (digits === 0 || part > 255 || ++dots > 3) return undefined
       value = value * 256 + part

@@ -77,6 +77,7 @@ export function parseManifests(text: string, fileName: string): Manifests {
  * offset.
  */
 function positionFinder(text: string, file: string): (offset: number) => Position {
+  // The offsets at which lines start. Infinity marks the end of the text.
   const starts = [0]
   return (offset) => {
     for (let last = starts.at(-1) ?? 0; last <= offset; starts.push(last))
@@ -101,6 +102,7 @@ function isKubeObject(value: unknown): value is KubeObject {
   )
 }
 
+/** Expands `List` objects recursively. Each item comes with `way`, its path within the document, such as `items[2]`. */
 function flattenLists(
   value: unknown,
   listPath: FieldPath,

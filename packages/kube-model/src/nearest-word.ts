@@ -10,6 +10,7 @@ export function nearestWord(word: string, known: readonly string[], maxEdits = 2
   for (const candidate of known) {
     if (Math.abs(word.length - candidate.length) >= minDistance) continue
     const distance = editDistance(word, candidate)
+    // The second test rejects a short candidate that would have to be replaced entirely.
     if (distance < minDistance && distance < candidate.length) {
       minDistance = distance
       best = candidate
@@ -25,6 +26,8 @@ export function isOneEditAway(one: string, other: string): boolean {
 
 /** Computes the Levenshtein distance, counting a swap of adjacent letters as one edit. */
 function editDistance(a: string, b: string): number {
+  // The rows of the distance matrix for the prefixes of `a` that are two letters (`above`) and one letter (`row`)
+  // shorter.
   let above: readonly number[] = []
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {

@@ -80,6 +80,7 @@ export function receivedObject(object: AnyObject): KubeObject {
   return kind === 'NetworkPolicy' ? withPlainFrom(clean) : clean
 }
 
+/** The paths of the string maps that an object of any kind may have. `textMaps` adds those of specific kinds. */
 const metadataMaps = [
   ['metadata', 'labels'],
   ['metadata', 'annotations'],

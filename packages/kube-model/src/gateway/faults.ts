@@ -17,6 +17,8 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
   const errors = new Map<string, ObjectFault>()
   const add = (object: ObjectRef, conditions: readonly Condition[]): void => {
     for (const one of conditions) {
+      // Most conditions report a problem by being false. `PartiallyInvalid` and Kubewire's own types do so by being
+      // true.
       const isTrouble =
         one.status === 'False'
           ? !one.reason.startsWith('ListenersNot')
@@ -25,6 +27,7 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
     }
   }
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets, ...gateway.listeners])
+  // A policy without ancestors affects none of this controller's Gateways, so its problems are omitted.
   for (const { ref, conditions } of [
     ...classes,
     ...parents,

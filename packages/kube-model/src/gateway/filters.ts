@@ -53,6 +53,7 @@ function whyInvalid(
   options: ResolveOptions,
 ): string | undefined {
   const own = fieldOfType.get(filter.type)
+  // `asksExternalAuth` says whether the data plane supports the ExternalAuth filter.
   if (own === undefined || (own === 'externalAuth' && !options.asksExternalAuth))
     return `filter type ${quoteFound(filter.type)} is not supported`
   if ([...fieldOfType.values()].some((field) => (filter[field] !== undefined) !== (field === own)))
@@ -64,6 +65,7 @@ function whyInvalid(
     if (hasControl(value)) return `the value of header ${name} contains a line break or another control character`
   }
   if (hasControl(Object.values(filter.cors ?? {}).join())) return 'a CORS value contains a control character'
+  // The defaults are only valid placeholders, so that an absent field passes the checks below.
   const { scheme = 'http', statusCode = 302, port = 80 } = filter.requestRedirect ?? {}
   if (scheme !== 'http' && scheme !== 'https') return `unknown scheme ${quoteFound(scheme)}`
   if (![301, 302, 303, 307, 308].includes(statusCode)) return `${statusCode} is not a redirect status`
@@ -85,6 +87,7 @@ function whyInvalidPath(
     : undefined
 }
 
+/** Reports whether text has a control character other than a tab, or an unpaired surrogate. */
 function hasControl(text: string): boolean {
   return /[\0-\x08\n-\x1f\x7f\p{Surrogate}]/u.test(text)
 }

@@ -56,6 +56,8 @@ function resolveGatewayObjects(
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
     (set) => set.spec && parentKey(refOf(set), set.spec.parentRef),
   )
+  // Shared by all Gateways, so that the sockets (address and port) and hostnames that an older one takes are
+  // unavailable to newer ones.
   const reservations: SocketReservations = { sockets: new Map(), holders: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && (names.has('*') || names.has(gateway.spec?.gatewayClassName ?? '')))
@@ -79,7 +81,8 @@ function resolveGateway(
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
-  // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames.
+  // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames. They therefore get
+  // a throwaway `sockets` map, and the shared map of hostname `holders`.
   const hostnamesOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
   const own = resolveListeners(
     scope,
@@ -93,6 +96,7 @@ function resolveGateway(
       ? acceptance(own, ({ conditions }) => isTrue(conditions, 'Accepted'))
       : condition('Accepted', rejection)
   const listeners = own.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
+  // The ListenerSet listeners that serve no traffic because this Gateway is not accepted, but reserve their hostnames.
   const waitingListeners: ResolvedListener[] = []
   const listenerSets = sets.map((set): Resolved<ListenerSet> => {
     const setRef = refOf(set, 'ListenerSet')
@@ -177,6 +181,7 @@ function validateAddresses({ spec }: Gateway): Fault | undefined {
   )
 }
 
+/** The default for the option `checkParameters`, which rejects any `parametersRef`. */
 function noParameters(gatewayClass: GatewayClass | undefined, gateway?: Gateway): Fault | undefined {
   const reference = gatewayClass?.spec?.parametersRef ?? gateway?.spec?.infrastructure?.parametersRef
   const path = gateway === undefined ? 'spec.parametersRef' : 'spec.infrastructure.parametersRef'

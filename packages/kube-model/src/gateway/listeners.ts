@@ -44,6 +44,8 @@ export function resolveListeners(
       fault && { ...fault, path: `spec.listeners[${at}]` }
     const hostname = listener.hostname ?? anyHostname
     const assigned = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
+    // If the data plane cannot serve the listener, `assigned` is an error and the listener has no socket. `reached` is
+    // then the socket at which its clients arrive anyway, where it still reserves its hostname.
     const socket = isFault(assigned) ? '' : assigned
     const reached = isFault(assigned) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : assigned
     const lostHost =
@@ -82,6 +84,7 @@ export function resolveListeners(
       routes: [],
     }
   })
+  // Record the reservations only now, because `conflictOf` compares the listeners of one object directly.
   for (const { socket, heldSocket, hostname, object, conditions } of resolved) {
     if (heldSocket !== undefined && hostname !== anyHostname)
       reservations.holders.set(`${heldSocket} ${hostname}`, owner)
@@ -131,6 +134,7 @@ function conflictOf(
       ? one.protocol === protocol
       : isHttp(one) || (isStreamListener(one) && !isHttp(listener))
   const competitors = siblings.filter((one) => one !== listener && one.port === port && competes(one))
+  // If the data plane can tell TLS and HTTPS apart by SNI, they count as one protocol and may share a port.
   const onWire = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
   const other = [reservation, ...competitors].find(
     (one) => one !== undefined && onWire(one.protocol) !== onWire(protocol),
@@ -177,6 +181,7 @@ function reservedHostConflict(
   }
 }
 
+/** Returns the cause for `OverlappingTLSConfig` if an HTTPS listener's hostname overlaps another on the same port. */
 function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
   if (listener.protocol !== 'HTTPS') return undefined
   const other = siblings.find(
@@ -188,6 +193,10 @@ function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | u
   return other && { reason: 'OverlappingHostnames', message: `the hostname overlaps that of listener ${other.name}` }
 }
 
+/**
+ * Returns the route kinds that the listener admits, and an error if `allowedRoutes.kinds` names any that its protocol
+ * cannot serve.
+ */
 function kindsOf(
   { options }: ResolveContext,
   listener: Listener,

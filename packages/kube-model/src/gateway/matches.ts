@@ -15,6 +15,8 @@ export function resolveMatch(
   field: string,
   checkRegex: ResolveOptions['checkRegex'],
 ): ResolvedMatch | Fault {
+  // `method` is an object in a GRPCRoute, and a string in an HTTPRoute. Both helpers return a string as an error
+  // message.
   const path = typeof match.method === 'object' ? grpcPath(match.method) : httpPath(match.path)
   if (typeof path === 'string') return unsupported(field, path)
   const method = typeof match.method === 'string' ? match.method : undefined
@@ -40,6 +42,7 @@ function httpPath({ type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {}):
   if (type !== 'Exact' && type !== 'PathPrefix')
     return `unknown path type ${quoteFound(type)}: use Exact, PathPrefix or RegularExpression`
   const invalid = `${quoteFound(value)} is not a normalized absolute path`
+  // Reject characters that a path cannot contain, `//`, the segments `.` and `..`, and encoded slashes.
   if (!/^\/[\w/.~!$&'()*+,;=:@%-]*$/.test(value) || /\/\/|\/\.\.?(\/|$)|%2f/i.test(value)) return invalid
   try {
     return { pathType: type, path: decodeURIComponent(type === 'Exact' ? value : value.replace(/\/$/, '')) }
@@ -60,6 +63,7 @@ function grpcPath({ type = 'Exact', service, method }: Extract<RuleMatch['method
   return method ? { pathType: 'Exact', path: `${path}/${method}` } : { pathType: 'PathPrefix', path }
 }
 
+/** Drops later matches on the same name. The Gateway API says that only the first one counts. */
 function firstOfEachName(matches: readonly ValueMatch[]): readonly ValueMatch[] {
   return matches.filter((one) => matches.find(({ name }) => name === one.name) === one)
 }

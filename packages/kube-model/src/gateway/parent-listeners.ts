@@ -45,6 +45,7 @@ export function withWaitingListeners({
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
+  // The Gateways are sorted oldest first, so a higher `rank` means a newer one.
   const entries = gateways.flatMap((gateway, rank) => {
     const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
     return withWaitingListeners(gateway).map((listener) => {
@@ -63,10 +64,12 @@ export function listenersByParent(
       return { rank, listener, parent, createdMs, isWaiting: gateway.waitingListeners?.includes(listener) === true }
     })
   })
+  // The listeners that reserve their hostname on a socket (an address and port).
   const holding = entries.filter(({ listener }) => listener.heldSocket !== undefined)
-  // If two listeners have the same socket and hostname, prefer the valid one.
+  // If two listeners have the same socket and hostname, prefer the valid one. Sorting it last makes it win in the map.
   const servingLast = holding.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
   const byName = new Map(servingLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
+  // Record each listener on the less specific listeners of other namespaces, from which it takes requests.
   for (const { rank, listener, parent, createdMs } of holding)
     for (const name of new Set(coveringHostnames(listener.hostname))) {
       const broader = byName.get(`${listener.heldSocket} ${name}`)

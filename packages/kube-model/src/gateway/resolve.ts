@@ -40,6 +40,7 @@ export function createGatewayResolver(): GatewayResolver {
 
 /** Like `createGatewayResolver`, but also rejects the given listeners with a hostname conflict. */
 export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
+  // The rules of each route in the previous call.
   let before = new Map<string, ResolvedRoute['rules']>()
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
@@ -58,12 +59,15 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
         }),
     )
     before = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
+    // Attaching the routes reveals the listeners that would take a host from an older route. If there are any, resolve
+    // the Gateways a second time with those listeners rejected.
     const taken = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
       taken.size === 0 ? first : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
     const final = new Map([...listenersByParent(gateways).values()].flat().map((one) => [one.id, one]))
     const uses = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
     const byListener = groupBy(uses, ({ listener }) => listener.id)
+    // The listeners through which each Service is reached, which determine the ancestors of the BackendTLSPolicies.
     const users = groupBy(
       scope.policies.all.length === 0
         ? []

@@ -57,17 +57,20 @@ export function resolveRoute(
   const ref = refOf(object, kind)
   const hostnames = routeHostnames(object)
   const parentRefs = object.spec?.parentRefs ?? []
+  // For each parentRef: the listeners that accept the route, an error, or `undefined` for another controller's parent.
   const attachments = parentRefs.map((parentRef) => {
     const candidates = listenersOf(parentKey(ref, parentRef))
     return candidates && attachRoute(scope, ref, hostnames, parentRef, candidates)
   })
   if (attachments.every((found) => found === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
+  // An HTTPRoute without `rules` defaults to one rule that matches everything.
   const written = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
   const resolved = isStreamKind(kind)
     ? resolveStreamRules(written, lookupsOf(scope, ref))
     : resolveRules(written, lookupsOf(scope, ref), scope.options)
   const listeners = [...new Set(attachments.flatMap((found) => (found === undefined || isFault(found) ? [] : found)))]
+  // The number of listener and hostname pairs that serve the route, by which its size is multiplied.
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const excess = scope.options.checkSize?.(ref, resolved.rules, copies)
   const { rules, rejection, dropped, unresolved } =
@@ -90,6 +93,7 @@ export function resolveRoute(
   const hasClientValidation = listeners.some(({ validatesClients }) => validatesClients)
   return {
     route: { ref, object, hostnames, rules, parents, ...(hasClientValidation && { hasClientValidation }) },
+    // A rejected route stays attached only if it has rules left that deny requests.
     listeners: rejection === undefined || rules.length > 0 ? listeners : [],
   }
 }

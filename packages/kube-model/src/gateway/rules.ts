@@ -79,6 +79,7 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
   const backoff = invalid.find(({ path }) => path?.endsWith('.retry.backoff'))
   const isRejected = invalid.length === written.length || backoff !== undefined
   return {
+    // A rejected route keeps only the rules that fail all their requests, such as those that must deny access.
     rules: isRejected ? rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined)) : rules,
     rejection: isRejected ? (backoff ?? invalid[0]) : undefined,
     // The API requires the message to start with "Dropped Rule".
@@ -88,13 +89,14 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
           ...invalid[0],
           message: `Dropped Rule: ${invalid.map(({ path, message }) => `${path}: ${message}`).join('; ')}`,
         },
+    // Report a missing object only if there is no other kind of error.
     unresolved: unresolved.find(({ isMissing }) => !isMissing) ?? unresolved[0],
   }
 }
 
 /**
- * Resolves the rule of a TLSRoute, TCPRoute or UDPRoute. Older API versions allow several rules, whose backends are
- * pooled.
+ * Resolves the rules of a TLSRoute, TCPRoute or UDPRoute, which have only backends. Older API versions allow more than
+ * one rule.
  */
 export function resolveStreamRules(written: readonly RouteRule[], lookups: RuleLookups): RouteRules {
   const unresolved: Fault[] = []
@@ -122,6 +124,7 @@ function validateRule(
   if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
     return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
+  // The first entry stands for the rule's own filters without those of any backendRef.
   const hasTwoAuthFilters = [{ filters: [] }, ...backendRefs].some(
     (one) => [...filters, ...(one.filters ?? [])].filter(({ externalAuth }) => externalAuth).length > 1,
   )
@@ -170,6 +173,7 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
     if (fault !== undefined || filter === undefined) return fault ?? filters
     const externalAuth = resolveAuth(filter, lookups.backend)
     if (isFault(externalAuth)) return externalAuth
+    // Filters run in order, so record the effect of those that precede ExternalAuth.
     const earlier = written.slice(
       0,
       written.findIndex((one) => one.externalAuth),
@@ -178,6 +182,7 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
     const order = earlier.length === 0 ? {} : { before: { requestHeaders, redirect, rewrite } }
     return { ...filters, externalAuth: { ...externalAuth, ...order } }
   }
+  // The rule's own filters are resolved once, for all backendRefs that add none.
   let shared: ResolvedFilters | Fault | undefined
   const ruleFilters = (): ResolvedFilters | Fault => {
     shared ??= rule.filters?.length ? resolveFilters(rule.filters) : noFilters
@@ -190,6 +195,7 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
   ): RuleTarget => {
     const filters = own.length === 0 ? ruleFilters() : resolveFilters([...(rule.filters ?? []), ...own])
     if (isFault(filters)) return { weight, filters: noFilters, ...report(filters, 'filters') }
+    // A redirect answers the request itself, so the backend or its failure does not matter.
     return filters.redirect === undefined ? { weight, filters, ...outcome } : { weight, filters }
   }
   const targets = (rule.backendRefs ?? [])

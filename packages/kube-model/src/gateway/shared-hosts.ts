@@ -44,6 +44,10 @@ export function withLostHosts(route: ResolvedRoute, listeners: readonly ParentLi
   return { ...route, parents }
 }
 
+/**
+ * Returns each hostname that the route serves on the listener, paired with each `rival` that overlaps it. A rival is a
+ * more specific listener on the same address and port, from a Gateway in another namespace.
+ */
 function overlaps(
   { hostnames }: ResolvedRoute,
   listener: ParentListener,

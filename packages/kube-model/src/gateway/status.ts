@@ -65,6 +65,10 @@ interface StoredStatus extends StoredConditions {
   readonly ancestors?: readonly StoredEntry[]
 }
 
+/**
+ * Combines the stored conditions with the wanted ones. It keeps other controllers' conditions, and the
+ * `lastTransitionTime` of those whose status is unchanged.
+ */
 type Merge = (
   stored: StoredConditions | undefined,
   wanted: readonly Condition[],
@@ -73,6 +77,7 @@ type Merge = (
 /** A Kubewire-specific route condition type: an Ingress on the same address serves one of the route's hosts. */
 export const shadowedCondition = 'kubewire/ShadowedByIngress'
 
+/** The condition types that this controller writes, and so removes when they no longer apply. */
 const ownTypes: ReadonlySet<string> = new Set([
   'Accepted',
   'Programmed',
@@ -120,6 +125,7 @@ export function* gatewayStatusUpdates(
   // Gateway conditions have no `controllerName`, so the message includes it. That identifies this controller's Gateways
   // after their class has been deleted.
   const programmed = { ...condition('Programmed'), message: `programmed by ${options.controllerName}` }
+  // Mark the Gateways that this controller programmed and whose class no longer exists as pending.
   for (const object of current.gateways ?? []) {
     const className = object.spec?.gatewayClassName ?? ''
     const { conditions = [], listeners } = (object as { readonly status?: StoredStatus }).status ?? {}
@@ -159,6 +165,7 @@ export function* gatewayStatusUpdates(
     })
     yield* update(gateway, (stored, merge) => ({
       ...statusOf(gateway, invalid, stored, merge),
+      // The CRD allows at most 16 addresses.
       addresses: addresses.length === 0 ? undefined : addresses.slice(0, 16),
       attachedListenerSets: current.listenerSets && attached,
     }))
@@ -178,6 +185,7 @@ export function* gatewayStatusUpdates(
       conditions: policy.conditions,
     }))
     yield* update(policy, (stored, merge) => ({
+      // The CRD allows at most 16 ancestors.
       ancestors: mergeEntries(stored.ancestors, wanted, options, merge)?.slice(0, 16),
     }))
   }
@@ -224,6 +232,7 @@ function conditionMerger(observedGeneration: number | undefined, now: string): M
   }
 }
 
+/** Updates this controller's entries in a route's `parents` or a policy's `ancestors`, and keeps all others. */
 function mergeEntries(
   stored: readonly StoredEntry[] | undefined,
   wanted: readonly (Omit<StoredEntry, 'conditions'> & { readonly conditions: readonly Condition[] })[],

@@ -74,6 +74,7 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
 }
 
 interface PodContext {
+  /** Returns an unused number for a Pod, from which `ipv4Of` and `ipv6Of` derive its placeholder addresses. */
   readonly numberFor: (key: string) => number
   readonly nodes: ReadonlyMap<string, Node>
 }
@@ -89,6 +90,7 @@ function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
 // The size of the upper half of a /16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
+// The IPv4 addresses start at 10.244.128.0, and larger numbers continue in 10.245.0.0/16 and beyond.
 const ipv4Of = (n: number): string => `10.${(244 + ((n + 0x8000) >> 16)) % 256}.${(128 + (n >> 8)) % 256}.${n % 256}`
 const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toString(16)}::${(n & 0xffff).toString(16)}`
 
@@ -149,6 +151,7 @@ function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext):
     nodeName: spec.nodeName,
     hostname: spec.hostname,
     subdomain: spec.subdomain,
+    // Reversed so that the first container port with a name wins.
     namedPorts: new Map(named.reverse()),
     origin: printRef(refOf(origin)),
   }

@@ -28,6 +28,7 @@ export function assumeSlices(objects: readonly KubeObject[]): {
     })),
   )
   const mirrored = mirrorEndpoints(objects)
+  // The Services that already have an EndpointSlice in the input.
   const sliced = new Set(objects.filter(({ kind }) => kind === 'EndpointSlice').map(sliceOwner))
   const slices: EndpointSlice[] = []
   const problems: Problem[] = []
@@ -92,6 +93,7 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
             terminating: pod.isTerminating,
           },
           targetRef: { kind: 'Pod', name: pod.name, namespace: pod.namespace },
+          // As in a cluster, an endpoint has a hostname only if the Pod's subdomain is the Service's name.
           ...(pod.subdomain === name && pod.hostname !== undefined ? { hostname: pod.hostname } : {}),
           ...(pod.nodeName === undefined ? {} : { nodeName: pod.nodeName }),
         })),
@@ -109,6 +111,7 @@ function isServed({ isReady, isTerminating }: AssumedPod): boolean {
   return isReady && !isTerminating
 }
 
+/** Returns the slice ports for one Pod. A named `targetPort` that the Pod does not have is omitted. */
 function portsOf(ports: readonly ServicePort[], pod: AssumedPod): object[] {
   return ports.flatMap(({ name = '', port, protocol = 'TCP', targetPort = port }) => {
     const number = typeof targetPort === 'number' ? targetPort : pod.namedPorts.get(`${protocol} ${targetPort}`)

@@ -12,8 +12,9 @@ import type { ClassOptions } from './assume-classes.ts'
 import { assumeObjects } from './assume-objects.ts'
 
 /**
- * Builds a snapshot from manifests, with what a cluster would add: defaults, cluster IPs, EndpointSlices, Namespaces and
- * an IngressClass. `problems` has a warning for each assumption and an error for each object without a `kind`.
+ * Builds a snapshot from manifests, with what a cluster would add: defaults, cluster IPs, EndpointSlices, Namespaces
+ * and an IngressClass. `problems` has warnings about assumed cluster IPs and endpoints, and an error for each object
+ * without a `kind`.
  */
 export function manifestSnapshot(
   objects: readonly AnyObject[],
@@ -41,6 +42,7 @@ export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObje
 }
 
 function withDefaults(objects: readonly KubeObject[]): readonly KubeObject[] {
+  // A core Service has no API group, so also drop a Service with any group, even a misspelt or reserved one.
   const complete = objects
     .filter(
       (object) => !isLookalikeResource(object) && (object.kind !== 'Service' || !object.apiVersion?.includes('/')),

@@ -15,5 +15,6 @@ export function stableNumber(key: string, size: number, isTaken: (n: number) => 
     const n = ((start + step) % size) + 1
     if (!isTaken(n)) return n
   }
+  // Every number is taken, so accept a duplicate.
   return start + 1
 }

@@ -9,6 +9,7 @@ import { type Position, type Problem, quoteFound } from '../problem.ts'
 /** Returns a warning for each key that the object's document repeats with a different value. */
 export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObject): readonly Problem[] {
   return duplicateKeys.map(({ path, position, earlier }) => {
+    // Two objects without a separator between them parse as one mapping that repeats these keys.
     const hint = path.length === 1 && ['kind', 'metadata'].includes(String(path[0])) ? ' (is a --- missing?)' : ''
     return {
       code: 'MODEL_DUPLICATE_KEY',

@@ -45,6 +45,7 @@ export function changedObjects<T>(
     if (at < old.length) gone.add(old[at] as T)
     if (at < now.length) arrived.push(now[at] as T)
   }
+  // An object that is in both lists has only moved, so it is neither gone nor added.
   const added = arrived.filter((object) => !gone.delete(object))
   return { gone: [...gone], added }
 }

@@ -38,6 +38,7 @@ export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionE
 }
 
 function addressEnd(text: string): ConnectionEnd {
+  // The host is in brackets, or has no colon, or is a bare IPv6 address with at least two colons.
   const [, bracketed, plain, port] =
     /^(?:\[([^\]]+)\]|([^:[\]]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*))(?::([0-9]+))?$/.exec(text) ?? []
   const ip = parseIp(bracketed ?? plain ?? '')
@@ -130,6 +131,7 @@ function nodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   return port === undefined ? { ip } : { ip, port: portNumber(port) }
 }
 
+/** Builds the error for an unknown object. It lists up to five of the existing `keys`, preferring similar names. */
 function missing(kind: string, key: string, keys: readonly string[]): PlaceError {
   const known = [...new Set(keys)].sort()
   const name = key.split('/').at(-1) ?? ''
