@@ -1,30 +1,36 @@
-// What a command is: its flags, its words for people, and what it does with a parsed command line.
+// The interface that every file in commands/ implements: a usage line, flags, and a function that runs the command.
+// run-cli.ts parses the command line and calls it.
 
 import type { FlagTable, FlagValues } from '@kubewire/daemon-kit'
 import type { ExitCode } from './exit-code.ts'
 import type { Output } from './output/output.ts'
 
-/** The parsed command line and the way out. */
+/** The parsed command line, and the streams to write to. */
 export interface Invocation<T extends FlagTable> {
   readonly values: FlagValues<T>
+  /** The names of the flags that appear on the command line, as opposed to those left at their defaults. */
   readonly given: ReadonlySet<string>
+  /** The positional arguments. */
   readonly args: readonly string[]
   readonly output: Output
 }
 
-/** A command with its flags erased, as the registry holds it. */
+/** A command without the types of its flags, so that the registry can list all commands together. */
 export interface Command {
-  /** After the command's name: `NAME [TYPE]`. */
+  /** The part of the usage line after the command's name, such as `NAME [TYPE]`. */
   readonly usage: string
-  /** Whether words beside the flags mean something; otherwise they are refused. */
+  /** Whether the command takes positional arguments. If not, they are a usage error. */
   readonly takesWords?: boolean
-  /** It chooses among the environments of kubewire.yaml itself. Any other command with `--env` is given one. */
+  /**
+   * Whether the command selects environments of kubewire.yaml itself. For any other command that has `--env`,
+   * run-cli.ts selects one.
+   */
   readonly choosesEnvironments?: boolean
   readonly flags: FlagTable
   readonly run: (invocation: Invocation<never>) => Promise<ExitCode>
 }
 
-/** Ties a command's `run` to the types of its own flags. */
+/** Defines a command, type-checking its `run` against its own flags. */
 export function defineCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesWords?: boolean

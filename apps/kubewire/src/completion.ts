@@ -1,13 +1,14 @@
-// `kubewire completion bash|zsh`: a script for the shell, made from the registry and the flags of each command.
+// `kubewire completion bash|zsh` generates a shell completion script from the command registry and each command's
+// flags.
 
 import type { FlagTable } from '@kubewire/daemon-kit'
 import type { CommandEntry } from './commands/registry.ts'
 import { UsageError } from './exit-code.ts'
 
 /**
- * The script; it needs no kubewire while it completes.
+ * Returns the script. It contains all command and flag names, so completing does not run kubewire.
  *
- * @throws UsageError when the shell is none of ours
+ * @throws UsageError when the shell is neither bash nor zsh
  */
 export async function printCompletion(shell: string | undefined, entries: readonly CommandEntry[]): Promise<string> {
   if (shell !== 'bash' && shell !== 'zsh') throw new UsageError('expected bash or zsh')
@@ -38,7 +39,7 @@ export async function printCompletion(shell: string | undefined, entries: readon
     '  fi',
     '  COMPREPLY=($(compgen -W "$words" -- "$current"))',
     '}',
-    // Where nothing is known the shell offers files.
+    // `-o default` makes the shell complete file names when the function has no match.
     'complete -o default -F _kubewire kubewire',
     '',
   ].join('\n')

@@ -1,40 +1,43 @@
-// How a command ends: with a code, or with an error that stands for one.
+// The exit codes of all commands, and the errors that a command throws to exit with one of them.
 
 import { ArgumentError } from '@kubewire/analysis/errors'
 import { escapeLine } from '@kubewire/kube-model'
 
 /** Exit codes, the same for every command. */
 export const exitCode = {
-  /** Done, nothing to report. */
+  /** The command succeeded and found nothing to report. */
   fine: 0,
-  /** Done; something was found that a person should look at. */
+  /** The command ran and found something that needs attention. */
   findings: 1,
-  /** The command line makes no sense. */
+  /** The command line is invalid. */
   usage: 2,
-  /** A file, folder or standard input could not be read or understood, or standard output not be written. */
+  /** A file, a directory or standard input could not be read or parsed, or standard output could not be written. */
   unreadable: 3,
-  /** No API server answered, or the DNS server of `dns compare` did not. */
+  /** The API server, or the DNS server of `dns compare`, did not respond. */
   unreachable: 4,
   /** A bug in kubewire: there is no result. */
   internal: 5,
 } as const
 
-/** One of `exitCode`. */
+/** One of the values of `exitCode`. */
 export type ExitCode = (typeof exitCode)[keyof typeof exitCode]
 
-/** The command line makes no sense; `main` prints the message and where to find help. */
+/** An invalid command line. kubewire prints the message and where to find help, and exits with `exitCode.usage`. */
 export class UsageError extends ArgumentError {
   override readonly name = 'UsageError'
 }
 
 export { InputError } from '@kubewire/analysis/errors'
 
-/** A server of the cluster did not answer, or none is configured; `main` prints the message. */
+/**
+ * A server of the cluster did not respond, or no cluster is configured. kubewire prints the message, and exits with
+ * `exitCode.unreachable`.
+ */
 export class ClusterError extends Error {
   override readonly name = 'ClusterError'
 }
 
-/** The message that goes with `exitCode.internal`. */
+/** Formats an unexpected error for `exitCode.internal`. The stack is included only if KUBEWIRE_DEBUG is set. */
 export function printInternalError(error: unknown): string {
   const stack = process.env['KUBEWIRE_DEBUG'] && error instanceof Error ? `${error.stack}\n` : ''
   return `kubewire: internal error, so there is no result: ${escapeLine(String(error).slice(0, 200))}\nPlease report it; KUBEWIRE_DEBUG=1 prints the stack.\n${stack}`

@@ -1,4 +1,5 @@
-// Matches the findings of `diff` with the entries of the file of accepted changes.
+// Matches the findings of `kubewire diff` with the file of accepted changes, in which a team records intended changes
+// so that they do not fail CI. `init --accept` writes the entries, and `diff` checks them.
 
 import { createHash } from 'node:crypto'
 import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
@@ -7,18 +8,22 @@ import { type AcceptedEntry, keyOfEntry } from '../input/accepted-file.ts'
 import { matchEntries } from '../input/entry-files.ts'
 import type { Sides } from '../input/read-sides.ts'
 
-/** A change, or a line of `uncomparedChanges`, with the entry that accepts it. */
+/** A finding (a change, or a line of `uncomparedChanges`), with the entry that would accept it. */
 export interface Acceptable {
   readonly finding: EffectChange | string
   readonly entry: AcceptedEntry
 }
 
 /**
- * A finding shows one example request, so it does not identify a change. The digest therefore also covers every edited
- * field of its environment that can affect access. For what was not compared, it covers those of all environments.
+ * Returns the entry that would accept each finding.
+ *
+ * A finding shows only one example request, so two different edits can give the same finding. The entry's digest
+ * therefore also covers every edited field in the finding's environment that can affect access. For a change that was
+ * not compared, the digest covers the edited fields of all environments.
  */
 export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: Sides): readonly Acceptable[] {
-  // The change is recorded from other revisions than CI compares.
+  // File names in messages start with the side's revision or directory. Strip that prefix, because `init --accept` and
+  // CI compare different revisions and must get the same entry.
   const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
   const withoutSides = (text: string): string =>
     prefixes.reduce((one, prefix) => one.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '('), text)
@@ -48,7 +53,9 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: Sides
 
 const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32)
 
-/** The result with the accepted findings marked, and the number of added entries that match no finding. */
+/**
+ * Returns the result with its accepted findings marked. `unused` counts the newly added entries that match no finding.
+ */
 export function withAccepted(
   result: NetworkDiff,
   sides: Sides,

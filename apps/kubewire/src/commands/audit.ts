@@ -1,4 +1,5 @@
-// `kubewire audit`: what a cluster uses of ingress-nginx, and of kube-proxy's IPVS mode, and what becomes of it.
+// `kubewire audit` lists the ingress-nginx features that a cluster uses, with their support status, and what changes
+// when kube-proxy leaves IPVS mode.
 
 import { statSync } from 'node:fs'
 import { audit, printAudit } from '@kubewire/analysis'
@@ -33,7 +34,10 @@ const flags = {
   output: { kind: 'string', default: 'markdown', help: 'markdown or json', shorthand: 'o' },
 } as const
 
-/** The command. An inventory is no verdict: it ends with 0 whatever it holds. */
+/**
+ * The audit is an inventory, so its entries never make the command fail. Only problems with the input affect the exit
+ * code.
+ */
 export const command: Command = defineCommand({
   usage: '-f FILE [flags]',
   flags,
@@ -54,6 +58,7 @@ export const command: Command = defineCommand({
     const ipvs = auditIpvs([...files, ...proxyConfigurationsOf(input?.objects ?? [])], mode)
     if (!hasManifests && ipvs.entries.length + ipvs.problems.length === 0)
       noteLines(output, ['the proxy mode is not ipvs'])
+    // Omit the ingress section if it is empty and the input is only about kube-proxy.
     const isAboutIngress = entries.length + notAudited.length > 0 || (hasManifests && ipvs.entries.length === 0)
     const parts = [isAboutIngress ? printAudit(entries, 'markdown', notAudited) : '', printIpvsAudit(ipvs.entries)]
     parts.push(...versions.map(({ markdown }) => markdown.trimStart()))
@@ -68,12 +73,15 @@ export const command: Command = defineCommand({
   },
 })
 
-/** The files of `-f` that are kube-proxy's or kubeadm's configuration. They hold no objects, so they have no metadata. */
+/**
+ * Returns the kube-proxy configurations in those `-f` files that are kube-proxy or kubeadm configuration files. Such
+ * files differ from manifests by having no `metadata`.
+ */
 async function readConfigurationFiles(
   paths: readonly string[],
   output: Output,
 ): Promise<ReturnType<typeof proxyConfigurationsIn>> {
-  // A pipe can be read only once.
+  // Look only at regular files. A pipe can be read only once, and is needed later for the manifests.
   const files = paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
   const found = await Promise.all(
     files.map(async (name) => {

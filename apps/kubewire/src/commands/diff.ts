@@ -1,4 +1,5 @@
-// `kubewire diff`: what a change exposes, unprotects and cuts, between directories, git revisions or a cluster.
+// `kubewire diff` compares two directories, git revisions or a cluster, and reports what the change exposes, which
+// protections it removes and which connections it cuts. `init --accept` reuses the comparison.
 
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
 import { failingSections } from '@kubewire/analysis/internal'
@@ -36,7 +37,6 @@ const flags = {
   ...ingressFlags,
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags], where each is a path, REVISION or REVISION:PATH',
   takesWords: true,
@@ -62,11 +62,11 @@ export const command: Command = defineCommand({
 interface Comparison {
   readonly format: 'text' | 'markdown' | 'json'
   readonly sides: Sides
-  /** Of all environments; nothing is accepted yet. */
+  /** The findings of all environments, before accepted changes are marked. */
   readonly result: NetworkDiff
 }
 
-/** What `kubewire diff` finds with these arguments. */
+/** Runs the comparison of `kubewire diff` for the arguments `argv`, and returns the result instead of printing it. */
 export function compareWith(argv: readonly string[], output: Output): Promise<Comparison> {
   const { values, given, args } = parseFlags(flags, argv, { dialect: 'pflag' })
   return compareAll({ values, given, args, output })
@@ -113,6 +113,7 @@ function howToAccept({ name, old }: AcceptedFile, unused: number): readonly stri
 
 const mostSuggestions = 10
 
+/** Returns a hint that lists the Helm values at `paths` in the form needed for `diff.harmlessValues`. */
 function howToAllow(paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return []
   return [
@@ -126,7 +127,10 @@ function howToAllow(paths: readonly string[]): readonly string[] {
   ]
 }
 
-/** An empty list, as from a variable that is not set, would let everything pass. */
+/**
+ * Validates the section names of `--fail-on`. An empty list, as from an unset shell variable, is rejected because it
+ * would let every change pass.
+ */
 function sectionsNamed(names: readonly string[]): readonly string[] {
   if (names.length > 0 && names.every((name) => diffSections.some((known) => known === name))) return names
   throw new UsageError(`expected --fail-on with some of ${diffSections.join(',')}, found ${quoteFound(names.join())}`)

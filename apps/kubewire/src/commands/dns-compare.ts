@@ -1,4 +1,5 @@
-// `kubewire dns compare`: the answers of a running server against those of coredns-ts for the same objects.
+// `kubewire dns compare` queries a running DNS server, and compares its answers with those that coredns-ts would give
+// for the same objects.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { compareDns, type DnsComparePorts } from '@kubewire/analysis/internal'
@@ -22,7 +23,6 @@ const flags = {
   ...comparisonFlags,
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '--server ADDRESS (-f FILE | --context NAME) [flags]',
   flags,
@@ -33,6 +33,8 @@ export const command: Command = defineCommand({
     const input = await readInput(values, output)
     const corefile = await corefileFor(input.snapshot, values, output)
     let reads = 0
+    // The first call reuses the input read above. Later calls read a live cluster again, because its objects may have
+    // changed during the comparison.
     const read: DnsComparePorts['read'] = async () => ({
       input: reads++ > 0 && namesCluster(values) ? await readInput(values, { ...output, note: () => {} }) : input,
       corefile,
@@ -50,7 +52,7 @@ export const command: Command = defineCommand({
   },
 })
 
-/** A name is not accepted: looking it up would ask another server. */
+/** Parses `--server`. A hostname is rejected, because resolving it would send a query to another server. */
 function serverOf(text: string): { readonly ip: Ip; readonly port: number } {
   const [, host = text, digits = '53'] = /^\[(.*)\](?::(\d+))?$/.exec(text) ?? /^([^:]*):(\d+)$/.exec(text) ?? []
   const [ip, port] = [parseIp(host), Number(digits)]

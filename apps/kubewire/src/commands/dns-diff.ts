@@ -1,4 +1,4 @@
-// `kubewire dns diff`: which names get other answers.
+// `kubewire dns diff` reports the DNS names whose answers differ between two sets of manifests.
 
 import { diffDns } from '@kubewire/analysis'
 import { type Command, defineCommand } from '../command.ts'
@@ -8,7 +8,6 @@ import { diffFlags, runDiff } from './run-diff.ts'
 
 const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags, ...pluginFlags } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,

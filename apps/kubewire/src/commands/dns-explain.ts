@@ -1,4 +1,5 @@
-// `kubewire dns explain`: one question through the plugins of a Corefile; with a pod as client also its search list.
+// `kubewire dns explain` traces one DNS query through the plugins of a Corefile. If the client is a Pod, it also
+// follows the Pod's search list.
 
 import { explainDns } from '@kubewire/analysis'
 import { typeNumber } from '@kubewire/dns-core'
@@ -22,7 +23,6 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: 'NAME [TYPE] -f FILE [flags]',
   takesWords: true,

@@ -1,4 +1,4 @@
-// `kubewire dns render`: every record of the cluster zones, as the text of zone files.
+// `kubewire dns render` prints every record of the cluster zones in zone file format.
 
 import { forwardZones } from '@kubewire/analysis/internal'
 import { type DnsRecord, printZone } from '@kubewire/dns-core'
@@ -17,7 +17,6 @@ const flags = {
   ...textOrJson,
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '-f FILE [flags]',
   flags,

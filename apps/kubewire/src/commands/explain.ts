@@ -1,4 +1,5 @@
-// `kubewire explain`: whether a client reaches a URL or port, and if not, what to fix.
+// `kubewire explain` predicts whether a client reaches a URL or port, and if not, names the object to fix. With
+// `--probe`, it checks the prediction with real connections.
 
 import { type Diagnosis, explain, type Input, printDiagnosis } from '@kubewire/analysis'
 import {
@@ -64,18 +65,18 @@ const flags = {
   ...ingressFlags,
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '[METHOD] URL|HOST:PORT --from CLIENT [-f FILE] [flags]',
   takesWords: true,
   flags,
   run: async ({ values, given, args, output }) => {
+    // The arguments are reversed because the optional METHOD comes first.
     const [to, method = 'GET', ...more] = args.toReversed()
     if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
       throw new UsageError('expected [METHOD] URL, or HOST:PORT')
     const credentials = given.has('credentials') ? values.credentials : undefined
     const asked = { to, method, credentials, from: values.from, headers: values.header, resolve: values.resolve }
-    // Before a cluster is read, which takes time.
+    // Validate the target now, because reading a cluster takes time.
     readTarget(asked)
     const stray = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name] && !values.probe)
     if (stray !== undefined) throw new UsageError(`--${stray} needs --probe`)
@@ -83,7 +84,7 @@ export const command: Command = defineCommand({
       if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
       if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
       checkProbe(asked)
-      // Rejects an unknown format before anything is sent.
+      // Called only to reject an unknown output format before any probe is sent.
       printTextOrJson(values.output, String, String)
     }
     const { input, namespace } = await read({ ...values, selector: '' }, [values.from, to], output)
@@ -134,13 +135,19 @@ export const command: Command = defineCommand({
   },
 })
 
-/** A real connection settles what objects cannot. */
+/**
+ * Returns a hint to use `--probe` when the input is a live cluster and the objects show no failure. A real connection
+ * can reveal what the objects cannot.
+ */
 function nextStep({ verdict }: Diagnosis, { isCluster }: Input): string {
   const isOpen = verdict === 'reaches' || verdict === 'unknown'
   return isCluster && isOpen ? 'next: add --probe to check this with real connections\n' : ''
 }
 
-/** The files, or else the cluster. `-n` selects nothing here, since a connection crosses namespaces. */
+/**
+ * Reads the files, or the cluster if no file is given. `-n` only sets the default namespace here and does not filter
+ * objects, because a connection can cross namespaces.
+ */
 async function read(
   values: InputValues,
   words: readonly string[],
@@ -154,7 +161,8 @@ async function read(
     }
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
-  // The namespaces that the question may name: `deploy/shop/web`, `api.shop.svc`.
+  // Collect the namespaces that the client and target may name, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
+  // They are tried if the user may not list objects cluster-wide.
   const named = words.flatMap(
     (word) =>
       /^\w+\/([^/]+)\//.exec(word)?.[1] ?? /^(?:https?:\/\/)?([^/:]+)/.exec(word)?.[1]?.split('.').slice(1, 3) ?? [],

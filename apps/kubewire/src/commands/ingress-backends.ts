@@ -1,5 +1,5 @@
-// `kubewire ingress backends`: what the balancer knows: endpoints, algorithm, affinity, canary: what
-// `kubectl ingress-nginx backends` shows.
+// `kubewire ingress backends` lists each backend with its endpoints, balancing algorithm, affinity and canary settings,
+// like `kubectl ingress-nginx backends`.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { Backend, Model } from '@kubewire/nginx-gen'
@@ -8,7 +8,6 @@ import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
-/** The command. */
 export const command: Command = defineModelCommand({
   usage: '[NAME] -f FILE [flags]',
   takesWords: true,
@@ -39,6 +38,7 @@ function balancingOf({ balancing, affinity }: Backend): string {
   return affinity === undefined ? way : `${way}, cookie ${affinity.cookieName}`
 }
 
+/** Returns the `canary` column: for a canary, what selects it; for a main backend, the name of its canary. */
 function canaryOf({ canary, alternatives }: Backend): string {
   if (canary === undefined) return alternatives.length === 0 ? '-' : `has ${alternatives[0]}`
   const reasons = [

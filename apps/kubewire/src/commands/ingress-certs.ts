@@ -1,5 +1,5 @@
-// `kubewire ingress certs`: which certificate each host shows, and until when it is good: what `kubectl ingress-nginx certs`
-// shows, without the key.
+// `kubewire ingress certs` lists the certificate that each host serves and its expiry date. It is like `kubectl
+// ingress-nginx certs`, but never prints the private key.
 
 import { printRef } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
@@ -10,14 +10,15 @@ import { defineModelCommand } from './ingress-model-command.ts'
 
 interface ShownCertificate {
   readonly host: string
-  /** Absent: the default certificate, which the controller makes itself when none is configured. */
+  /**
+   * Absent if the host serves the certificate that the controller generates when no default certificate is configured.
+   */
   readonly secret?: string
   readonly names: readonly string[]
   readonly notAfter?: string
   readonly issuer?: string
 }
 
-/** The command. */
 export const command: Command = defineModelCommand({
   usage: '[HOST] -f FILE [flags]',
   takesWords: true,

@@ -1,4 +1,5 @@
-// `kubewire ingress compare`: ingress-nginx's nginx.conf against what ingress-ts would do with the same objects.
+// `kubewire ingress compare` compares the nginx.conf of a running ingress-nginx with what ingress-ts would do for the
+// same objects.
 
 import { compareIngress } from '@kubewire/analysis/internal'
 import { type Command, defineCommand } from '../command.ts'
@@ -16,7 +17,6 @@ const flags = {
   ...comparisonFlags,
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '--config FILE (-f FILE | --context NAME) [flags]',
   flags,

@@ -1,4 +1,4 @@
-// `kubewire ingress diff`: which requests are served by others.
+// `kubewire ingress diff` reports the routes, backends and settings that differ between two sets of manifests.
 
 import { diffIngress } from '@kubewire/analysis'
 import { type Command, defineCommand } from '../command.ts'
@@ -8,7 +8,6 @@ import { diffFlags, runDiff } from './run-diff.ts'
 
 const flags = { ...diffFlags, ...clusterFlags, ...ingressFlags } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,

@@ -1,4 +1,5 @@
-// `kubewire ingress explain`: one request through the configuration that the objects mean, or through a real nginx.conf.
+// `kubewire ingress explain` traces one HTTP request through the configuration generated from the objects, or through
+// an existing nginx.conf (`--config`).
 
 import { explainIngress } from '@kubewire/analysis'
 import { explainAnswer, parsePlace, requestOf } from '@kubewire/analysis/internal'
@@ -27,7 +28,6 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '[METHOD] URL (-f FILE | --config FILE) [flags]',
   takesWords: true,
@@ -55,7 +55,10 @@ function clientOf(from: string, snapshot: ClusterSnapshot): string {
   return parsePlace(from, snapshot).ip.text
 }
 
-/** Lines that nginx as we know it refuses; a module that we do not know may take them. */
+/**
+ * Returns the errors of the configuration check as warnings, because a third-party module may accept a directive that
+ * the check rejects.
+ */
 function doubtsAbout(file: string, tree: ConfigTree): readonly Problem[] {
   return checkConfig(tree).map((problem) => ({
     ...problem,
@@ -66,9 +69,12 @@ function doubtsAbout(file: string, tree: ConfigTree): readonly Problem[] {
   }))
 }
 
-/** An nginx that cannot read its configuration does not start: there is no answer to explain. */
+/**
+ * Throws an InputError if the file has a syntax error or no `http` block. nginx would then serve no request, so there
+ * is nothing to trace.
+ */
 function checkReadable(path: string, tree: ConfigTree, problems: readonly Problem[]): void {
-  // Further ones are often consequences of the first.
+  // Report only the first error, because later ones are often its consequences.
   const error = problems.find(({ severity }) => severity === 'error')
   if (error !== undefined) throw new InputError(printProblem(error))
   if (tree.some((node) => node.kind === 'block' && node.name === 'http')) return

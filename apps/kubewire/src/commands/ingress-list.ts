@@ -1,4 +1,5 @@
-// `kubewire ingress list`: every path of every host, with who serves it: what `kubectl ingress-nginx ingresses` shows.
+// `kubewire ingress list` prints every host and path with its backend, like `kubectl ingress-nginx ingresses`. It also
+// lists canaries, www redirects and Gateway API routes.
 
 import { servedRules } from '@kubewire/analysis/internal'
 import { keyOf, printRef } from '@kubewire/kube-model'
@@ -25,7 +26,6 @@ interface Row {
   readonly endpoints: number
 }
 
-/** The command. */
 export const command: Command = defineModelCommand({
   usage: '[HOST] -f FILE [flags]',
   takesWords: true,
@@ -63,7 +63,8 @@ function rowsOf(model: Model, wanted: string | undefined): readonly Row[] {
 function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {
   const rows = writtenOnce(locations).flatMap(({ route, isDefaultBackend, denied }): Row[] => {
     const backend = backendsByName(model).get(route.backend)
-    // The 404 of the controller is nobody's path; a default backend of the Ingress is.
+    // Skip the controller's built-in 404 backend, which no Ingress declares. An Ingress's own default backend is
+    // listed.
     if (route.ingress === undefined || (isDefaultBackend && route.backend === defaultBackendName)) return []
     const row = { host, path: route.rulePath, tls: tlsOf(model, host) }
     const match = isDefaultBackend ? 'default' : usesRegex ? 'regex' : route.pathType.toLowerCase()
@@ -73,7 +74,7 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
     const main = { ...row, match, backend: name, endpoints: backend?.endpoints.length ?? 0, ingress }
     return [main, ...canaryRows(model, backend, row)]
   })
-  // An alias is the same server by another name.
+  // An alias serves the same paths as its host, so it gets a single row that refers to the host.
   const [first] = rows
   const same = { path: '-', backend: '-', endpoints: 0, ingress: first?.ingress ?? '-' }
   return [...rows, ...aliases.map((alias) => ({ ...same, host: alias, match: `as ${host}`, tls: tlsOf(model, alias) }))]
@@ -117,7 +118,10 @@ function redirectRows(model: Model): readonly Row[] {
   }))
 }
 
-/** A prefix is two locations; people wrote one path. An exact path of the same text is another. */
+/**
+ * Returns one location per path of an Ingress. A Prefix path generates two nginx locations, which are merged here. An
+ * Exact path with the same text stays separate.
+ */
 function writtenOnce(locations: readonly Location[]): readonly Location[] {
   const written = new Map(
     locations.map((location) => [`${location.route.pathType} ${location.route.rulePath}`, location]),
@@ -125,6 +129,9 @@ function writtenOnce(locations: readonly Location[]): readonly Location[] {
   return [...written.values()]
 }
 
+/**
+ * Returns the `tls` column: the Secret's name, `default` for the default certificate, or `-` for a host without TLS.
+ */
 function tlsOf({ tls }: Model, host: string): string {
   const id = Object.hasOwn(tls.hosts, host) ? tls.hosts[host] : undefined
   const certificate = tls.certificates.find((one) => one.id === id)

@@ -1,4 +1,5 @@
-// What the ingress commands that print the model have in common: objects in, the controller's view of them, text or JSON.
+// The common part of `ingress render`, `list`, `backends` and `certs`: reads the objects, translates them into the
+// controller's model (servers, backends, certificates), and prints it as text or JSON.
 
 import { findController } from '@kubewire/analysis/internal'
 import type { FlagTable, FlagValues } from '@kubewire/daemon-kit'
@@ -13,13 +14,13 @@ import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 
 const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJson } as const
 
-/** One such command; `word` is the single word it may take. */
+/** Defines a command that prints the model. `word` is its optional positional argument, such as a host. */
 export function defineModelCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesWords?: boolean
   readonly flags: T
   readonly text: (model: Model, word: string | undefined, values: FlagValues<T>) => string
-  /** For people, where the text is empty; data it is not. */
+  /** A message for standard error when `text` returns nothing. */
   readonly none?: string
   readonly json: (model: Model, word: string | undefined) => unknown
 }): Command {

@@ -1,5 +1,6 @@
-// `kubewire ingress render`: Ingresses → routes and classes of settings, as ingress-ts holds them; or with --static the
-// nginx.conf in which each host is a server.
+// `kubewire ingress render` prints the routing table that ingress-ts builds from the Ingresses, with its settings
+// classes (groups of routes that share the same nginx directives). With `--static`, it prints an nginx.conf with one
+// server block per host instead.
 
 import { type ConfigTree, catchAllHost, type Model, printConfig, renderConfig, renderRouted } from '@kubewire/nginx-gen'
 import type { Command } from '../command.ts'
@@ -7,7 +8,6 @@ import { UsageError } from '../exit-code.ts'
 import { printRoutes } from '../output/print-routes.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
-/** The command. */
 export const command: Command = defineModelCommand({
   usage: '-f FILE [flags]',
   flags: {

@@ -1,4 +1,5 @@
-// `kubewire init --accept`: records the findings of `diff`, and updates the generated assertions.
+// `kubewire init --accept` records the current findings of `kubewire diff` in the file of accepted changes, so that
+// they do not fail CI. It also updates the assertions that `init --ci` generated.
 
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -15,15 +16,15 @@ import { workflowGaps } from '../starter/workflow.ts'
 import { entriesFor } from './accept-changes.ts'
 import { compareWith } from './diff.ts'
 
-/** The flags of `init` that apply. */
+/** The flags of `init` that `--accept` uses. */
 interface AcceptValues {
-  /** The target branch of the pull request, or a directory with its files. */
+  /** The target branch of the pull request, or a directory with that branch's files. */
   readonly accept: string
   readonly 'dry-run': boolean
   readonly 'allow-downloads': boolean
 }
 
-/** Writes nothing unless both sides can be read. */
+/** Compares the work tree with the target, and records the findings. Writes nothing unless both sides can be read. */
 export async function acceptChanges(
   config: Config,
   rendered: readonly Rendered[],
@@ -40,6 +41,7 @@ export async function acceptChanges(
   if (result.problems.length > 0) return reportProblems(output, result.problems)
   const old = sides.accepted?.old ?? []
   if (old instanceof InputError) throw old
+  // Findings of the catch-all section `changes` are recorded only if that section would fail the diff.
   const recordsOthers = failingSections(result, sides.settings?.failOn).includes('changes')
   const entries = entriesFor(result, sides)
     .map(({ entry }) => entry)
@@ -54,7 +56,7 @@ export async function acceptChanges(
   if (values['dry-run']) return exitCode.fine
 
   const file = join(directory, name)
-  // Entries that an earlier run recorded on this branch are replaced.
+  // Start from the target branch's entries, which drops those that an earlier run recorded on this branch.
   if (entries.length > 0 || sides.accepted?.added.length) writeAcceptedFile(file, [...old, ...entries])
   const lines = tests.files.flatMap(applyUpdate)
   noteLines(output, [
@@ -67,6 +69,7 @@ export async function acceptChanges(
   return exitCode.fine
 }
 
+/** Writes or removes one generated scenario file, and returns the messages for the user. */
 function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
   if (updated === undefined)
     return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]

@@ -1,4 +1,5 @@
-// `kubewire init`: a first kubewire.yaml from what the repository holds, the files for CI, and their updates.
+// `kubewire init` proposes a kubewire.yaml from the charts, kustomizations and manifests of a repository. `--ci` also
+// writes scenario files and a GitHub workflow, and `--accept` records intended changes.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -54,7 +55,6 @@ const flags = {
 
 type Render = (environment: Environment) => Input
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '[DIRECTORY] [flags]',
   takesWords: true,
@@ -78,6 +78,7 @@ export const command: Command = defineCommand({
         output,
       )
     }
+    // With `--ci`, an existing kubewire.yaml is used instead of the proposal, and is not overwritten.
     const kept = values.ci ? configAt(directory) : undefined
     if (existsSync(file) && !values['dry-run'] && kept === undefined)
       throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
@@ -92,7 +93,7 @@ export const command: Command = defineCommand({
         all.flatMap(({ input }) => input ?? []),
       ),
     ])
-    // An environment that does not render would fail every run of the workflow.
+    // An environment that does not render would fail every run of the workflow, so it is written commented out.
     const broken = values.ci && kept === undefined ? all.filter(({ input }) => input === undefined) : []
     const used = all.filter((one) => !broken.includes(one))
     if (used.length === 0)
@@ -113,6 +114,7 @@ export const command: Command = defineCommand({
   },
 })
 
+/** Returns a function that renders an environment. Environments that differ only in name are rendered once. */
 function cachedRenderer(output: Output): Render {
   const inputs = new Map<string, Input>()
   return (environment) => {
@@ -143,7 +145,10 @@ function lacksSnippetSettings({ environment, input }: Rendered): boolean {
   return input !== undefined && needsSnippetSettings(environment, input)
 }
 
-/** What a new kubewire.yaml would have, and the existing one lacks. */
+/**
+ * Describes what the existing kubewire.yaml lacks compared with a new proposal: undeclared sources, and settings that
+ * snippets need.
+ */
 function configGaps(declared: readonly Rendered[], proposal: Config, render: Render): readonly string[] {
   const nameOf = (source: Environment['sources'][number]): string =>
     [pathOfSource(source), ...(source.values ?? [])].join(' with ')
@@ -163,6 +168,10 @@ function configGaps(declared: readonly Rendered[], proposal: Config, render: Ren
   ]
 }
 
+/**
+ * Writes one file, or prints it with `--dry-run`. With `--ci`, an existing file is kept, and `gaps` says what it lacks.
+ * Content that is not text is the set of files of the kubewire copy.
+ */
 function deliver(
   { path, content, gaps }: StarterFile,
   { ci, 'dry-run': isDryRun }: { readonly ci: boolean; readonly 'dry-run': boolean },

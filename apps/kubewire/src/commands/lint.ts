@@ -1,4 +1,5 @@
-// `kubewire lint`: what in the objects will surprise somebody.
+// `kubewire lint` checks manifests or a cluster for networking misconfigurations. With a kubewire.yaml, it checks every
+// environment unless `--env` selects one.
 
 import { join } from 'node:path'
 import { type FindingsFormat, type LintResult, lint, printFindings, type RuleFinding } from '@kubewire/analysis'
@@ -44,7 +45,6 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text, json, sarif, github or junit', shorthand: 'o' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '[-f FILE] [flags]',
   choosesEnvironments: true,
@@ -59,7 +59,7 @@ export const command: Command = defineCommand({
     try {
       return await runLint({ values, given, output }, format)
     } catch (error) {
-      // The message itself is printed by `main`; a machine reads the report only.
+      // The caller prints the error to standard error. Add it to the report too, because CI tools read only the report.
       if (error instanceof InputError && format !== 'text')
         output.data(printFindings([unreadPath(error.message)], format, version))
       throw error
@@ -73,6 +73,7 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
   const environments = chosenEnvironments(own, { takesAll: true })
   const values = withSettings(own, given, environments[0]?.config)
   const levels: readonly string[] = severities
+  // `severities` starts with the most severe, so this is `--fail-on` and everything above it.
   const failing = levels.slice(0, levels.indexOf(values['fail-on']) + 1)
   if (failing.length === 0) throw new UsageError('expected --fail-on error, warning or note')
   if (values['update-baseline'] && (values.baseline === '' || values.namespace || values.selector))
@@ -80,7 +81,7 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
     )
   const results: LintResult[] = []
-  /** Why an environment does not render, by its name. */
+  /** The error message of each environment that failed to render, by environment name. */
   const unrendered = new Map<string | undefined, string>()
   for (const environment of environments.length > 0 ? environments : [undefined]) {
     try {
@@ -94,6 +95,7 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
   }
   const found = results.flatMap((one) => one.findings)
   const problems = results.flatMap((one) => one.problems)
+  // The findings that the baseline applies to: not suppressed by an annotation, and not a note unless notes fail.
   const open = found.filter(
     ({ suppression, severity }) => suppression === undefined && (severity !== 'note' || failing.includes('note')),
   )
@@ -115,7 +117,10 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
   return code === exitCode.fine && fails ? exitCode.findings : code
 }
 
-/** The settings of kubewire.yaml apply where their flags are not given. */
+/**
+ * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The skipped rules are added
+ * to `--skip`, except those named by `--only`.
+ */
 function withSettings(
   values: LintInvocation['values'],
   given: ReadonlySet<string>,
@@ -152,6 +157,7 @@ async function lintOne(
   }
 }
 
+/** Returns the findings that the baseline file lists, after rewriting the file if `--update-baseline` is given. */
 function knownFindings(
   values: LintInvocation['values'],
   findings: readonly RuleFinding[],

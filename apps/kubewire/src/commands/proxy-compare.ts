@@ -1,4 +1,4 @@
-// `kubewire proxy compare`: a node's saved rules against those that kube-proxy-ts would install there.
+// `kubewire proxy compare` compares the rules saved on a node with those that kube-proxy-ts would install there.
 
 import { compareProxy } from '@kubewire/analysis/internal'
 import { type Command, defineCommand } from '../command.ts'
@@ -22,7 +22,6 @@ const flags = {
   ...comparisonFlags,
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '--rules FILE --node NAME (-f FILE | --context NAME) [flags]',
   flags,

@@ -1,4 +1,4 @@
-// `kubewire proxy diff`: which packets go elsewhere.
+// `kubewire proxy diff` reports the packets whose destination or outcome differs between two sets of manifests.
 
 import { diffProxy } from '@kubewire/analysis'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -9,7 +9,6 @@ import { diffFlags, runDiff } from './run-diff.ts'
 
 const flags = { ...diffFlags, ...clusterFlags, ...proxyFlags } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,
@@ -27,7 +26,10 @@ export const command: Command = defineCommand({
   },
 })
 
-/** Whether answers depend on a node, and there is none. */
+/**
+ * Reports whether the input has no Node, although a Service's behaviour depends on the node (a node port, or
+ * `internalTrafficPolicy: Local`).
+ */
 function assumesNode({ nodes, services }: ClusterSnapshot): boolean {
   return (
     nodes.size === 0 &&

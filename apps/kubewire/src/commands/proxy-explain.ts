@@ -1,4 +1,5 @@
-// `kubewire proxy explain`: one packet through the rules that the objects mean, or through rules that are installed.
+// `kubewire proxy explain` traces one packet through the rules generated from the objects, or through rules saved from
+// a node (`--rules`).
 
 import { explainProxy } from '@kubewire/analysis'
 import { type Command, defineCommand } from '../command.ts'
@@ -37,7 +38,6 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '--from PLACE --to PLACE (-f FILE | --rules FILE) [flags]',
   flags,

@@ -1,4 +1,5 @@
-// `kubewire proxy render`: objects → iptables-restore input, both families one after the other.
+// `kubewire proxy render` prints the iptables or nftables rules that kube-proxy would install for the objects, first
+// for IPv4 and then for IPv6.
 
 import { checkNode, nftOptionsOf, printJson, usesNftables } from '@kubewire/analysis/internal'
 import { buildNftTable, buildRuleset, planNftLoad, printRestore, printSave } from '@kubewire/iptables-gen'
@@ -24,7 +25,6 @@ const flags = {
   },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '-f FILE [flags]',
   flags,
@@ -50,6 +50,7 @@ export const command: Command = defineCommand({
     } else {
       const print = values.output === 'save' ? printSave : printRestore
       const texts = built.map(({ ruleset }) => `# IPv${ruleset.family}\n${print(ruleset)}`)
+      // The `# IPv4` or `# IPv6` heading is needed only when both families are printed.
       output.data(texts.length === 1 ? (texts[0] ?? '').replace(/^# .*\n/, '') : texts.join(''))
     }
     return reportShown(output, [...input.problems, ...built.flatMap(({ problems }) => problems)])

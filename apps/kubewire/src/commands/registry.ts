@@ -1,20 +1,23 @@
-// Every command, in the order of `kubewire --help`. Each is loaded when it is called: help and completion load none.
+// The list of all commands, for run-cli.ts and shell completion. A command's module is loaded on demand, so `kubewire
+// --help` loads none.
 
 import type { Command } from '../command.ts'
 
-/** What is known of a command without loading it. */
+/** What `--help` needs to know about a command, without loading its module. */
 export interface CommandEntry {
-  /** `dns render`. */
+  /** One or two words, such as `lint` or `dns render`. */
   readonly name: string
   readonly summary: string
-  /** One line that works in a clone of the repository, given the cluster or the dump that it names. */
+  /**
+   * A command line that works in a clone of this repository, provided that the cluster or dump that it names exists.
+   */
   readonly example: string
-  /** It is listed in the first group of `--help`. */
+  /** Whether the command is listed in the first group of `--help`. */
   readonly isEveryday?: boolean
   readonly load: () => Promise<{ readonly command: Command }>
 }
 
-/** The list. */
+/** The commands, in the order of `kubewire --help`. */
 export const commands: readonly CommandEntry[] = [
   {
     name: 'init',

@@ -1,5 +1,6 @@
-// The `diff` commands: two inputs, their effects, the differences. With `--live` the first is a running cluster and
-// the second what it would be with the files applied.
+// The common part of `diff`, `dns diff`, `proxy diff` and `ingress diff`: reads the old and the new side, compares them
+// for each environment of kubewire.yaml, and merges the results. With `--live`, the old side is a running cluster, and
+// the new side is that cluster with the files applied.
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
 import { isUnreadable, listed } from '@kubewire/analysis/internal'
@@ -21,12 +22,12 @@ const ownFlags = {
   output: { kind: 'string', default: 'text', help: 'text, markdown or json', shorthand: 'o' },
 } as const
 
-/** The flags of every diff command, beside those of a cluster. */
+/** The flags of every diff command, other than the cluster flags. */
 export const diffFlags: typeof ownFlags & typeof directoryFlags = { ...ownFlags, ...directoryFlags }
 
 type DiffValues = SideValues & { readonly output: string }
 
-/** The command line of a diff. */
+/** The parsed command line of a diff command. */
 interface DiffInvocation<Values> {
   readonly values: Values
   readonly given: ReadonlySet<string>
@@ -34,18 +35,24 @@ interface DiffInvocation<Values> {
   readonly output: Output
 }
 
-/** The results of all pairs. */
+/** The merged results of all environments. */
 interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
   readonly sides: Sides
   readonly format: 'text' | 'markdown' | 'json'
-  /** See `NetworkDiff`. */
+  /** The paths of edited Helm values whose effect could not be compared. See `NetworkDiff`. */
   readonly uncomparedValues: readonly string[]
   readonly uncomparedChanges: readonly string[]
-  /** One list of each result, joined; each change has the name of its environment. */
+  /**
+   * Concatenates the list that `list` selects from each environment's result, and labels each change with its
+   * environment.
+   */
   changesIn(list: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
 }
 
-/** Reads both sides, and compares each pair with the values of its environment. */
+/**
+ * Reads both sides, and calls `compare` once per environment, with that environment's settings applied to the flag
+ * values.
+ */
 export async function compareSides<
   Values extends DiffValues,
   Result extends DiffResult & Pick<NetworkDiff, 'uncomparedValues' | 'uncomparedChanges'>,
@@ -57,6 +64,7 @@ export async function compareSides<
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
+  // `rest` describes the edits that no environment renders.
   const { pairs, rest: { differing: outside = [], harmless = [], paths = [] } = {} } = sides
   output.progress?.('comparing', true)
   const results: { readonly name: string | undefined; readonly result: Result }[] = []
@@ -65,6 +73,7 @@ export async function compareSides<
       name: environment?.name,
       result: await compare(before, after, inEnvironment(values, given, environment)),
     })
+  // Merges identical lines of several environments into one, such as "in dev, prod: …".
   const linesOf = (list: (result: Result) => readonly string[]): readonly string[] => {
     const all = results.flatMap(({ name, result }) => list(result).map((line) => ({ name, line })))
     return [...groupBy(all, ({ line }) => line)].map(([line, uses]) =>
@@ -72,6 +81,8 @@ export async function compareSides<
     )
   }
   const problems = results.flatMap(({ result }) => result.problems)
+  // If only the old side has unreadable files, the change repairs them. They are then reported as not compared, rather
+  // than as errors.
   const isRepaired = !pairs.some(({ after }) => after.problems.some(isUnreadable))
   const repaired = isRepaired ? problems.map(({ position, object }) => position?.file ?? printRef(object)) : []
   const differing = [...listed('what only the old side cannot read', [...new Set(repaired)]), ...outside]
@@ -90,7 +101,10 @@ export async function compareSides<
   }
 }
 
-/** Prints what differs; exit 1 when something does, 3 when something could not be read. */
+/**
+ * Compares both sides and prints the differences. The exit code is 1 if there are any, and 3 if an input could not be
+ * read.
+ */
 export async function runDiff<Values extends DiffValues>(
   invocation: DiffInvocation<Values>,
   compare: (before: Input, after: Input, values: Values) => DiffResult | Promise<DiffResult>,

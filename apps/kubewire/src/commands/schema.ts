@@ -1,4 +1,4 @@
-// `kubewire schema`: the JSON Schema of a file format, for editors.
+// `kubewire schema` prints the JSON Schema of scenario files, kubewire.yaml or lint baselines, for use in editors.
 import { printJson } from '@kubewire/analysis/internal'
 import { configSchema } from '@kubewire/manifests/internal'
 import { toJsonSchema } from '@valibot/to-json-schema'
@@ -14,7 +14,6 @@ const schemas = new Map<string, GenericSchema>([
   ['baseline', baselineSchema],
 ])
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: `(${[...schemas.keys()].join(' | ')})`,
   takesWords: true,
@@ -22,7 +21,7 @@ export const command: Command = defineCommand({
   run: async ({ args, output }) => {
     const schema = schemas.get(args.join(' '))
     if (schema === undefined) throw new UsageError(`expected ${[...schemas.keys()].join(' or ')}`)
-    // JSON Schema cannot express the checks across keys.
+    // Custom checks and transformations are skipped, because JSON Schema cannot express them.
     output.data(printJson(toJsonSchema(schema, { typeMode: 'output', ignoreActions: ['check', 'transform'] })))
     return exitCode.fine
   },

@@ -1,4 +1,5 @@
-// `kubewire test`: scenarios of names, packets and requests, asked of the libraries and judged.
+// `kubewire test` runs scenario files, which assert the results of DNS queries, packets, HTTP requests and connections.
+// The assertions are evaluated offline, by simulation.
 
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -24,7 +25,6 @@ const flags = {
   output: { kind: 'string', default: 'tap', help: 'tap, junit or json', shorthand: 'o' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '[DIR…] [flags]',
   takesWords: true,
@@ -62,8 +62,9 @@ const defaultFolder = 'kubewire-tests'
 
 interface FileRun {
   readonly result?: CaseResult
-  /** The file could not be read as a scenario. */
+  /** Whether the scenario is invalid, or its manifests could not be read. */
   readonly isFaulty: boolean
+  /** Whether `--env` applied, because the scenario names neither manifests nor an environment. */
   readonly usesEnv?: boolean
 }
 
@@ -85,7 +86,7 @@ async function runFile(path: string, env: string, output: Output): Promise<FileR
   }
 }
 
-// Manifests may lie beside the scenarios that name them.
+// Recognizes Kubernetes manifests, which may be in the same directory as the scenarios and must be skipped.
 function isManifest(text: string): boolean {
   return /^apiVersion:/m.test(text) && /^kind:/m.test(text)
 }

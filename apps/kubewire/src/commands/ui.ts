@@ -1,4 +1,5 @@
-// `kubewire ui`: a page on this machine that draws the cluster and lights up the path of a name, a connection or a URL.
+// `kubewire ui` serves a local web page that draws the cluster, and highlights the path of a DNS query, a connection or
+// an HTTP request.
 
 import { NEVER } from 'rxjs'
 import { type Command, defineCommand } from '../command.ts'
@@ -33,7 +34,6 @@ const flags = {
   port: { kind: 'int', default: 0, help: 'port on 127.0.0.1; default: any free one' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '[-f FILE] [flags]',
   flags,
@@ -42,6 +42,7 @@ export const command: Command = defineCommand({
       throw new UsageError(`expected --port from 0 to 65535, found ${values.port}`)
     const files = await readPageFiles()
     const isCluster = pathsOf(values).length === 0
+    // `keyMatches` is a function that needs the private keys, so it cannot be sent to the browser.
     const { keyMatches: _needsKeys, ...ingressOptions } = ingressOptionsOf(values, given)
     const documentFlags: DocumentFlags = {
       ingress: { ...values, set: [], environment: undefined },
@@ -63,7 +64,7 @@ export const command: Command = defineCommand({
       output.data(`${server.url}\n`)
       output.note('open this URL in a browser on this machine; press Ctrl-C to stop\n')
       await end.signalled
-      // Ends the page's long polls, which the server would wait for.
+      // End the page's long polls first, or `server.close()` would wait for them.
       source.close()
       await server.close()
       end.forget()

@@ -1,4 +1,5 @@
-// `kubewire up`: the demo cluster on any manifests; `--once` runs its checks and ends.
+// `kubewire up` runs a demo cluster from manifests until it is interrupted. With `--once`, it runs checks against the
+// cluster and exits.
 
 import { existsSync } from 'node:fs'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
@@ -30,7 +31,6 @@ const flags = {
   name: { kind: 'string', default: '', help: 'prefix of the network namespaces; default kubewire' },
 } as const
 
-/** The command. */
 export const command: Command = defineCommand({
   usage: '-f PATH [--once]',
   choosesEnvironments: true,
@@ -39,10 +39,12 @@ export const command: Command = defineCommand({
     const [path] = values.filename
     if (path === undefined || values.filename.length > 1) throw new UsageError('expected one -f PATH')
     if (!existsSync(path)) throw new InputError(`expected a directory or a file at ${path}`)
-    // Debian gives an ordinary user a PATH without the directory of nginx.
+    // On Debian, an ordinary user's PATH lacks the sbin directories, where nginx is installed.
     process.env['PATH'] = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/local/sbin:/usr/sbin:/sbin`
     const name = values.name === '' ? (values.once ? `kw${process.pid}` : 'kubewire') : values.name
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
+    // If the full demo with network namespaces cannot run here, fall back to one on unprivileged ports. `remedy` tells
+    // the user what is missing.
     const whyHighPorts = whyNoDemo()
     const remedy = whyHighPorts ?? whyNoIngress()
     const start: Start = (manifests, signal) =>
@@ -60,6 +62,7 @@ export const command: Command = defineCommand({
 
 type Start = (manifests: string, signal: AbortSignal) => Promise<Demo>
 
+/** Runs `run`, and turns a DemoError into a message and exit code 1. */
 async function orProblem(output: Output, run: () => Promise<ExitCode>): Promise<ExitCode> {
   try {
     return await run()
@@ -74,7 +77,8 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
   const end = untilSignal()
   try {
-    // A check of examples/shop edits a file, so it gets a copy. Other input may refer to files outside its directory.
+    // One check of examples/shop edits a manifest, so that example runs from a copy. Other input is used in place,
+    // because it may refer to files outside its directory.
     const isEdited = existsSync(join(path, editedFile))
     if (isEdited) await cp(path, copy, { recursive: true })
     const demo = await start(isEdited ? copy : path, end.signal)

@@ -1,4 +1,5 @@
-// What the `compare` commands share: reading a dump, printing the result, and the exit code.
+// The common part of `dns compare`, `proxy compare` and `ingress compare`: reading the saved configuration of the
+// running program, printing the result, and choosing the exit code.
 
 import { type Comparison, printComparison } from '@kubewire/analysis/internal'
 import type { Problem } from '@kubewire/kube-model'
@@ -6,14 +7,15 @@ import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { readText } from '../input/read-text.ts'
 import { type Output, reportShown } from '../output/output.ts'
 
-/** The flags of every comparison. */
+/** The flags of every `compare` command. */
 export const comparisonFlags = {
   'running-version': { kind: 'string', default: '', help: 'the version that runs today; default: that of its image' },
   output: { kind: 'string', default: 'text', help: 'text, markdown or json', shorthand: 'o' },
 } as const
 
 /**
- * Checks the format at once, and returns the function that prints a result and gives its exit code.
+ * Returns a function that prints a comparison and returns the exit code. The format is validated now, before the slow
+ * comparison starts.
  *
  * @throws UsageError when the format is unknown
  */
@@ -33,9 +35,9 @@ export function comparisonReporter(
 }
 
 /**
- * Reads the file that a flag names.
+ * Reads `fileName`, which is the value of `flag`. `objectFiles` are the values of `-f`.
  *
- * @throws UsageError when the flag is missing, or standard input also holds the objects
+ * @throws UsageError when the flag is missing, or both it and `-f` name standard input
  */
 export async function readDump(
   flag: string,

@@ -1,4 +1,5 @@
-// Queries to one DNS server and to nothing else, at a limited rate.
+// A rate-limited DNS client that only ever contacts one server. `kubewire dns compare` and the demo on unprivileged
+// ports use it.
 
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
@@ -8,21 +9,20 @@ import { ConnectionPool, type Query, type Reply, type UpstreamEvents, type Upstr
 import { type Ip, joinHostPort } from '@kubewire/kube-model'
 import { ClusterError } from '../exit-code.ts'
 
-/** The server, and how it is asked. */
+/** The server's address, and how to query it. */
 export interface DnsClientOptions {
   readonly ip: Ip
   readonly port: number
-  /** Without it, TCP is used only after a truncated reply. */
+  /** Whether to use only TCP. Otherwise TCP is used only after a truncated UDP reply. */
   readonly usesTcp: boolean
   readonly queriesPerSecond: number
 }
 
-/** A client of one server. */
 export interface DnsClient {
   /**
-   * The reply, or why there is none.
+   * Sends a query, trying up to three times. Returns the reply, or an error message if there is none.
    *
-   * @throws ClusterError when the server has never replied, or has stopped
+   * @throws ClusterError when a query fails before the server has ever replied, or ten queries in a row fail
    */
   ask(query: Query): Promise<Reply | string>
   close(): void
@@ -33,10 +33,11 @@ const tries = 3
 const mostFailuresInARow = 10
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 
-/** Connects with the first query. */
+/** Creates a client. No socket is opened until the first query. */
 export function createDnsClient(options: DnsClientOptions): DnsClient {
   const pools = { udp: poolOf('udp', options), tcp: poolOf('tcp', options) }
   const waitForTurn = pacer(options.queriesPerSecond)
+  // Starts at 1, so that a wrong address fails on the first query. Each reply resets it to `mostFailuresInARow`.
   let failuresLeft = 1
   return {
     async ask(query) {
@@ -67,7 +68,10 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
   }
 }
 
-/** Time that is not used is not saved up, so a pause is followed by no burst. */
+/**
+ * Returns a function that waits until the next of `perSecond` evenly spaced turns. Unused turns are not saved up, so
+ * there is no burst after a pause.
+ */
 export function pacer(
   perSecond: number,
   clock = { nowMs: () => performance.now(), sleep: (ms: number): Promise<unknown> => sleep(ms) },
@@ -120,6 +124,7 @@ function dialTcp({ ip, port }: DnsClientOptions, events: UpstreamEvents): Upstre
   socket.on('error', events.onError).on('end', () => events.onError(new Error('EOF')))
   socket.on('data', (chunk: Buffer) => {
     received = Buffer.concat([received, chunk])
+    // Over TCP, each message is preceded by its two-byte length (RFC 1035, section 4.2.2).
     while (received.length >= 2 && received.length >= 2 + received.readUInt16BE()) {
       const end = 2 + received.readUInt16BE()
       events.onMessage(received.subarray(2, end))
