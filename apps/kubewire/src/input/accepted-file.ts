@@ -1,5 +1,6 @@
-// The file of accepted changes. It only grows: an entry counts in the one comparison whose new side has it more often
-// than its old side.
+// Reads and writes the file of accepted changes, in which `kubewire init --accept` records intended findings of
+// `kubewire diff`. The file only grows. An entry accepts a finding only in the comparison that adds the entry, that is,
+// where the new side's file has it more often than the old side's.
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'
@@ -9,7 +10,7 @@ import { InputError, UsageError } from '../exit-code.ts'
 import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 import type { Side } from './git-revision.ts'
 
-/** Its name in the generated workflow. */
+/** The file name that the generated workflow uses. */
 export const defaultAcceptedFile = 'kubewire-accepted.yaml'
 
 const entry = mapping(
@@ -18,36 +19,40 @@ const entry = mapping(
 )
 const schema = mapping({ accepted: sequenceOf(entry) }, {})
 
-/** One finding of `diff`. */
+/** The record of one accepted finding of `diff`. */
 export type AcceptedEntry = v.InferOutput<typeof entry>
 
-/** The file as the two sides of a comparison have it. */
+/** The file of accepted changes, as read from the old and the new side of a diff. */
 export interface AcceptedFile {
-  /** From the directory of each side. */
+  /** The file's path, relative to the directory of each side. */
   readonly name: string
-  /** `.gitignore` patterns that keep it from being read as a manifest. */
+  /** `.gitignore` patterns that keep the file from being read as a manifest. */
   readonly patterns: readonly string[]
   /** The entries of the old side, or why they cannot be read. */
   readonly old: readonly AcceptedEntry[] | InputError
   /** The entries that only the new side has. Empty if those of the old side cannot be read. */
   readonly added: readonly AcceptedEntry[]
-  /** What each side puts before the names of its files in messages. */
+  /** The prefix (a revision or directory) that each side's file names have in messages. */
   readonly prefixes: readonly string[]
 }
 
-/** The description is part of the key, so that an entry cannot say one thing to a reviewer and accept another. */
+/**
+ * Returns the key by which entries are matched. It includes the description (`change`), so that an entry cannot show a
+ * reviewer one change and accept another.
+ */
 export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEntry): string =>
   JSON.stringify([environment, section, change, digest])
 
 /**
- * `undefined` without a name or without two sides. A side that lacks the file has no entries.
+ * Reads the file `written` from both sides. Returns `undefined` if no file is configured or there is only one side. A
+ * side that lacks the file has no entries.
  *
  * @throws InputError when the file of the new side is invalid
  */
 export function acceptedFileOf(sides: readonly Side[], written: string | undefined): AcceptedFile | undefined {
   const [before, after] = sides.map(({ path }) => (isDirectory(path) ? path : dirname(path)))
   if (written === undefined || before === undefined || after === undefined) return undefined
-  // Both sides would read the same file.
+  // With an absolute path, both sides would read the same file, and no entry would count as added.
   if (isAbsolute(written)) throw new UsageError('expected --accepted with a path relative to OLD and NEW')
   const name = normalize(written)
   const now = readEntries(join(after, name))
@@ -66,7 +71,10 @@ function readEntries(file: string): readonly AcceptedEntry[] {
   return existsSync(file) ? readYamlFile(schema, file).accepted : []
 }
 
-/** A change that repairs the file must be able to pass. */
+/**
+ * Reads the old side's entries. An error is returned rather than thrown, so that a change that repairs the file can
+ * pass.
+ */
 function entriesOrError(file: string): readonly AcceptedEntry[] | InputError {
   try {
     return readEntries(file)
@@ -80,7 +88,7 @@ const header = `# Changes of access that were made on purpose, recorded by kubew
 # An entry applies only in the pull request that adds it. Older entries accept nothing.
 `
 
-/** Replaces the file. */
+/** Overwrites the file with the entries, sorted. */
 export function writeAcceptedFile(file: string, entries: readonly AcceptedEntry[]): void {
   writeEntryFile(file, { accepted: sortedEntries(entries, keyOfEntry) }, header)
 }

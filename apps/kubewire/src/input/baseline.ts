@@ -1,4 +1,5 @@
-// The findings that a team knows and has not fixed yet. An entry holds neither a line nor a message, which both change.
+// Reads and writes the baseline of `kubewire lint`: the findings that a team knows about and has not fixed yet. An
+// entry has no line number or message, because both change over time.
 import { existsSync } from 'node:fs'
 import type { RuleFinding } from '@kubewire/analysis'
 import { printRef } from '@kubewire/kube-model'
@@ -9,10 +10,13 @@ import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 const entry = mapping({ rule: v.string(), object: v.string(), path: v.string() }, { environment: v.string() })
 type Entry = v.InferOutput<typeof entry>
 
-/** `covers` names the rules of `laterRules` that ran when the file was written. */
+/** The schema of a baseline file. `covers` lists the rules of `laterRules` that had run when the file was written. */
 export const baselineSchema = mapping({ findings: sequenceOf(entry) }, { covers: sequenceOf(v.string()) })
 
-/** The rules that were added after baselines were. Their findings count as known until a baseline covers them. */
+/**
+ * The lint rules that are newer than the baseline format. An existing baseline cannot list their findings, so those
+ * count as known until the baseline's `covers` lists the rule. An upgrade therefore does not break CI.
+ */
 const laterRules = [
   'auth-service-unreachable',
   'auth-signin-loop',
@@ -20,7 +24,7 @@ const laterRules = [
   'grpc-route-shadowed',
 ]
 
-/** Whether this run has looked for the finding of an entry. */
+/** Reports whether this run checked the entry's rule in the entry's environment. */
 type WasChecked = (entry: Pick<Entry, 'rule' | 'environment'>) => boolean
 
 const entryOf = ({ rule, object, path, environment }: RuleFinding): Entry => ({
@@ -31,7 +35,10 @@ const entryOf = ({ rule, object, path, environment }: RuleFinding): Entry => ({
 })
 const keyOf = ({ environment, rule, object, path }: Entry): string => JSON.stringify([environment, rule, object, path])
 
-/** Replaces the entries that were checked. A file that is no baseline is not overwritten. */
+/**
+ * Replaces the entries that this run checked with `findings`, and keeps the others. Throws, rather than overwrites, if
+ * the file is not a valid baseline.
+ */
 export function updateBaseline(file: string, findings: readonly RuleFinding[], wasChecked: WasChecked): void {
   const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: laterRules }
   const kept = old.findings.filter((one) => !wasChecked(one))
@@ -39,7 +46,10 @@ export function updateBaseline(file: string, findings: readonly RuleFinding[], w
   writeEntryFile(file, { findings: sortedEntries([...kept, ...findings.map(entryOf)], keyOf), covers })
 }
 
-/** The findings that the file lists, one for each entry, and the number of entries that nothing matches any longer. */
+/**
+ * Returns the findings that the baseline makes known; each entry matches at most one. `stale` counts the checked
+ * entries that no longer match a finding.
+ */
 export function matchBaseline(
   file: string,
   findings: readonly RuleFinding[],

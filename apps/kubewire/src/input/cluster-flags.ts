@@ -1,6 +1,7 @@
-// `--context`, `--kubeconfig`, `-n`, `-l`: a running cluster as input, as kubectl spells it.
+// The flags that select a running cluster as input, and filter its objects: `--context`, `--kubeconfig`, `-n` and `-l`,
+// named as in kubectl.
 
-/** The flags of every command that can ask a cluster. */
+/** The flags of every command that can read a cluster. */
 export const clusterFlags = {
   context: { kind: 'string', default: '', help: 'read the cluster of this kubeconfig context instead of files' },
   kubeconfig: { kind: 'string', default: '', help: 'read the cluster of this kubeconfig instead of files' },
@@ -18,7 +19,7 @@ export const clusterFlags = {
   },
 } as const
 
-/** What was asked for. */
+/** The values of `clusterFlags`. A flag that was not given is `''`. */
 export interface ClusterValues {
   readonly context: string
   readonly kubeconfig: string
@@ -26,7 +27,7 @@ export interface ClusterValues {
   readonly selector: string
 }
 
-/** Whether the command line names a cluster. */
+/** Reports whether the command line selects a cluster with `--context` or `--kubeconfig`. */
 export function namesCluster(values: ClusterValues): boolean {
   return values.context !== '' || values.kubeconfig !== ''
 }

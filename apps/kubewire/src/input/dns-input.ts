@@ -1,4 +1,5 @@
-// What the dns commands share: the Corefile, and a server over the objects that needs no network.
+// Loads the Corefile and the extension plugins for the commands that simulate DNS, and starts an in-process DNS server
+// that needs no network.
 
 import { pathToFileURL } from 'node:url'
 import { type Corefile, InputError } from '@kubewire/analysis'
@@ -18,7 +19,10 @@ export const dnsFlags = {
   },
 } as const
 
-/** The flag that loads plugins. It runs the file, so it is never taken from the input. */
+/**
+ * The flag that loads additional plugins. Loading executes the file, so its path comes only from the command line and
+ * never from the manifests.
+ */
 export const pluginFlags = {
   extension: {
     kind: 'string',
@@ -30,21 +34,21 @@ export const pluginFlags = {
 type DnsValues = { readonly corefile: string; readonly extension: string }
 
 /**
- * Reads the Corefile and starts its plugins over the snapshot.
+ * Reads the Corefile, and starts its plugins on the objects of the snapshot.
  *
- * @throws InputError when it cannot be used, with every problem
+ * @throws InputError when the Corefile is invalid; the message lists every problem
  */
 export async function dnsInput(snapshot: ClusterSnapshot, values: DnsValues, output: Output): Promise<ClusterDns> {
   return startClusterDns(snapshot, await corefileFor(snapshot, values, output))
 }
 
-/** The Corefile of `--corefile` or of the snapshot, with the plugins of `--extension`. */
+/** Returns the Corefile of `--corefile`, or else that of the snapshot, together with the plugins of `--extension`. */
 export async function corefileFor(snapshot: ClusterSnapshot, values: DnsValues, output: Output): Promise<Corefile> {
   return { ...((await readCorefile(values, output)) ?? corefileOf(snapshot)), plugins: await readPlugins(values) }
 }
 
 /**
- * The plugins of `--extension`, if it is given.
+ * Loads the plugins of `--extension`. Returns `undefined` without that flag.
  *
  * @throws InputError when the module cannot be loaded
  */
@@ -58,7 +62,7 @@ export async function readPlugins({ extension }: Pick<DnsValues, 'extension'>): 
   }
 }
 
-/** The file of `--corefile`, if it is given. */
+/** Reads the file of `--corefile`. Returns `undefined` without that flag. */
 export async function readCorefile(
   { corefile }: { readonly corefile: string },
   output: Output,

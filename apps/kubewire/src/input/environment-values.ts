@@ -1,4 +1,5 @@
-// When a command line means the environments of kubewire.yaml, and the flags that they stand for.
+// Decides whether a command reads environments of kubewire.yaml (named sets of charts and manifests, such as `prod`),
+// and translates an environment into flag values.
 import {
   checkChartValues,
   chooseEnvironment,
@@ -20,7 +21,10 @@ export interface OriginValues extends FileValues, Partial<ClusterValues> {
 }
 
 /**
- * None unless the command line names no other input, or names the file or its directory.
+ * Returns the environments that the command should read. kubewire.yaml is used only if the command line names no input,
+ * or if its only `-f` is that file or its directory. Otherwise the result is empty.
+ *
+ * With `takesAll` and without `--env`, all environments are returned rather than one.
  *
  * @throws ArgumentError when a flag cannot apply, or one of several environments must be chosen
  */
@@ -43,7 +47,10 @@ export function chosenEnvironments(values: OriginValues, { takesAll = false } = 
   return []
 }
 
-/** The values with those of an environment, where their flags are not given. */
+/**
+ * Returns the flag values with the environment's sources as input. Its `complete` setting and Pod CIDRs apply unless
+ * their flags were given.
+ */
 export function inEnvironment<T extends object>(
   values: T,
   given: ReadonlySet<string>,

@@ -1,4 +1,5 @@
-// `REVISION` or `REVISION:PATH` in place of a path: a temporary copy of that commit. The work tree is not touched.
+// Opens one side of a diff, given as a path, `REVISION` or `REVISION:PATH`. A revision is checked out into a temporary
+// directory, so the work tree is not touched.
 
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -19,6 +20,7 @@ function runGit(args: readonly string[], cwd?: string, env: object = {}): SpawnS
   return spawnSync('git', args, options)
 }
 
+/** Runs git and returns its output, or `undefined` if it fails. */
 function git(args: readonly string[], cwd?: string): string | undefined {
   const { status, stdout } = runGit(args, cwd)
   return status === 0 ? stdout.trim() : undefined
@@ -29,7 +31,7 @@ interface Submodule {
   readonly commit: string
 }
 
-/** The submodules in the output of `git ls-files --stage -z`. */
+/** Parses the submodules (mode 160000) from the output of `git ls-files --stage -z`. */
 function submodulesIn(listing = ''): readonly Submodule[] {
   return listing.split('\0').flatMap((line) => {
     const [, commit, path = ''] = /^160000 (\w+) \d\t(.*)$/s.exec(line) ?? []
@@ -38,7 +40,8 @@ function submodulesIn(listing = ''): readonly Submodule[] {
 }
 
 /**
- * Writes the files of a commit through an index of its own; `git archive` would omit those marked `export-ignore`.
+ * Checks out a commit and its submodules into `target`, using the temporary index file `index`. `git archive` is not
+ * used because it would omit files marked `export-ignore`.
  *
  * @returns the submodules whose commits are not on this machine, or git's message if it fails
  */
@@ -62,6 +65,7 @@ function unpack(repository: string, commit: string, target: string, index: strin
   })
 }
 
+/** Records the absent submodules below `directory` as skipped input. */
 function withSubmodules(input: Input, directory: string, absent: readonly Submodule[]): Input {
   const skipped = absent.map(
     ({ path, commit }): Skipped => ({ name: path, id: relative(directory, path), reason: 'submodule', digest: commit }),
@@ -69,20 +73,27 @@ function withSubmodules(input: Input, directory: string, absent: readonly Submod
   return { ...input, skipped: [...(input.skipped ?? []), ...skipped.filter(({ id }) => !id?.startsWith('..'))] }
 }
 
-/** One side of a diff, on disk. */
+/** The old or the new side of a diff, as files on disk. */
 export interface Side {
-  /** The path itself, or its copy. */
+  /** The path to read: the given path, or its location in the temporary checkout. */
   readonly path: string
-  /** The same path in the work tree. */
+  /** The corresponding path in the work tree. */
   readonly inWorkTree: string
-  /** This side's version of a file of the work tree; `undefined` if it has none. A file that git does not track is shared. */
+  /**
+   * Maps a file of the work tree to this side's version of it, or to `undefined` if this side lacks it. A file that git
+   * does not track is used by both sides.
+   */
   own(file: string): string | undefined
-  /** Names files as the user would, and adds the absent submodules. */
+  /**
+   * Calls `load`, replaces temporary paths in the result with `REVISION:PATH`, and records absent submodules as
+   * skipped.
+   */
   read(load: () => Input | Promise<Input>): Promise<Input>
-  /** The same for a text. */
+  /** Replaces temporary paths in a message with `REVISION:PATH`. */
   shown(text: string): string
-  /** The submodules whose files are not here. */
+  /** The submodules whose files are not available on this machine. */
   readonly absent: readonly Submodule[]
+  /** Removes the temporary checkout, if there is one. */
   close(): void
 }
 
@@ -102,11 +113,13 @@ function openPath(word: string): Side {
 }
 
 /**
- * Opens a path, or that path of a revision. PATH counts from the current directory.
+ * Opens a path, `REVISION` or `REVISION:PATH`. An existing path takes precedence over a revision of the same name. PATH
+ * is relative to the current directory.
  *
  * @throws InputError when the revision is not found, cannot be unpacked or lacks the path
  */
 export function openSide(word: string): Side {
+  // An argument that starts with `-` is never passed to git, which would read it as an option.
   if (word.startsWith('-') || existsSync(word)) return openPath(word)
   const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(word) ?? []
   const tree = git(['rev-parse', '--verify', '--quiet', `${revision}^{tree}`])
@@ -119,7 +132,8 @@ export function openSide(word: string): Side {
   const close = (): void => rmSync(scratch, { recursive: true, force: true })
   const shown = (text: string): string => text.replaceAll(`${root}/`, `${revision}:`).replaceAll(root, revision)
   try {
-    // The whole tree: a kustomization may refer to any of it. `.git` marks its root for Flux and Argo CD paths.
+    // Check out the whole tree, because a kustomization may refer to any part of it. The empty `.git` marks the
+    // repository root, which Flux and Argo CD paths are relative to.
     mkdirSync(join(root, '.git'), { recursive: true })
     const top = git(['rev-parse', '--show-toplevel']) ?? '.'
     const absent = unpack(top, tree, root, join(scratch, 'index'))
@@ -149,10 +163,10 @@ export function openSide(word: string): Side {
 }
 
 /**
- * The two revisions that a pull request of the work tree would compare: where it left `target`, and a tree of its files
- * without those that git ignores. Neither the index nor a ref is changed.
+ * Returns the two revisions that a pull request of the work tree would compare: the merge base with `target`, and a
+ * tree object of the current files that git does not ignore. Neither the index nor a ref is changed.
  *
- * @throws InputError when git cannot give them
+ * @throws InputError when there is no merge base, or git cannot write the tree
  */
 export function pullRequestSides(target: string): readonly [string, string] {
   const base = target.startsWith('-') ? undefined : git(['merge-base', target, 'HEAD'])
@@ -162,7 +176,8 @@ export function pullRequestSides(target: string): readonly [string, string] {
   try {
     const env = { GIT_INDEX_FILE: join(scratch, 'index') }
     const index = resolve(git(['rev-parse', '--git-path', 'index']) ?? '')
-    // git distrusts the cached state of a file that is as new as the index, so the copy keeps its time.
+    // Keep the index's modification time. git rereads a file that is as new as the index, and with a newer copy it
+    // could miss an edit.
     if (existsSync(index)) cpSync(index, env.GIT_INDEX_FILE, { preserveTimestamps: true })
     const added = runGit(['-c', 'core.splitIndex=false', 'add', '--all'], undefined, env)
     const { status, stdout, stderr } = added.status === 0 ? runGit(['write-tree'], undefined, env) : added

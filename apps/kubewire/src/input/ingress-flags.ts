@@ -1,4 +1,4 @@
-// The flags of the ingress controller that affect its configuration, for every command that reads Ingresses.
+// The ingress controller's flags that affect its configuration, offered by every command that reads Ingresses.
 
 import * as crypto from 'node:crypto'
 import type { IngressOptions } from '@kubewire/analysis'
@@ -12,10 +12,10 @@ import {
 } from '@kubewire/nginx-gen'
 import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
 
-// `-v` means --verbose here.
+// The controller's `-v` (log level) is excluded, because in kubewire `-v` means `--verbose`.
 const names = controllerOptionFlags.filter((name) => name !== 'v')
 
-/** The flags. Commands read them through `ingressOptionsOf` alone. */
+/** The flag table. It is untyped because commands read the values only through `ingressOptionsOf`. */
 export const ingressFlags: object = {
   ...Object.fromEntries(names.map((name) => [name, controllerFlags[name]])),
   'gateway-class': {
@@ -25,7 +25,10 @@ export const ingressFlags: object = {
   },
 }
 
-/** The controller's other flags, so that its arguments can be pasted. Those that would change what is read are left out. */
+/**
+ * The controller's remaining flags, hidden and ignored, so that users can paste the controller's argument list. Flags
+ * that look as if they select the input, such as `--kubeconfig`, are not included.
+ */
 export const ignoredControllerFlags: object = Object.fromEntries(
   Object.entries(controllerFlags)
     .filter(
@@ -34,7 +37,10 @@ export const ignoredControllerFlags: object = Object.fromEntries(
     .map(([name, flag]) => [name, { ...flag, isHidden: true }]),
 )
 
-/** The options of the flags that were given; the others are left to the controller in the input, if there is one. */
+/**
+ * Converts the flags that were given into controller options, on top of those of the environment. Other options stay
+ * unset, so that they can be taken from a controller among the input objects.
+ */
 export function ingressOptionsOf(
   values: object & { readonly environment?: Environment },
   given: ReadonlySet<string>,

@@ -1,4 +1,4 @@
-// The flags of the proxy commands: the node, and the configuration of its proxy.
+// The flags of the commands that simulate kube-proxy, which select the node and the KubeProxyConfiguration.
 
 import type { ProxySettings } from '@kubewire/analysis'
 import { nftLayouts } from '@kubewire/iptables-gen'
@@ -10,7 +10,7 @@ import { InputError, UsageError } from '../exit-code.ts'
 import { type Output, reportProblems } from '../output/output.ts'
 import { readText } from './read-text.ts'
 
-/** The value of `--proxy-mode-override`, if it was given. */
+/** Returns the validated value of `--proxy-mode-override`, or `undefined` without that flag. */
 export function modeOverrideOf(values: {
   readonly 'proxy-mode-override'?: string
 }): 'iptables' | 'nftables' | undefined {
@@ -64,7 +64,7 @@ interface ProxyFlagValues {
 }
 
 /**
- * Reads `--config`; the other flags override it.
+ * Returns the proxy settings from the flags and the `--config` file. Flags override the file.
  *
  * @throws InputError when the proxy would reject the configuration
  */
@@ -100,6 +100,7 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
   return { ...settings, node: values.node || configuration.hostnameOverride, configuration }
 }
 
+/** Returns the KubeProxyConfiguration inside a ConfigMap manifest, or `text` itself if it contains no ConfigMap. */
 function configurationText(text: string, fileName: string): string {
   const configMaps = parseManifests(text, '').objects.filter(
     (object): object is ConfigMap => object.kind === 'ConfigMap',

@@ -1,6 +1,6 @@
-// The objects of a running cluster, as the current user may see them: `--context`, `--kubeconfig`, and of one namespace
-// with `-n`, because a user may be allowed no more. Labels are selected afterwards (select-input.ts): what is selected
-// refers to what is not.
+// Lists the objects of a running cluster (`--context`, `--kubeconfig`), as far as the user's permissions allow. `-n`
+// restricts the list requests, because a user may have access to only one namespace. `-l` is applied later, in
+// select-input.ts, because selected objects refer to objects without the labels.
 
 import { clusterInput, type Input } from '@kubewire/analysis'
 import {
@@ -34,12 +34,13 @@ import type { Output } from '../output/output.ts'
 import { version } from '../version.ts'
 import type { ClusterValues } from './cluster-flags.ts'
 
-/** What is read besides the usual kinds. */
+/** Options that extend what is read. */
 export interface ReadClusterOptions {
-  /** Objects about to be applied; the Secrets that they reference are read too. */
+  /** Objects that are about to be applied. The Secrets that they reference are read too. */
   readonly planned?: readonly KubeObject[]
-  /** Namespaces to try, besides that of the context, where listing all of them is forbidden. */
+  /** Namespaces to try, in addition to that of the context, if a cluster-wide list is forbidden. */
   readonly fallback?: readonly string[]
+  /** Whether to also list Deployments, StatefulSets and DaemonSets. */
   readonly readsWorkloads?: boolean
 }
 
@@ -48,13 +49,15 @@ interface Reading {
   readonly values: ClusterValues
   readonly output: Output
   readonly fallback: readonly string[]
+  /** For each kind that was not listed cluster-wide, the namespaces in which it was listed. Filled while reading. */
   readonly partial: { [kind: string]: string[] }
 }
 
 /**
- * Lists every kind that is analysed. What the user may not list is reported, and recorded in `partial`.
+ * Lists every kind that kubewire analyses. A kind that the user may not list is reported, and recorded in the result's
+ * `partial`.
  *
- * @throws ClusterError when there is no such cluster or it does not answer
+ * @throws ClusterError when the cluster is not configured or does not respond
  */
 export async function readClusterInput(
   values: ClusterValues,
@@ -70,7 +73,7 @@ export async function readClusterInput(
       ...(values.kubeconfig === '' ? {} : { kubeconfig: values.kubeconfig }),
       ...context,
     })
-    // In a Pod there is no kubeconfig.
+    // Inside a Pod there is no kubeconfig, so a failure to read it is not an error.
     const { namespace = 'default' } = await readKubeconfig({ path: values.kubeconfig, ...context }).catch(() => ({
       namespace: undefined,
     }))
@@ -96,6 +99,7 @@ export async function readClusterInput(
   }
 }
 
+/** Reports whether the list requests covered the object's kind and namespace. */
 function wasListed(
   object: KubeObject,
   kinds: readonly Pick<Resource<KubeObject>, 'group' | 'kind'>[],
@@ -107,12 +111,15 @@ function wasListed(
   return isListed && (partial[partialKey(group, kind)]?.includes(metadata?.namespace ?? '') ?? true)
 }
 
-/** Kinds of other products carry their group, since some share a name with a built-in one. */
+/**
+ * Returns a kind's key in `partial`. Third-party kinds include their API group, because some share a name with a
+ * built-in kind.
+ */
 function partialKey(group: string, kind: string): string {
   return otherKinds.some((one) => one.group === group) ? `${kind}.${group}` : kind
 }
 
-/** The objects alone. */
+/** Like `readClusterInput`, but returns only the objects. */
 export async function readCluster(
   values: ClusterValues,
   output: Output,
@@ -134,7 +141,7 @@ const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
 
 const otherKinds = [...otherPolicyKinds, ...otherRouteKinds]
 
-/** The policy and routing kinds of other products that the cluster serves. */
+/** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
 async function servedKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
   type Groups = {
     readonly groups?: readonly { readonly name: string; readonly versions?: readonly { readonly version: string }[] }[]
@@ -167,7 +174,10 @@ const resources: readonly Resource<KubeObject>[] = [
   named('networking.k8s.io', 'NetworkPolicy', 'networkpolicies'),
 ]
 
-/** With a namespace, also what its routes need from others: their Gateways, backends and grants. */
+/**
+ * Lists the Gateway API objects. With `-n`, it also lists the Gateways, backends and ReferenceGrants of the other
+ * namespaces that the routes refer to.
+ */
 async function listGatewayApi(reading: Reading): Promise<readonly KubeObject[]> {
   const { cluster, values } = reading
   const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
@@ -199,7 +209,10 @@ async function listGatewayApi(reading: Reading): Promise<readonly KubeObject[]> 
   return objects
 }
 
-/** The objects of the namespace of `-n` or of all; failing that, of the namespaces that the user may read. */
+/**
+ * Lists a kind in the namespace of `-n`, or else cluster-wide. If a cluster-wide list is forbidden, it tries each
+ * fallback namespace.
+ */
 async function listAllowed(reading: Reading, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
   const { values, fallback, partial, output } = reading
   const { kind, group, plural, isNamespaced } = resource
@@ -221,7 +234,7 @@ async function listAllowed(reading: Reading, resource: Resource<KubeObject>): Pr
   return lists.flat()
 }
 
-/** `undefined` if it is forbidden. */
+/** Lists all pages of a kind in a namespace (`''` for all). Returns `undefined` if the request is forbidden. */
 async function listAll(
   { cluster, output }: Reading,
   resource: Resource<KubeObject>,

@@ -1,4 +1,5 @@
-// The input of a command: files as kubectl's `-f` and `-k` name them, or a cluster.
+// Reads the input of a command: files named with `-f` and `-k` as in kubectl, an environment of kubewire.yaml, or a
+// running cluster.
 
 import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
@@ -16,7 +17,7 @@ import { noteLines, type Output } from '../output/output.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
 import { readText } from './read-text.ts'
 
-/** How directories and charts are read. */
+/** The flags that control how directories and charts are read. */
 export const directoryFlags = {
   env: { kind: 'string', default: '', help: 'the environment of kubewire.yaml to read' },
   recursive: {
@@ -60,22 +61,23 @@ const fileFlags = {
 /** The flags of every command that reads objects. */
 export const inputFlags: typeof fileFlags & typeof directoryFlags = { ...fileFlags, ...directoryFlags }
 
-/** Which input the command line names. */
+/** The values of all flags that select the input. */
 export type InputValues = ClusterValues & SourceValues
 
-/** Files, or an environment of kubewire.yaml; `filename` then holds its sources. */
+/** The flag values that select files. If `environment` is set, `filename` lists that environment's sources. */
 export type SourceValues = FileValues & { readonly var?: readonly string[]; readonly environment?: Environment }
 
-/** The paths of `-f` and `-k`. */
+/** Returns the paths of `-f` and `-k`. */
 export function pathsOf({ filename, kustomize = [] }: FileValues): readonly string[] {
   return [...filename, ...kustomize]
 }
 
 /**
- * Reads every path, or the cluster, and selects by `-n` and `-l`.
+ * Reads the files or the cluster, and filters the objects by `-n` and `-l`.
  *
- * @throws UsageError when neither or both are named, InputError when a path cannot be read or nothing holds an object,
- * ClusterError when no API server answers
+ * @param isAlsoRead - identifies further objects that the command uses, so that their kinds are not reported as ignored
+ * @throws UsageError when neither or both are named, InputError when a path cannot be read or there is no object,
+ * ClusterError when the API server does not respond
  */
 export async function readInput(
   values: InputValues,
@@ -85,7 +87,7 @@ export async function readInput(
   const hasFiles = pathsOf(values).length > 0
   if (namesCluster(values)) {
     if (hasFiles) throw new UsageError('expected files or a cluster, found both')
-    // Loaded only then: files need no network.
+    // Imported on demand, because reading files does not need the API client.
     const { readClusterInput } = await import('./read-cluster.ts')
     return selectInput(await readClusterInput(values, output), values)
   }
@@ -94,7 +96,7 @@ export async function readInput(
       'expected at least one -f FILE, -f DIRECTORY or -k DIRECTORY, a kubewire.yaml, or a cluster by --context or --kubeconfig',
     )
   const input = await readFiles(values, output)
-  // An invalid object has a problem of its own.
+  // An invalid object is already reported as a problem, so it is not listed as skipped too.
   const skipped = (input.skipped ?? []).filter(({ reason }) => reason !== 'invalid')
   noteLines(output, [
     ...describeSkipped(skipped, output.isVerbose ? Number.POSITIVE_INFINITY : 3),
@@ -104,10 +106,12 @@ export async function readInput(
   return selectInput(input, values)
 }
 
-/** Beyond this a step may take seconds, during which nothing can be written. */
+/**
+ * With more objects than this, a synchronous step may block for seconds, so its progress message is shown beforehand.
+ */
 export const manyObjects = 2000
 
-/** What the flags add to an environment. */
+/** Converts the flags that also apply to an environment into options for loading it. */
 export function environmentOptions(
   values: Omit<SourceValues, 'filename' | 'kustomize'>,
 ): NonNullable<Parameters<typeof loadWholeEnvironment>[1]> {
@@ -142,7 +146,8 @@ export async function readFiles(values: SourceValues, output: Output): Promise<I
   return input
 }
 
-// A kind that another group also has is named with its version, so that it is not taken for the one that is read.
+// Returns a note that counts the ignored objects by kind. If a kind has the same name as one that kubewire reads, its
+// apiVersion is added to tell them apart.
 function otherKinds(objects: readonly KubeObject[]): readonly string[] {
   const kinds = groupBy(objects, ({ apiVersion, kind = '' }) =>
     Object.hasOwn({ ...snapshotKinds, ...gatewayKinds }, kind) ? `${kind} of ${apiVersion}` : kind,
