@@ -64,7 +64,7 @@ function ingressMetrics(): Metrics {
   const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
   createControllerMetrics(metrics, labels, '', '')
   registerPackageInfo(metrics)
-  createSessionReport({ metrics, labels, events: { tell: () => {} }, pod: { namespace: '', name: '' } })
+  createSessionReport({ metrics, labels, events: { record: () => {} }, pod: { namespace: '', name: '' } })
   registerNginxMetrics(metrics, labels, [{ status: () => Promise.resolve(''), masterPid: () => undefined }])
   createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
   createRequestMetrics(metrics, {

@@ -92,14 +92,14 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   const { clock = systemClock, resyncPeriodMs = 0 } = options
   const errors = new Subject<WatchError>()
   const reported = createReportFilter()
-  const tellError = (error: WatchError): void => {
+  const reportError = (error: WatchError): void => {
     if (!reported.isNew(error)) return
     errors.next(error)
     options.onError?.(error)
   }
   const { store, writer } = createStore<T, Index>({
     ...(options.indexers === undefined ? {} : { indexers: options.indexers }),
-    onError: tellError,
+    onError: reportError,
   })
   // Events are published in batches, so that a subscriber that joins during a batch gets those objects only once, from
   // the store.
@@ -147,7 +147,7 @@ export function createInformer<T extends KubeObject, Index extends string = neve
         },
         error: (error) => {
           tracker.failed(error)
-          tellError(error)
+          reportError(error)
         },
         state: (state) => tracker.follow(state, clock.nowMs()),
       })

@@ -20,7 +20,7 @@ export interface Group {
 /** Handles the requests that the primary process sends to this worker. */
 export interface GroupMember {
   /** Returns this worker's metrics text, or the names of its plugins that are not ready. */
-  tell(fact: WorkerReportKind): WorkerReports[WorkerReportKind] | Promise<WorkerReports[WorkerReportKind]>
+  report(fact: WorkerReportKind): WorkerReports[WorkerReportKind] | Promise<WorkerReports[WorkerReportKind]>
   /** Reloads the Corefile, and resolves to whether the new one is being served. */
   reload(): Promise<boolean>
 }
@@ -59,7 +59,7 @@ export function joinGroup(isFirst: boolean, end: () => void): Group {
 }
 
 async function answer(member: GroupMember, message: Extract<ToWorker, { kind: 'tell' | 'reload' }>): Promise<void> {
-  const value = message.kind === 'reload' ? await member.reload() : await member.tell(message.fact)
+  const value = message.kind === 'reload' ? await member.reload() : await member.report(message.fact)
   send({ kind: 'told', id: message.id, value })
 }
 

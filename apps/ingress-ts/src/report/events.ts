@@ -18,7 +18,7 @@ export interface EventInput {
 /** Queues Events, and writes them in the background. */
 export interface EventWriter {
   /** Queues an Event, unless it is a recent duplicate or its namespace's queue is full. */
-  tell(event: EventInput): void
+  record(event: EventInput): void
 }
 
 /** The maximum number of queued Events per namespace. Further ones are dropped. */
@@ -35,7 +35,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
   const waiting = new Map<string, number>()
   const limit = limitByNamespace(1, 4)
   return {
-    tell: (event) => {
+    record: (event) => {
       const { metadata } = event.object
       const key = [
         metadata?.namespace,

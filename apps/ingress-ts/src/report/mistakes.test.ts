@@ -67,7 +67,7 @@ function start(objects, options = {}) {
   const log = { debug() {}, info: at('I'), warn: at('W'), error: at('E') }
   const tell = ({ object, reason }) => events.push(`${object.kind} ${object.metadata.name} ${reason}`)
   let nowMs = 0
-  const reporter = createProblemReporter({ log, events: { tell }, flags }, pipeline, () => nowMs)
+  const reporter = createProblemReporter({ log, events: { record: tell }, flags }, pipeline, () => nowMs)
   const pass = (polls) => {
     pipeline.update()
     reporter.add(added(pipeline.outputs.problems).map(([, problem]) => problem))

@@ -45,7 +45,7 @@ export function createProblemReporter(
     const reason = eventReason(problem)
     if (reason === undefined) return
     const message = `${problem.path}: ${problem.message}; ${problem.fallback}${fix === undefined ? '' : `; ${fix}`}`
-    events.tell({ object: eventObject(problem.object, pipeline), type: 'Warning', reason, message })
+    events.record({ object: eventObject(problem.object, pipeline), type: 'Warning', reason, message })
   }
   return {
     add: (problems) => {

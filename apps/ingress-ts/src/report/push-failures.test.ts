@@ -6,7 +6,7 @@ it('reports a rejected push in an Event and a metric, and retries every 5 s unti
   onTestFinished(() => void vi.useRealTimers())
   const [retry, tell, pushed] = [vi.fn(), vi.fn(), vi.fn()]
   const onResult = trackPushFailures(
-    { log: { error: () => {} }, events: { tell }, controllerMetrics: { pushed }, pod: {} },
+    { log: { error: () => {} }, events: { record: tell }, controllerMetrics: { pushed }, pod: {} },
     retry,
   )
   const retries = [new Error('full'), new Error('full'), undefined].map((error) => {

@@ -24,7 +24,7 @@ export function trackPushFailures(
     if (error === undefined) return
     const message = `failed to update ${kind === 'servers' ? 'certificates' : kind} in nginx, retrying; if memory is short, raise lua-shared-dicts: ${error.message}`
     parts.log.error(message)
-    parts.events.tell({
+    parts.events.record({
       object: { apiVersion: 'v1', kind: 'Pod', metadata: parts.pod },
       type: 'Warning',
       reason: 'PushFailed',

@@ -57,7 +57,7 @@ export function createReporter(
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
     for (const object of flags['disable-sync-events'] ? [] : ingresses)
-      events.tell({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
+      events.record({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
   }
   let previous: SyncReport['kind'] | undefined
   // Each retry of a failing reload repeats the same two errors, so repeats are logged at debug level.
@@ -65,7 +65,7 @@ export function createReporter(
   let lastFailure: string | undefined
   const reportFailure = (reason: string): void => {
     metrics.reloaded(false, [])
-    events.tell({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
+    events.record({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
   }
   const report = (result: SyncReport): void => {
     switch (result.kind) {
@@ -79,7 +79,7 @@ export function createReporter(
         metrics.reloaded(true, result.causes)
         metrics.configHash(hashOf(result.text))
         const message = `NGINX reload triggered due to a change in configuration: ${reasons}`
-        events.tell({ object: pod, type: 'Normal', reason: 'RELOAD', message })
+        events.record({ object: pod, type: 'Normal', reason: 'RELOAD', message })
         break
       }
       case 'adopted':
@@ -139,7 +139,7 @@ export function createReporter(
 function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pipeline, entry: Quarantined): void {
   const { key, reason: message } = entry
   const recordEvent = (object: KubeObject, why: string): void =>
-    events.tell({
+    events.record({
       object,
       type: 'Warning',
       reason: 'Quarantined',
@@ -170,7 +170,7 @@ function reportPendingAccess(
     ? 'a new access rule needs an nginx reload, which is failing; the affected paths answer 503 until it succeeds'
     : 'a changed access rule needs an nginx reload, which is failing; the previous rules apply until it succeeds'
   log.warn(`${printRef(object)}: ${message}`)
-  events.tell({ object: eventObject(object, pipeline), type: 'Warning', reason: 'AccessRulesPending', message })
+  events.record({ object: eventObject(object, pipeline), type: 'Warning', reason: 'AccessRulesPending', message })
 }
 
 function messageOf(error: unknown): string {

@@ -23,7 +23,7 @@ describe('Events', () => {
   function start(answer = async () => {}) {
     const request = vi.fn(answer)
     const writer = createEventWriter({ request }, 'edge-0', log)
-    return { request, tell: (namespace, message) => writer.tell({ object: ingress(`${namespace}/a`, {}), message }) }
+    return { request, tell: (namespace, message) => writer.record({ object: ingress(`${namespace}/a`, {}), message }) }
   }
 
   it('are truncated to 1,024 characters, and repeated only after ten minutes', async () => {

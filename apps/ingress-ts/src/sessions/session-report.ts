@@ -44,7 +44,7 @@ export function createSessionReport({
   })
 
   const warn = (reason: string, message: string): void =>
-    events.tell({ object: { apiVersion: 'v1', kind: 'Pod', metadata: pod }, type: 'Warning', reason, message })
+    events.record({ object: { apiVersion: 'v1', kind: 'Pod', metadata: pod }, type: 'Warning', reason, message })
   const warnNotEnded = (text: string, command: string): void =>
     warn('SessionsNotEnded', `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`)
   // The revoked sessions that the next Event will cover, counted by cause.

@@ -36,7 +36,7 @@ export function useExtension(
   const error: typeof log.error = (message, fields) => {
     log.error(message, fields)
     controllerMetrics.reloaded(false, [])
-    events.tell({
+    events.record({
       object: { apiVersion: 'v1', kind: 'Pod', metadata: pod },
       type: 'Warning',
       reason: 'RELOAD',

@@ -20,7 +20,7 @@ async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, 
   onTestFinished(() => shutdown.abort())
   const settings = { 'end-refused-sessions': endsSessions, 'worker-shutdown-timeout': '240s' }
   const sessions = await startSessions(
-    { log: { warn }, pod: {}, events: { tell }, shutdown, metrics: createMetrics(), labels: {} },
+    { log: { warn }, pod: {}, events: { record: tell }, shutdown, metrics: createMetrics(), labels: {} },
     { nginx: {}, push: {}, streams: { nginx: { files: {} } }, reports$ },
     { pipeline: { settings: { model: { settings } }, sessionRules: () => 'rules' }, files: { runDir: '/run' } },
   )

@@ -56,7 +56,7 @@ it('logs an error once while the retries of an update fail in the same way', asy
   const wanted = { hasStreams: false, hasPassthrough: true, tables: new Map([['hosts', '']]), model: { stream: [] } }
   const log = { error: vi.fn(), debug: vi.fn() }
   const streams = startStreams(
-    { flags: {}, log, events: { tell() {} }, controllerMetrics: { reloaded() {} } },
+    { flags: {}, log, events: { record() {} }, controllerMetrics: { reloaded() {} } },
     { pipeline: { streams: wanted }, files: { runDir: createDirectory() }, push: { isOwner: async () => false } },
   )
   onTestFinished(streams.close)

@@ -70,7 +70,7 @@ export function startStreams(base: DaemonContext, parts: StreamParts): Streams {
       log[error === lastError ? 'debug' : 'error']('failed to update the nginx for streams, retrying', { error })
       lastError = error
       metrics.reloaded(false, [], 'streams')
-      events.tell({
+      events.record({
         object: pod,
         type: 'Warning',
         reason: 'RELOAD',

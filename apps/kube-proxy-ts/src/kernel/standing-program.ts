@@ -65,9 +65,9 @@ export function createPersistentProcess(
         timeout = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
         current.child.kill('SIGKILL')
       }, limitMs)
-      current.tell = (end) => {
+      current.settle = (end) => {
         clearTimeout(timer)
-        current.tell = undefined
+        current.settle = undefined
         hold(current.child, false)
         // Retire the process if it has exited or has handled `maxTexts` inputs. Closing its input makes it exit.
         if (end !== 'done' || current.texts >= maxTexts) running = undefined
@@ -93,7 +93,7 @@ export function createPersistentProcess(
     const current = follow(child, doneLine)
     // If the process exits while idle, forget it, so that the next input starts a new one.
     current.child.on('exit', () => {
-      if (running === current && current.tell === undefined) running = undefined
+      if (running === current && current.settle === undefined) running = undefined
     })
     return current
   }
@@ -110,24 +110,24 @@ interface Running {
   /** The output for the current input. */
   output: { stdout: string; stderr: string }
   /** Settles the pending `feed` call. Undefined while the process is idle. */
-  tell: ((end: End) => void) | undefined
+  settle: ((end: End) => void) | undefined
 }
 
 const maxOutput = 65_536
 
 /** Collects the output of a process, and settles the pending input when `doneLine` appears or the process exits. */
 function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Running {
-  const current: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, tell: undefined }
+  const current: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, settle: undefined }
   child.stdout.on('data', (chunk: Buffer) => {
     const { output } = current
     output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutput)
-    if (`\n${output.stdout}`.endsWith(`\n${doneLine}\n`)) current.tell?.('done')
+    if (`\n${output.stdout}`.endsWith(`\n${doneLine}\n`)) current.settle?.('done')
   })
   child.stderr.on('data', (chunk: Buffer) => {
     current.output.stderr = (current.output.stderr + chunk.toString('utf8')).slice(0, maxOutput)
   })
   child.on('close', (exitCode, signal) => {
-    current.tell?.({ exitCode: exitCode ?? undefined, signal: signal ?? undefined })
+    current.settle?.({ exitCode: exitCode ?? undefined, signal: signal ?? undefined })
   })
   return current
 }

@@ -168,8 +168,12 @@ function compareHost(questions: HostQuestions, askers: Askers, known: Circumstan
     // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
     if (rule === undefined) return same
-    const told = { ...witness, running: `also has a condition on ${rule.variable}` }
-    return { verdict: 'not compared', cause: 'only nginx.conf has a rule for some of these requests', witness: told }
+    const annotated = { ...witness, running: `also has a condition on ${rule.variable}` }
+    return {
+      verdict: 'not compared',
+      cause: 'only nginx.conf has a rule for some of these requests',
+      witness: annotated,
+    }
   })
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { readManifests } from '../input/read-manifests.ts'
 import { toInput } from '../input/to-input.ts'
-import { told } from '../testing/changes.ts'
+import { summarizeChanges } from '../testing/changes.ts'
 import {
   app,
   deployment,
@@ -100,7 +100,9 @@ describe('sections', () => {
       options,
     )
     expect(headlines(result)).toContain('exposed: host b.test /')
-    expect(told(result.changes).join()).toMatch(/host shop\.test.*from a pod.*db\.default\.svc\.shop\.local/)
+    expect(summarizeChanges(result.changes).join()).toMatch(
+      /host shop\.test.*from a pod.*db\.default\.svc\.shop\.local/,
+    )
   })
 })
 
@@ -115,7 +117,7 @@ it.each([
   ['nothing by stating its default type', { policyTypes: ['Ingress'], ingress: [] }, []],
 ])('a policy without Pods changes %s', (_, spec, lines) => {
   const { changes, notCompared } = diff([policy('p', 'x')], [policy('p', 'x', spec)])
-  expect([told(changes), notCompared]).toEqual([lines.map((line) => `NetworkPolicy p | ${line}`), []])
+  expect([summarizeChanges(changes), notCompared]).toEqual([lines.map((line) => `NetworkPolicy p | ${line}`), []])
 })
 
 describe('what cannot be compared', () => {

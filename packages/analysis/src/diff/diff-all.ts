@@ -88,7 +88,7 @@ function compare(
   const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
   const ways = wayEntries(inputs, options)
-  const entries = [...fromOutside, ...connections.entries, ...withoutToldUrls(ways.entries, fromOutside)]
+  const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(ways.entries, fromOutside)]
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', unrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
   const doubts = [...unsimulated.differing]
@@ -131,10 +131,10 @@ function compare(
   }
 }
 
-/** Drops the entries for URLs that `told` already reports as cut at the Ingress or Gateway. */
-function withoutToldUrls(entries: readonly Entry[], told: readonly Entry[]): readonly Entry[] {
+/** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway. */
+function withoutReportedUrls(entries: readonly Entry[], reported: readonly Entry[]): readonly Entry[] {
   const placeOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
-  const places = new Set(inSection(told, 'cut').flatMap((change) => placeOf(change) ?? []))
+  const places = new Set(inSection(reported, 'cut').flatMap((change) => placeOf(change) ?? []))
   return entries.filter(({ change }) => !places.has(placeOf(change) ?? ''))
 }
 

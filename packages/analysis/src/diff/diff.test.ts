@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { readManifests } from '../input/read-manifests.ts'
 import { toInput } from '../input/to-input.ts'
-import { controllerSettings, told } from '../testing/changes.ts'
+import { controllerSettings, summarizeChanges } from '../testing/changes.ts'
 import { app, configMap, gateway, ingress, object, policy, route, service, textOf, to } from '../testing/objects.ts'
 import { diffDns, diffIngress, diffProxy } from './diff.ts'
 
@@ -66,9 +66,9 @@ it('diffProxy rejects a node that neither side has', () => {
 })
 
 it('diffDns tells the records of a new Service', () => {
-  expect(told(diffDns([service('a')], [service('a'), service('tea', { clusterIP: '10.96.4.4' })]).changes)).toContain(
-    'tea.default.svc.cluster.local. | A | – → 10.96.4.4',
-  )
+  expect(
+    summarizeChanges(diffDns([service('a')], [service('a'), service('tea', { clusterIP: '10.96.4.4' })]).changes),
+  ).toContain('tea.default.svc.cluster.local. | A | – → 10.96.4.4')
 })
 
 describe('what each area leaves out', () => {

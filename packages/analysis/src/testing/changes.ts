@@ -7,7 +7,7 @@ import { configMap, object } from './objects.ts'
  * Formats each change as `subject | question | before → after`, omitting the namespace `default`. A missing side is
  * printed as `–`.
  */
-export function told(changes: readonly EffectChange[]): readonly string[] {
+export function summarizeChanges(changes: readonly EffectChange[]): readonly string[] {
   return changes.map(({ subject, question, before = '–', after = '–' }) =>
     `${subject} | ${question} | ${before} → ${after}`.replaceAll('default/', ''),
   )

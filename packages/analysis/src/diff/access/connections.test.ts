@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../../input/to-input.ts'
-import { told } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../testing/changes.ts'
 import { app, deployment, object, peer, policy, service, slice } from '../../testing/objects.ts'
 import { serviceEntries, workloadEntries } from './connections.ts'
 import { inSection } from './entry.ts'
@@ -19,9 +19,9 @@ function connectionChanges(before, after, budget) {
 const base = [...app('web'), deployment('client')]
 const compare = (before, after) => connectionChanges(toInput([...base, ...before]), toInput([...base, ...after]))
 const lines = ({ cut, opened, doubtful }) => [
-  ...told(doubtful).map((line) => `doubtful: ${line}`),
-  ...told(cut).map((line) => `cut: ${line}`),
-  ...told(opened).map((line) => `opened: ${line}`),
+  ...summarizeChanges(doubtful).map((line) => `doubtful: ${line}`),
+  ...summarizeChanges(cut).map((line) => `cut: ${line}`),
+  ...summarizeChanges(opened).map((line) => `opened: ${line}`),
 ]
 
 const admitting = (from, more = {}) => policy('p', 'web', { ingress: [{ from, ...more }] })
@@ -168,7 +168,7 @@ describe('isolation', () => {
     [[], [only('a')], []],
     [[deployment('db'), policy('q', 'db')], [], []],
   ])('is lost when the last policy of a workload that stays is gone (%#)', (before, after, wanted) => {
-    expect(told(compare(before, after).lostIsolation)).toEqual(wanted)
+    expect(summarizeChanges(compare(before, after).lostIsolation)).toEqual(wanted)
   })
 })
 

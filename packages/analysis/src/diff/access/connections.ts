@@ -28,8 +28,8 @@ export interface PolicyEntry extends Entry {
  */
 export function connectionEntries(inputs: readonly [Input, Input]): Compared {
   const { entries, notCompared } = serviceEntries(inputs)
-  const told = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
-  const more = workloadEntries(inputs).filter(({ section, concerns }) => !told.has(`${section} ${concerns[0]}`))
+  const covered = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
+  const more = workloadEntries(inputs).filter(({ section, concerns }) => !covered.has(`${section} ${concerns[0]}`))
   return { entries: [...entries, ...more], notCompared }
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { told } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../testing/changes.ts'
 import {
   configMap,
   deployment,
@@ -17,7 +17,7 @@ const compare = (before, after) => diff([before].flat(), [after].flat())
 const lines = (before, after) => {
   const result = compare(before, after)
   return ['exposed', 'lostProtections', 'cut'].flatMap((section) =>
-    told(result[section]).map((line) => `${section}: ${line}`),
+    summarizeChanges(result[section]).map((line) => `${section}: ${line}`),
   )
 }
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
-import { told } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../testing/changes.ts'
 import { configMap, service, slice } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, corefile) =>
-  told(dnsChanges(...[before, after].map((objects) => toInput([objects].flat()).snapshot), corefile))
+  summarizeChanges(dnsChanges(...[before, after].map((objects) => toInput([objects].flat()).snapshot), corefile))
 
 describe('records', () => {
   const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { findController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
-import { controllerSettings, secret, told } from '../../testing/changes.ts'
+import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
 import { configMap, ingress } from '../../testing/objects.ts'
 import { diffEffects } from '../report/effect.ts'
 import { foreignEffects } from './foreign-effects.ts'
 
 const changes = (before, after, includesOthers = true) =>
-  told(
+  summarizeChanges(
     diffEffects(
       ...[before, after].map((objects) => foreignEffects(findController(toInput([objects].flat())), includesOthers)),
     ),

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
-import { told } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../testing/changes.ts'
 import { ingress, object, route, service } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, plugins = 'errors\nk8s_gateway example.org') =>
-  told(
+  summarizeChanges(
     dnsChanges(...[before, after].map((objects) => toInput([objects].flat()).snapshot), {
       text: `. {\n${plugins}\n}`,
       fileName: 'Corefile',

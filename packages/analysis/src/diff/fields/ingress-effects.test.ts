@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
-import { told } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../testing/changes.ts'
 import { ingress, service, slice } from '../../testing/objects.ts'
 import { ingressChanges } from './ingress-effects.ts'
 
@@ -17,7 +17,7 @@ describe('a path that gets another backend', () => {
     const goes = (name, path, address) =>
       `goes to default-${name}-80 as GET ${path}; backend default-${name}-80: one of ${address}:8080`
     const locations = '(prefix /a/, exact /a)'
-    expect(told(changes(site(['/a Prefix tea']), site(['/a Prefix milk'])))).toEqual([
+    expect(summarizeChanges(changes(site(['/a Prefix tea']), site(['/a Prefix milk'])))).toEqual([
       `host shop.test | /a: backend | default-tea-80 ${locations} → default-milk-80 ${locations}`,
       ...['/a', '/a/below'].map(
         (path) =>
@@ -73,7 +73,7 @@ describe('a backend', () => {
   const subjects = (before, after) => changes(before, after).map(({ subject }) => subject)
 
   it('tells its endpoints, and so do the requests to it', () => {
-    expect(told(changes(front, [front, ...served('tea', '10.0.0.4', '10.0.0.3')]))).toEqual([
+    expect(summarizeChanges(changes(front, [front, ...served('tea', '10.0.0.4', '10.0.0.3')]))).toEqual([
       'backend default-tea-80 | endpoints | 10.0.0.1:8080 → 10.0.0.3:8080, 10.0.0.4:8080',
       expect.stringMatching(/^host shop\.test \| GET .*10\.0\.0\.1.* → .*10\.0\.0\.3/),
     ])
@@ -95,6 +95,6 @@ describe('a backend', () => {
       site(['/ Prefix far']),
       service('far', { ports: [{ port: 80, targetPort }] }),
     ])
-    expect(told(changes(...sides))).toEqual(['backend default-far-80 | targetPort.80/TCP | 80 → 81'])
+    expect(summarizeChanges(changes(...sides))).toEqual(['backend default-far-80 | targetPort.80/TCP | 80 → 81'])
   })
 })

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
-import { told } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../testing/changes.ts'
 import { object, service, slice } from '../../testing/objects.ts'
 import { proxyChanges } from './proxy-effects.ts'
 
 const changes = (before, after, settings = {}) =>
-  told(proxyChanges(...[before, after].map((objects) => toInput(objects.flat()).snapshot), settings))
+  summarizeChanges(proxyChanges(...[before, after].map((objects) => toInput(objects.flat()).snapshot), settings))
 const node = (name, addresses = [], spec = {}, labels = {}) =>
   object(
     'v1 Node',

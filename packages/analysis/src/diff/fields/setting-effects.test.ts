@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { findController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
-import { controllerSettings, secret, told } from '../../testing/changes.ts'
+import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
 import { configMap, ingress, service, slice } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { diffEffects } from '../report/effect.ts'
@@ -114,7 +114,7 @@ it('a new canary names its backend, and no Ingress that only looks like it', () 
     ...ingress('x', ['/ Prefix next', '/b Prefix b'], {}, { host: 'tea.example' }).spec.rules,
   ]
   const found = changes([front(), ...others], [front(), ...others, ingress('next', [], annotations, { rules })])
-  expect(told(found)).toContain('host tea.example | /: canary.backend | – → default-next-80')
+  expect(summarizeChanges(found)).toContain('host tea.example | /: canary.backend | – → default-next-80')
   expect(found.find(({ question }) => question.endsWith('weight')).because).toEqual([
     'Ingress default/next canary, canary-weight',
   ])
@@ -153,7 +153,7 @@ it('headers of another ConfigMap are told by their values', () => {
     controllerSettings({ 'add-headers': 'default/headers' }),
     configMap('headers', { 'X-A': value }),
   ]
-  expect(told(changes(adding('1'), adding('2')))).toEqual([
+  expect(summarizeChanges(changes(adding('1'), adding('2')))).toEqual([
     'every host | responseHeaders | [["X-A","1"]] → [["X-A","2"]]',
   ])
 })
@@ -162,11 +162,13 @@ it.each([
   [{ sslPassthrough: true }, /^every host \| controller\.sslPassthrough \| false → true$/],
   [{ defaultCertificate: 'default/tls' }, /^every host \| default certificate \| – → \w+/],
 ])('the flag %j is told', (options, line) => {
-  expect(told(diffEffects(effectsOf([]), effectsOf([], options)))).toContainEqual(expect.stringMatching(line))
+  expect(summarizeChanges(diffEffects(effectsOf([]), effectsOf([], options)))).toContainEqual(
+    expect.stringMatching(line),
+  )
 })
 
 it('a TCP service is told with its Service and endpoints', () => {
-  expect(told(changes([], configMap('tcp', { 9000: 'default/tea:80' }), { tcpServices: 'default/tcp' }))).toEqual([
-    expect.stringMatching(/^port 9000\/TCP \| goes to \| – → tea: servicePort 80, .*10\.0\.0\.1/),
-  ])
+  expect(
+    summarizeChanges(changes([], configMap('tcp', { 9000: 'default/tea:80' }), { tcpServices: 'default/tcp' })),
+  ).toEqual([expect.stringMatching(/^port 9000\/TCP \| goes to \| – → tea: servicePort 80, .*10\.0\.0\.1/)])
 })

@@ -62,7 +62,7 @@ interface Worker {
   /** The sites whose rules have changed since the last response to this worker. */
   readonly changed: string[]
   /** The `changed` list of the last response to this worker. */
-  told?: WorkerAnswer['changed']
+  lastChanged?: WorkerAnswer['changed']
 }
 
 interface Site {
@@ -101,7 +101,7 @@ export class WorkerAnswers {
     const answer = {
       refusals,
       notes,
-      changed: worker.told,
+      changed: worker.lastChanged,
       graceSeconds: graceMs(settings) / 1000,
       stop: orders.stop,
       endsShared: orders.endsShared || timeoutMs > 0,
@@ -134,9 +134,9 @@ export class WorkerAnswers {
     }
     // After a gap in the sequence, repeat the sites of the lost response, so that a busy controller need not check all
     // sessions again.
-    const missed = step === 1 ? [] : worker.told
+    const missed = step === 1 ? [] : worker.lastChanged
     const fresh = worker.changed.splice(0)
-    worker.told = missed && [...new Set([...missed, ...fresh])]
+    worker.lastChanged = missed && [...new Set([...missed, ...fresh])]
     worker.sequence = sequence
     return worker
   }
