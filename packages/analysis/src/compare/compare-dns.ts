@@ -151,15 +151,15 @@ async function askRound(
         const ours = answer.kind === 'reply' && !needsUpstream(question, answer.reply) ? answer.reply : undefined
         if (ours === undefined && !question.isListed) continue
         const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
-        const judged = judgeReplies(question, theirs, ours, assumed.has(question.service ?? ''))
+        const replyComparison = compareReplies(question, theirs, ours, assumed.has(question.service ?? ''))
         const known = changes.filter(
           ({ shows }) =>
             ours &&
             typeof theirs !== 'string' &&
-            judged.verdict === 'different' &&
+            replyComparison.verdict === 'different' &&
             shows?.test(symptomOf(theirs, ours)),
         )
-        const compared = { ...judged, ...knownAs(known) }
+        const compared = { ...replyComparison, ...knownAs(known) }
         asked[at] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
       }
     }
@@ -216,7 +216,7 @@ async function checkServed(ports: DnsComparePorts, zone: string): Promise<void> 
  * Compares two replies. `isAssumed` means that the Service's address or endpoints were inferred, so that a different
  * answer proves nothing.
  */
-function judgeReplies(
+function compareReplies(
   question: DnsQuestion,
   theirs: Reply | string,
   ours: Reply | undefined,

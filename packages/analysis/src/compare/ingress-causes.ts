@@ -5,7 +5,7 @@ import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
 import { askIngresses, claimsOf } from '@kubewire/nginx-gen/internal'
 import { notServed } from '../diff/answers/answer.ts'
-import type { JudgedRequest } from '../diff/judgement/judge-requests.ts'
+import type { RequestFinding } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
 import { isListed, outsideAddress, printClient } from '../engine/client.ts'
 import type { Controller } from '../input/find-controller.ts'
@@ -26,7 +26,7 @@ const improvements = 'docs/compat/ingress-nginx.md#improvements'
 
 /** Determines why the two controllers handle a request differently. */
 export function requestVerdict(
-  judged: JudgedRequest,
+  judged: RequestFinding,
   theirs: ConfigWay,
   ours: ConfigWay,
   known: Circumstances,
@@ -144,7 +144,7 @@ function refusalVerdict(problem: Problem, plain: Witness, { input, changes }: Ci
 }
 
 function causeOf(
-  { old, now, finding: { section, protection, isDetail } }: JudgedRequest,
+  { old, now, finding: { section, protection, isDetail } }: RequestFinding,
   theirs: ConfigWay,
   ours: ConfigWay,
 ): string {

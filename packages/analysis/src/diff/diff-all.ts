@@ -10,7 +10,7 @@ import { type Source, toInput } from '../input/to-input.ts'
 import { connectionEntries } from './access/connections.ts'
 import { type Entry, inSection } from './access/entry.ts'
 import { portEntries } from './access/ports.ts'
-import { judgeRequests, requestEntries } from './access/requests.ts'
+import { compareRequests, requestEntries } from './access/requests.ts'
 import { wayEntries } from './access/ways.ts'
 import { completeSides } from './answers/sides.ts'
 import { diffDns, diffProxy, ingressResult, policiesNotCompared } from './diff.ts'
@@ -78,7 +78,7 @@ function compare(
 ): NetworkDiff & { readonly doubts: readonly string[] } {
   const [before, after] = inputs
   const sides = completeSides(inputs, options.ingress ?? {})
-  const requests = judgeRequests(sides, { hasAllControllers: true })
+  const requests = compareRequests(sides, { hasAllControllers: true })
   const parts = [
     ingressResult(sides, requests.findings, options.ingress ?? {}),
     diffProxy(before, after, options.proxy),

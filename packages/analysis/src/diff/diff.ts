@@ -11,7 +11,7 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { checkNode, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { judgeRequests, requestChanges } from './access/requests.ts'
+import { compareRequests, requestChanges } from './access/requests.ts'
 import { completeSides, type Side } from './answers/sides.ts'
 import { withOldAddresses } from './fields/assumed-addresses.ts'
 import { dnsChanges } from './fields/dns-effects.ts'
@@ -19,7 +19,7 @@ import { foreignEffects } from './fields/foreign-effects.ts'
 import { diffGateways } from './fields/gateway-effects.ts'
 import { ingressChanges } from './fields/ingress-effects.ts'
 import { proxyChanges } from './fields/proxy-effects.ts'
-import type { JudgedRequest } from './judgement/judge-requests.ts'
+import type { RequestFinding } from './judgement/judge-requests.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
 import { changedObjects } from './uncompared/not-modelled.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
@@ -63,13 +63,13 @@ export function diffProxy(before: Source, after: Source, settings: ProxySettings
 export function diffIngress(before: Source, after: Source, options: IngressOptions = {}): DiffResult {
   const inputs = [toInput(before), toInput(after)] as const
   const sides = completeSides(inputs, options)
-  return ingressResult(sides, judgeRequests(sides, { hasAllControllers: false }).findings, options)
+  return ingressResult(sides, compareRequests(sides, { hasAllControllers: false }).findings, options)
 }
 
 /** Builds the result of `diffIngress` from the prepared sides and the findings of the sample requests. */
 export function ingressResult(
   sides: readonly [Side, Side],
-  findings: readonly JudgedRequest[],
+  findings: readonly RequestFinding[],
   options: IngressOptions,
 ): DiffResult {
   const inputs = [sides[0].input, sides[1].input] as const

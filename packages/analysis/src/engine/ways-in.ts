@@ -51,7 +51,7 @@ export function publishedWays(
     .filter(
       (one) => port === '' || (entry !== undefined && [entry.port, entry.name, entry.targetPort].includes(one.port)),
     )
-    .map((one) => judged(one, send(one.question)))
+    .map((one) => conclusivePath(one, send(one.question)))
   return port === '' || entry !== undefined ? [...ways, ...otherWays(scene, service, rules.length > 0)] : ways
 }
 
@@ -59,7 +59,7 @@ export function publishedWays(
  * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
  * request might reach the Service.
  */
-function judged({ owner, service, question }: Publication, { hops, arrivals }: Followed): Way {
+function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: Followed): Way {
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const way = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
   const { verdict, stage, cause } = decidingHop(hops) ?? {}

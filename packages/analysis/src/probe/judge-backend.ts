@@ -9,7 +9,7 @@ import { type Check, checkSeconds } from './commands.ts'
 import type { BackendSeen } from './observe.ts'
 import { type Backend, portField, type Way } from './plan-probe.ts'
 import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
-import { judgeReadiness } from './readiness.ts'
+import { diagnoseReadiness } from './readiness.ts'
 
 /** Objects from the offline prediction that may be the cause of an observed failure. */
 export interface Suspects {
@@ -36,7 +36,7 @@ export interface Responder {
  *
  * @param direct - The result of connecting to the backend's address from the Pod that calls it.
  */
-export function judgeBackend(
+export function diagnoseBackend(
   way: Way,
   backend: Backend,
   direct: Reply | undefined,
@@ -52,7 +52,7 @@ export function judgeBackend(
   const isAccepted = direct?.status !== undefined && direct.status < 500
   const unbound = sockets && !isAccepted ? socketFault(name, backend, sockets, direct) : undefined
   if (unbound !== undefined) return unbound
-  if (pod && backend.readiness) return judgeReadiness(pod, backend.readiness, sockets, seen.readiness)
+  if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, seen.readiness)
   if (direct !== undefined && !isConnected(direct)) return blocked(name, way, backend, direct, seen, suspects)
   if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
@@ -79,11 +79,16 @@ export function judgeBackend(
     limits: backend.limits,
   } as const
   const what = reply.status ? `answers ${reply.status} for ${check.path}` : `accepts connections on port ${check.port}`
-  return judgeReply(responder, check, reply, seen) ?? passes('backend', `${name} ${what}`, objects)
+  return diagnoseReply(responder, check, reply, seen) ?? passes('backend', `${name} ${what}`, objects)
 }
 
 /** Explains a bad reply from a peer that accepted the connection. Returns undefined for a good reply. */
-export function judgeReply(responder: Responder, check: Check, reply: Reply, seen: BackendSeen = {}): Hop | undefined {
+export function diagnoseReply(
+  responder: Responder,
+  check: Check,
+  reply: Reply,
+  seen: BackendSeen = {},
+): Hop | undefined {
   if (isGood(reply)) return undefined
   const { stage, name, object, route, askedPath = check.path } = responder
   const { status, outcome } = reply

@@ -15,7 +15,7 @@ export interface OwnAnswer {
 }
 
 /** Returns a failing hop if one of the limits explains the controller's reply, and undefined otherwise. */
-export function judgeLimits(
+export function diagnoseLimits(
   controller: string,
   route: ObjectRef | undefined,
   { status, outcome }: Reply,

@@ -7,12 +7,12 @@ import type { WaySeen } from './observe.ts'
 import { isConnected, isGood } from './read-output.ts'
 
 /** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
-export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
+export function diagnoseName(scene: Scene, seen: WaySeen): Hop | undefined {
   const { way, lookup, exchanges, clusterIp } = seen
   const name = way.lookup?.address
   if (name === undefined) return undefined
   const reply = exchanges[0]?.reply
-  if (lookup?.outcome === 'found') return judgeAddresses(name, lookup.addresses, seen)
+  if (lookup?.outcome === 'found') return diagnoseAddresses(name, lookup.addresses, seen)
   if (isConnected(reply) || reply?.outcome === 'refused') return passes('dns', `${name} resolves`)
   // Some tools report a lookup timeout like a connection timeout. If the cluster IP accepts connections, the lookup
   // must have timed out.
@@ -63,7 +63,7 @@ export function leadsElsewhere({ way, lookup }: WaySeen): boolean {
   return isComparable && lookup?.outcome === 'found' && !lookup.addresses.some((one) => published.includes(one))
 }
 
-function judgeAddresses(name: string, found: readonly string[], seen: WaySeen): Hop {
+function diagnoseAddresses(name: string, found: readonly string[], seen: WaySeen): Hop {
   const { way, exchanges } = seen
   const what = `${name} resolves to ${found.slice(0, 3).join(', ')}`
   const reply = exchanges.at(-1)?.reply

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { judgeServerName } from './judge-tls.ts'
+import { diagnoseServerName } from './judge-tls.ts'
 
 const byName = { kind: 'https', address: '192.0.2.1', port: 443, host: 'shop.test', path: '/' }
 const byAddress = { ...byName, serverName: '192.0.2.1' }
@@ -11,5 +11,5 @@ it.each([
   ['a server without TLS', byAddress, { outcome: 'closed', speaks: 'plain' }, false],
   ['a closed handshake that had the name of the host', byName, { outcome: 'closed' }, false],
 ])('whether the server name is blamed for %s', (_, check, reply, isBlamed) => {
-  expect(judgeServerName({ check, reply })?.fix).toEqual(isBlamed ? expect.stringContaining('--resolve') : undefined)
+  expect(diagnoseServerName({ check, reply })?.fix).toEqual(isBlamed ? expect.stringContaining('--resolve') : undefined)
 })

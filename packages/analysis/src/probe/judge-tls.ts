@@ -9,7 +9,7 @@ import { hostNameOf } from './commands.ts'
 import type { Exchange } from './observe.ts'
 
 /** Returns a hop for the first certificate that the client rejected, or undefined if it accepted them all. */
-export function judgeCertificate(
+export function diagnoseCertificate(
   scene: Scene,
   exchanges: readonly Exchange[],
   route: ObjectRef | undefined,
@@ -42,7 +42,7 @@ export function judgeCertificate(
  * Returns a failing hop if the TLS server name differs from the Host header, and the server closed the connection or
  * answered 421.
  */
-export function judgeServerName({ check, reply }: Exchange): Hop | undefined {
+export function diagnoseServerName({ check, reply }: Exchange): Hop | undefined {
   const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.speaks ?? 'tls') === 'tls')
   if (check.serverName === undefined || !isRejected) return undefined
   const { what, fix } = otherServerName(check.serverName, hostNameOf(check.host), check.port)

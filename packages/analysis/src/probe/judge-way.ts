@@ -6,17 +6,17 @@ import { fails, type Hop, shared, unknown, verdictOf } from '../engine/hop.ts'
 import { stateOf } from '../engine/no-backend.ts'
 import type { Scene } from '../engine/scene.ts'
 import type { Check } from './commands.ts'
-import { judgeBackend, judgeReply, type Suspects } from './judge-backend.ts'
-import { judgeLimits, type OwnAnswer } from './judge-limits.ts'
-import { judgeName, leadsElsewhere } from './judge-name.ts'
-import { judgeCertificate, judgeServerName } from './judge-tls.ts'
+import { diagnoseBackend, diagnoseReply, type Suspects } from './judge-backend.ts'
+import { diagnoseLimits, type OwnAnswer } from './judge-limits.ts'
+import { diagnoseName, leadsElsewhere } from './judge-name.ts'
+import { diagnoseCertificate, diagnoseServerName } from './judge-tls.ts'
 import type { Exchange, Seen, WaySeen } from './observe.ts'
 import { isMeshed, type ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
 
 /** The observed hops of one client's connection. */
-export interface Judged {
+export interface PathDiagnosis {
   readonly hops: readonly Hop[]
   /** True if the connection was observed to work end to end. */
   readonly works: boolean
@@ -24,12 +24,17 @@ export interface Judged {
 }
 
 /** Returns the hops in path order: the DNS lookup, the connection to the destination, and the backends. */
-export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backends'], suspects: Suspects): Judged {
+export function diagnosePath(
+  plan: ProbePlan,
+  seen: WaySeen,
+  backends: Seen['backends'],
+  suspects: Suspects,
+): PathDiagnosis {
   const { way, exchanges, direct } = seen
   const last = exchanges.at(-1)
   const works = last !== undefined && isGood(last.reply) && isEndToEnd(seen, last)
   const each = way.backends.flatMap((backend) => {
-    const hop = judgeBackend(way, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
+    const hop = diagnoseBackend(way, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
     if (hop === undefined) return []
     const isInDoubt =
       hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
@@ -55,10 +60,10 @@ export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backend
   )
   // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
   // intended route.
-  const proxy = way.service === undefined && way.backendCount === 0 ? judgeProxy(seen) : undefined
+  const proxy = way.service === undefined && way.backendCount === 0 ? diagnoseProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
-  const name = judgeName(plan.scene, seen)
-  const connection = judgeConnection(plan, seen, name, behind, backends, suspects)
+  const name = diagnoseName(plan.scene, seen)
+  const connection = diagnoseConnection(plan, seen, name, behind, backends, suspects)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
   // cluster DNS.
   const isNameSecond = name?.verdict === 'fails' && seen.clusterIp !== undefined && !isConnected(seen.clusterIp)
@@ -93,7 +98,7 @@ function isEndToEnd(seen: WaySeen, { check, reply }: Exchange): boolean {
   return check.kind === 'tcp' && !isProxied
 }
 
-function judgeConnection(
+function diagnoseConnection(
   { scene, settings }: ProbePlan,
   seen: WaySeen,
   name: Hop | undefined,
@@ -107,10 +112,12 @@ function judgeConnection(
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
     limits: backend.limits,
   }))
-  const answer = (exchange: Exchange): Hop | undefined => judgeAnswer(seen, exchange, behind, own, suspects)
+  const answer = (exchange: Exchange): Hop | undefined => diagnoseAnswer(seen, exchange, behind, own, suspects)
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
-    const certificate = settings.isInsecure ? undefined : judgeCertificate(scene, exchanges, suspects.route)
-    const hops = [answer(last) ?? judgeRedirect(exchanges, suspects), judgeProxy(seen)].flatMap((hop) => hop ?? [])
+    const certificate = settings.isInsecure ? undefined : diagnoseCertificate(scene, exchanges, suspects.route)
+    const hops = [answer(last) ?? diagnoseRedirect(exchanges, suspects), diagnoseProxy(seen)].flatMap(
+      (hop) => hop ?? [],
+    )
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
     // client.
     return certificate && verdictOf([...hops, ...behind]) === 'reaches' ? [certificate] : hops
@@ -119,7 +126,7 @@ function judgeConnection(
   const attempt = name?.verdict === 'fails' ? byAddress : last
   const { check, name: controller, pod } = way.front ?? {}
   const unconnected =
-    attempt && !isConnected(attempt.reply) ? judgeUnconnected(scene, seen, attempt, behind, suspects) : undefined
+    attempt && !isConnected(attempt.reply) ? diagnoseUnconnected(scene, seen, attempt, behind, suspects) : undefined
   if (seen.front?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {
@@ -135,7 +142,7 @@ function judgeConnection(
  * Explains why the destination did not accept the connection. Returns undefined if a backend's failure already explains
  * it.
  */
-function judgeUnconnected(
+function diagnoseUnconnected(
   scene: Scene,
   { way, direct, front, exchanges }: WaySeen,
   { check, reply }: Exchange,
@@ -178,7 +185,7 @@ function judgeUnconnected(
  * Returns a hop for a bad reply that the backends' own hops do not explain. `own` has the backends' replies to direct
  * requests.
  */
-function judgeAnswer(
+function diagnoseAnswer(
   { way }: WaySeen,
   { check, reply }: Exchange,
   behind: readonly Hop[],
@@ -190,15 +197,15 @@ function judgeAnswer(
   const { status } = reply
   const isRedirected = check.path !== (way.destination ?? check).path
   const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(behind))
-  const limit = mayBeLimit && own.map((one) => judgeLimits(front.name, route, reply, one)).find(Boolean)
-  const certain = limit || (verdictOf(behind) === 'reaches' && judgeServerName({ check, reply }))
+  const limit = mayBeLimit && own.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
+  const certain = limit || (verdictOf(behind) === 'reaches' && diagnoseServerName({ check, reply }))
   if (certain) return certain
   const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one.reply?.status === status))
   const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
   if (verdictOf(behind) !== 'reaches' && !isOfFront && !isRedirected) return undefined
   const name = front?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
   const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
-  const hop = judgeReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
+  const hop = diagnoseReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
   const good = own.find((one) => one.reply?.status !== undefined && isGood(one.reply))?.reply
   const isFault = hop?.verdict === 'fails' || reply.outcome === 'silent'
   if (hop === undefined || !isFault || good === undefined || isRedirected || reply.speaks !== undefined) return hop
@@ -209,7 +216,7 @@ function judgeAnswer(
   })
 }
 
-function judgeRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop | undefined {
+function diagnoseRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop | undefined {
   const { check, reply } = exchanges.at(-1) ?? {}
   if (check === undefined || reply?.location === undefined) return undefined
   const redirect = redirectOf(check, reply.location)
@@ -235,7 +242,7 @@ function judgeRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop
  * Returns an `unknown` hop if the application may use an HTTP proxy for this destination, because the probe bypasses
  * that proxy.
  */
-function judgeProxy({ way, lookup }: WaySeen): Hop | undefined {
+function diagnoseProxy({ way, lookup }: WaySeen): Hop | undefined {
   const { client, destination } = way
   if (lookup?.unproxied === undefined || client === 'here' || destination === undefined || destination.kind === 'tcp')
     return undefined

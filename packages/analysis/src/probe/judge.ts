@@ -14,7 +14,7 @@ import {
 } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { Suspects } from './judge-backend.ts'
-import { judgeWay, printCheck } from './judge-way.ts'
+import { diagnosePath, printCheck } from './judge-way.ts'
 import type { Seen } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
@@ -44,22 +44,22 @@ export interface Probed extends Diagnosis {
  * Builds the final diagnosis. The first failing hop determines the verdict, which is `reaches` only if the connection
  * was observed to work.
  */
-export function judge(
+export function diagnoseProbe(
   plan: ProbePlan,
   predicted: Diagnosis,
   seen: Seen,
   session: Pick<Session, 'gaps' | 'changes'>,
 ): Probed {
   const suspects = suspectsOf(predicted)
-  const judged = seen.ways.map((way) => judgeWay(plan, way, seen.backends, suspects))
-  const works = judged.length > 0 && judged.every((one) => one.works)
+  const diagnoses = seen.ways.map((way) => diagnosePath(plan, way, seen.backends, suspects))
+  const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
   const observed = shared(
-    judged.map(({ hops }) => hops),
+    diagnoses.map(({ hops }) => hops),
     'client Pods',
   )
   const isSettled = (note: string): boolean =>
     (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
-  const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...judged.flatMap((one) => one.notes)]
+  const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...diagnoses.flatMap((one) => one.notes)]
   const merged = merge(predicted.hops, observed, seen, works, notes)
   const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
   const verdict = verdictOf(hops)

@@ -2,7 +2,7 @@
 // decides which commands to run and interprets their output; the caller runs them.
 
 import type { Diagnosis } from '../engine/hop.ts'
-import { judge, type Probed } from './judge.ts'
+import { diagnoseProbe, type Probed } from './judge.ts'
 import { observe } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { type Run, sessionOf } from './session.ts'
@@ -10,5 +10,5 @@ import { type Run, sessionOf } from './session.ts'
 /** Runs the checks of a plan through `run`, and merges the observations with the prediction. */
 export async function probe(plan: ProbePlan, predicted: Diagnosis, run: Run): Promise<Probed> {
   const session = sessionOf(plan, run)
-  return judge(plan, predicted, await observe(plan, session), session)
+  return diagnoseProbe(plan, predicted, await observe(plan, session), session)
 }

@@ -1,6 +1,6 @@
 import { parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { judgeReadiness, readinessOf } from './readiness.ts'
+import { diagnoseReadiness, readinessOf } from './readiness.ts'
 
 const running = { ready: false, started: true, state: { running: {} } }
 
@@ -73,6 +73,6 @@ describe('the verdict', () => {
     ['the request gets no answer', undefined, { outcome: 'silent' }, 'fails'],
     ['the request gets 200 on loopback', undefined, answer(200), 'unknown'],
   ])('if %s', (_, sockets, reply, verdict) => {
-    expect(judgeReadiness(podWith(get()), of(get()), sockets, reply)?.verdict).toBe(verdict)
+    expect(diagnoseReadiness(podWith(get()), of(get()), sockets, reply)?.verdict).toBe(verdict)
   })
 })

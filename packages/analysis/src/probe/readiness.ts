@@ -73,7 +73,7 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
 }
 
 /** Explains why the readiness probe fails. `reply` is the result of its request through a port-forward. */
-export function judgeReadiness(
+export function diagnoseReadiness(
   pod: KnownPod,
   { field, port, check, timeoutSeconds, cpuLimit }: Readiness,
   sockets: readonly Socket[] | undefined,

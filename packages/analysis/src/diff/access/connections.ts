@@ -6,7 +6,7 @@ import type { Callee } from '../../engine/connections.ts'
 import type { Input } from '../../input/input.ts'
 import type { Answer } from '../answers/answer.ts'
 import { pairAnswer, podPolicies, policyObjects } from '../answers/policy-answers.ts'
-import { judge } from '../judgement/judge.ts'
+import { classify } from '../judgement/judge.ts'
 import { clientWord, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import type { Sides } from '../questions/pod-classes.ts'
@@ -45,7 +45,7 @@ export function serviceEntries(
 ): Omit<Compared, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
   const [before, after] = [workloadsOf(inputs[0]), workloadsOf(inputs[1])]
   const { pairs, limit } = servicePairs(before, after, pairBudget)
-  const judged = pairs.flatMap(([key, name]) => {
+  const findings = pairs.flatMap(([key, name]) => {
     const [was, callee] = [before.callees.get(key), after.callees.get(key)]
     const [old, now] = [
       pairAnswer(before, clientIn(before, name), was),
@@ -58,9 +58,9 @@ export function serviceEntries(
     // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
     // of the other side.
     if (isSelf || isVague || isAssumed(was) !== isAssumed(callee)) return []
-    return judge(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
+    return classify(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
   })
-  const groups = groupBy(judged, ({ key, old, now }) => `${key} ${old.outcome} ${now.outcome}`)
+  const groups = groupBy(findings, ({ key, old, now }) => `${key} ${old.outcome} ${now.outcome}`)
   const entries = [...groups.values()].flatMap(([first, ...more]) => {
     if (first === undefined) return []
     const { section, key, callee, name, old, now } = first
@@ -130,13 +130,13 @@ export function workloadEntries(inputs: readonly [Input, Input]): readonly Polic
 function entriesOf(inputs: readonly [Input, Input], sides: Sides, questions: PolicyQuestions): readonly PolicyEntry[] {
   const { subject, direction, connections } = questions
   const [was, is] = [podPolicies(sides[0], 0, questions), podPolicies(sides[1], 1, questions)]
-  const judged = connections.flatMap((connection) => {
+  const findings = connections.flatMap((connection) => {
     const [old, now] = [was.answer(connection), is.answer(connection)]
-    return judge(old, now, { kind: 'policy', isUnwelcome: connection.other.isUnwelcome ?? false })
+    return classify(old, now, { kind: 'policy', isUnwelcome: connection.other.isUnwelcome ?? false })
       .filter(({ section }) => section !== 'doubtful')
       .map(({ section }) => ({ section, connection, old, now }))
   })
-  const certainFirst = judged.toSorted((a, b) => Number(isUncertain(a)) - Number(isUncertain(b)))
+  const certainFirst = findings.toSorted((a, b) => Number(isUncertain(a)) - Number(isUncertain(b)))
   return firstOfEach(certainFirst, ({ section }) => section).map(({ section, connection, old, now }) => {
     const { other, protocol, ports } = connection
     const [client, destination] = direction === 'ingress' ? [other, subject] : [subject, other]

@@ -6,7 +6,7 @@
 import type { Input } from '../../input/input.ts'
 import type { Answer, AnsweringRule, Guard } from '../answers/answer.ts'
 import { annotatedProtections, filterGuards, gatewayPlace } from '../answers/specified-ways.ts'
-import type { JudgedRequest } from '../judgement/judge-requests.ts'
+import type { RequestFinding } from '../judgement/judge-requests.ts'
 import { printRequest } from '../judgement/witness.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 
@@ -14,12 +14,12 @@ import type { EffectChange, Witness } from '../report/effect.ts'
  * Returns an entry in the format `PROTECTION on REQUEST`. It is used for a simulated request that matches a Gateway API
  * route on either side.
  */
-export function lostOnRequest(judged: JudgedRequest, witness: Witness): EffectChange {
+export function lostOnRequest(compared: RequestFinding, witness: Witness): EffectChange {
   return {
     subject: 'lost protections',
     verdict: 'lost-protection',
-    question: `${judged.finding.protection} on ${witness.request}`,
-    ...evidenceOf(judged),
+    question: `${compared.finding.protection} on ${witness.request}`,
+    ...evidenceOf(compared),
     witness,
   }
 }
@@ -30,15 +30,15 @@ export function lostOnRequest(judged: JudgedRequest, witness: Witness): EffectCh
  */
 export function lostOnRule(
   [before, after]: readonly [Input, Input],
-  judged: JudgedRequest,
+  compared: RequestFinding,
   witness: Witness,
 ): readonly EffectChange[] {
-  const { hostname, old, now, finding } = judged
+  const { hostname, old, now, finding } = compared
   const { protection = '', isGone } = finding
   const named = (name: string): EffectChange => ({
     subject: `host ${hostname}`,
     question: `${pathOf(old.rule ?? now.rule)}: ${name}`,
-    ...evidenceOf(judged),
+    ...evidenceOf(compared),
     ...(isGone && { after: 'none' }),
     witness,
   })
@@ -46,12 +46,12 @@ export function lostOnRule(
   const removed = writtenGuards(before, old)
     .filter(({ name }) => !kept.has(name) && mayProvide(name, protection))
     .map(({ name, text = 'applies' }) => ({ ...named(name), before: text, after: 'none' }))
-  const isNamedElsewhere = removed.length > 0 || isOfSimulatedRoute(judged)
+  const isNamedElsewhere = removed.length > 0 || isOfSimulatedRoute(compared)
   return isNamedElsewhere && !alwaysNamed.includes(protection) ? removed : [named(protection), ...removed]
 }
 
 /** Reports whether the request is simulated on both sides and matches a Gateway API route on at least one. */
-export function isOfSimulatedRoute({ old, now }: JudgedRequest): boolean {
+export function isOfSimulatedRoute({ old, now }: RequestFinding): boolean {
   const rules = [old.rule, now.rule]
   return rules.some((rule) => rule?.isRoute) && !rules.some((rule) => rule?.isBySpecification)
 }
@@ -62,15 +62,15 @@ export function pathOf(rule: AnsweringRule | undefined): string {
 }
 
 /** Returns the distinct `source` of the rules that match the request on the old and the new side. */
-export function sourcesOf({ old, now }: JudgedRequest): readonly string[] {
+export function sourcesOf({ old, now }: RequestFinding): readonly string[] {
   return [...new Set([old, now].flatMap(({ rule }) => rule?.source ?? []))]
 }
 
-function evidenceOf(judged: JudgedRequest): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
-  const { protection, before, after, show } = judged.finding
-  const { url, curl } = printRequest(judged.request)
-  const fromAddress = protection === 'source ranges' ? `${curl}  # from ${judged.client.address}` : curl
-  return { before, after, curl: show?.(curl) ?? fromAddress, because: sourcesOf(judged), url }
+function evidenceOf(compared: RequestFinding): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
+  const { protection, before, after, show } = compared.finding
+  const { url, curl } = printRequest(compared.request)
+  const fromAddress = protection === 'source ranges' ? `${curl}  # from ${compared.client.address}` : curl
+  return { before, after, curl: show?.(curl) ?? fromAddress, because: sourcesOf(compared), url }
 }
 
 // These protections get an entry under their own name even if another entry already describes the loss.

@@ -8,7 +8,7 @@ import { type Answer, answerFor, mayGetIn } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
 import { type PortWay, portWays } from '../answers/port-ways.ts'
 import type { Side } from '../answers/sides.ts'
-import { judge } from '../judgement/judge.ts'
+import { classify } from '../judgement/judge.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
 import { addressToExplain, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
@@ -39,14 +39,14 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
     const [was = [], is = []] = [oldPorts.get(key), newPorts.get(key)]
     const ways = [...is, ...was]
     const { subject = '', what = '', target } = ways[0] ?? {}
-    const judged = addressesFor(ways)
+    const findings = addressesFor(ways)
       .flatMap((address) => clientsAt(address, ways))
       .flatMap((client) => {
         const [old, now] = [answerFor(was, client, closed), answerFor(is, client, closed)]
-        return judge(old, now, circumstances).map((finding) => ({ client, old, now, finding }))
+        return classify(old, now, circumstances).map((finding) => ({ client, old, now, finding }))
       })
       .filter(({ finding }) => finding.section !== 'changes')
-    return firstOfEach(judged, ({ finding }) => [finding.section, finding.protection]).map(
+    return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
       ({ client, old, now, finding }) => {
         const { section, protection } = finding
         const isPlace = protection === undefined && old.rule?.how !== now.rule?.how

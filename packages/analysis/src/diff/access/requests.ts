@@ -23,7 +23,7 @@ import {
   unservedObjects,
 } from '../answers/entrances.ts'
 import { isConversion, type Side } from '../answers/sides.ts'
-import { type JudgedRequest, judgeHost } from '../judgement/judge-requests.ts'
+import { judgeHost, type RequestFinding } from '../judgement/judge-requests.ts'
 import { addressToExplain, printRequest, witnessOf } from '../judgement/witness.ts'
 import { changedHostnames, type Hosts, hasPatternName } from '../questions/changed-hosts.ts'
 import { firstOfEach } from '../questions/clients.ts'
@@ -45,15 +45,18 @@ import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from
 type Sides = readonly [old: Side, now: Side]
 
 /** The result of sending the sample requests to both sides. */
-export interface JudgedRequests {
+export interface RequestComparison {
   /** The differences. Of several that report the same thing about a rule, only the first is kept. */
-  readonly findings: readonly JudgedRequest[]
+  readonly findings: readonly RequestFinding[]
   /** The `source` of every rule that matched a request on either side. */
   readonly reachedRules: ReadonlySet<string>
 }
 
 /** Sends sample requests to both sides for every host that may have changed, and classifies the differences. */
-export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, 'hasAllControllers'>): JudgedRequests {
+export function compareRequests(
+  sides: Sides,
+  { hasAllControllers }: Pick<Scope, 'hasAllControllers'>,
+): RequestComparison {
   const [old, now] = sides
   const ofRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
   const changed = new Set([
@@ -109,12 +112,12 @@ export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, '
 /**
  * Returns a key for removing duplicates: findings with equal keys differ only in the request that demonstrates them.
  */
-function traitsOf(judged: JudgedRequest): unknown {
-  const { section, protection, about } = judged.finding
-  const answers = [judged.old, judged.now].map(({ rule, barrier, status, redirect, backends }) =>
+function traitsOf(compared: RequestFinding): unknown {
+  const { section, protection, about } = compared.finding
+  const answers = [compared.old, compared.now].map(({ rule, barrier, status, redirect, backends }) =>
     about ? rule?.source : [rule?.source, barrier, status, redirect, backends?.map(printBackend)],
   )
-  return [section, protection, about, answers, isPreflight(judged)]
+  return [section, protection, about, answers, isPreflight(compared)]
 }
 
 function hostsOf({ input, model, otherControllers }: Side): Hosts {
@@ -145,7 +148,7 @@ function sampledIngresses(side: Side): readonly Sample[] {
  * Reports whether the request is a CORS preflight. Preflights get no access entries, because the requests that follow
  * them determine access.
  */
-function isPreflight({ request }: JudgedRequest): boolean {
+function isPreflight({ request }: RequestFinding): boolean {
   return request.headers?.['access-control-request-method'] !== undefined
 }
 
@@ -153,21 +156,21 @@ function isPreflight({ request }: JudgedRequest): boolean {
  * Returns the entries for `diff`: one for each rule that is newly exposed or cut, and one for each protection that a
  * rule loses.
  */
-export function requestEntries(inputs: readonly [Input, Input], all: readonly JudgedRequest[]): readonly Entry[] {
+export function requestEntries(inputs: readonly [Input, Input], all: readonly RequestFinding[]): readonly Entry[] {
   const converts = isConversion(inputs)
-  const lostProtections = (judged: JudgedRequest): readonly EffectChange[] => {
-    const witness = requestWitness(inputs, judged)
-    if (!isOfSimulatedRoute(judged)) return lostOnRule(inputs, judged, witness)
+  const lostProtections = (compared: RequestFinding): readonly EffectChange[] => {
+    const witness = requestWitness(inputs, compared)
+    if (!isOfSimulatedRoute(compared)) return lostOnRule(inputs, compared, witness)
     // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
     // what is lost.
-    return [lostOnRequest(judged, witness), ...(converts ? [] : lostOnRule(inputs, judged, witness))]
+    return [lostOnRequest(compared, witness), ...(converts ? [] : lostOnRule(inputs, compared, witness))]
   }
-  const entries = all.flatMap((judged): readonly Entry[] => {
-    const { hostname, request, old, now, finding } = judged
+  const entries = all.flatMap((compared): readonly Entry[] => {
+    const { hostname, request, old, now, finding } = compared
     const { section, protection } = finding
-    if (section === 'changes' || isPreflight(judged)) return []
+    if (section === 'changes' || isPreflight(compared)) return []
     const subject = `host ${hostname}`
-    if (section === 'lostProtections') return lostProtections(judged).map((change) => ({ section, change }))
+    if (section === 'lostProtections') return lostProtections(compared).map((change) => ({ section, change }))
     const path = pathOf(section === 'exposed' ? now.rule : old.rule)
     const isOtherObject = protection === undefined && old.rule?.how !== now.rule?.how
     const [before, after] = isOtherObject ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
@@ -177,7 +180,7 @@ export function requestEntries(inputs: readonly [Input, Input], all: readonly Ju
       ...(before !== undefined && { before }),
       ...(after !== undefined && { after }),
       url: printRequest(request).url,
-      witness: requestWitness(inputs, judged),
+      witness: requestWitness(inputs, compared),
     }
     return [{ section, change }]
   })
@@ -190,7 +193,7 @@ export function requestEntries(inputs: readonly [Input, Input], all: readonly Ju
  */
 export function requestChanges(
   inputs: readonly [Input, Input],
-  all: readonly JudgedRequest[],
+  all: readonly RequestFinding[],
 ): { readonly [part in 'lost' | 'ofRoutes' | 'ofIngresses']: readonly EffectChange[] } {
   const simulated = all.filter(({ old, now }) => !old.rule?.isBySpecification && !now.rule?.isBySpecification)
   const routedHosts = new Set(
@@ -199,15 +202,16 @@ export function requestChanges(
   const lost: EffectChange[] = []
   const ofRoutes: EffectChange[] = []
   const ofIngresses: EffectChange[] = []
-  for (const judged of simulated) {
-    const { hostname, old, now, finding } = judged
-    const { request: question, curl } = printRequest(judged.request)
+  for (const compared of simulated) {
+    const { hostname, old, now, finding } = compared
+    const { request: question, curl } = printRequest(compared.request)
     const subject = `host ${hostname}`
     if (!routedHosts.has(hostname)) {
       // Only a different response is reported here, because the settings of two Ingresses are compared field by field
       // elsewhere.
       if (old.text !== now.text) ofIngresses.push({ subject, question, before: old.text, after: now.text })
-    } else if (finding.section === 'lostProtections') lost.push(lostOnRequest(judged, requestWitness(inputs, judged)))
+    } else if (finding.section === 'lostProtections')
+      lost.push(lostOnRequest(compared, requestWitness(inputs, compared)))
     else {
       const isOpen = old.rule?.isUncertain || now.rule?.isUncertain
       ofRoutes.push({
@@ -217,7 +221,7 @@ export function requestChanges(
         before: finding.before,
         after: finding.after,
         curl,
-        because: sourcesOf(judged),
+        because: sourcesOf(compared),
       })
     }
   }
@@ -236,7 +240,7 @@ const ingressesByHostname = oncePer(({ snapshot }: Input) =>
  */
 function requestWitness(
   inputs: readonly [Input, Input],
-  { hostname, request, client, old, now, finding, ways, isAtOneAddress }: JudgedRequest,
+  { hostname, request, client, old, now, finding, ways, isAtOneAddress }: RequestFinding,
 ): Witness {
   const printed = printRequest(request)
   const from = addressToExplain(client, ways)

@@ -9,7 +9,7 @@ import { type ExplainOptions, type Scene, sceneOf } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 import type { Answer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
-import { judge } from '../judgement/judge.ts'
+import { classify } from '../judgement/judge.ts'
 import { type Asked, witnessOf } from '../judgement/witness.ts'
 import { wayQuestions } from '../questions/way-questions.ts'
 import { workloadsOf } from '../questions/workloads.ts'
@@ -49,7 +49,7 @@ function entriesOf(
   suspects?: () => readonly ObjectRef[],
 ): readonly Entry[] {
   const { subject, question, url } = asked
-  return judge(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
+  return classify(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
     section,
     change: {
       subject,

@@ -1,4 +1,4 @@
-// Sends the same requests from the same clients to both sides of a diff, and passes each pair of answers to `judge` for
+// Sends the same requests from the same clients to both sides of a diff, and passes each pair of answers to `classify` for
 // classification. Used by `diff` and `ingress compare`.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
@@ -7,10 +7,10 @@ import { type Answer, answerFor, filtersOf, type Way } from '../answers/answer.t
 import type { AskRequest, Entrances } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostQuestions } from '../questions/sample-requests.ts'
-import { type Circumstances, type Finding, judge } from './judge.ts'
+import { type Circumstances, classify, type Finding } from './judge.ts'
 
 /** A finding, with the request, the client and the two answers that produced it. */
-export interface JudgedRequest {
+export interface RequestFinding {
   readonly hostname: string
   readonly request: SimulatedRequest
   readonly client: Client
@@ -41,7 +41,7 @@ export function judgeHost(
   { hostname, sockets, requests }: HostQuestions,
   [askOld, askNew]: readonly [AskRequest, AskRequest],
   known: Pick<Circumstances, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
-): readonly JudgedRequest[] {
+): readonly RequestFinding[] {
   const rounds = requests.flatMap((shape) => {
     const send = (clientAddress: string): readonly Sent[] =>
       sockets.map((socket) => {
@@ -57,7 +57,9 @@ export function judgeHost(
   const past: Circumstances = { kind: 'entry', ...known }
   return rounds.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(waysOfBoth)).flatMap((client) =>
-      sent.flatMap((one) => judgeRequest(one, sent, client, past).map((judged) => ({ hostname, client, ...judged }))),
+      sent.flatMap((one) =>
+        compareRequest(one, sent, client, past).map((compared) => ({ hostname, client, ...compared })),
+      ),
     ),
   )
 }
@@ -82,12 +84,12 @@ export function clientsAt(address: string, ways: readonly Way[]): readonly Clien
 const waysOf = (entrances: Entrances): readonly Way[] => [...new Set(entrances.values())].flat()
 const waysOfBoth = ({ old, now }: Sent): readonly Way[] => [...waysOf(old), ...waysOf(now)]
 
-function judgeRequest(
+function compareRequest(
   { request, old, now }: Sent,
   onAllSockets: readonly Sent[],
   client: Client,
   past: Circumstances,
-): readonly Omit<JudgedRequest, 'hostname' | 'client'>[] {
+): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
   const otherAnswer = (side: 'old' | 'now'): Answer =>
     answerFor(
@@ -100,9 +102,13 @@ function judgeRequest(
   const kept = [...old.keys()].filter((name) => now.has(name))
   const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
   if (kept.length < old.size || kept.length < now.size) pairs.push([waysOf(old), waysOf(now)])
-  const judged = (was: readonly Way[], is: readonly Way[], isEntranceGone = false): ReturnType<typeof judgeRequest> => {
+  const compared = (
+    was: readonly Way[],
+    is: readonly Way[],
+    isEntranceGone = false,
+  ): ReturnType<typeof compareRequest> => {
     const answers = { old: answerFor(was, client), now: answerFor(is, client) }
-    const findings = judge(answers.old, answers.now, { ...past, schemes, isEntranceGone })
+    const findings = classify(answers.old, answers.now, { ...past, schemes, isEntranceGone })
     if (findings.length === 0) return []
     const ways = [...was, ...is]
     const sources = new Set(ways.map(({ answer }) => answer.rule?.source))
@@ -115,8 +121,8 @@ function judgeRequest(
     ([name, ways]) => kept.length === now.size && !now.has(name) && !waysOf(now).some((way) => takesOver(way, ways)),
   )
   return [
-    ...pairs.flatMap(([was = [], is = []]) => judged(was, is)),
-    ...gone.flatMap(([, was]) => judged(was, waysOf(now), true)),
+    ...pairs.flatMap(([was = [], is = []]) => compared(was, is)),
+    ...gone.flatMap(([, was]) => compared(was, waysOf(now), true)),
   ]
 }
 

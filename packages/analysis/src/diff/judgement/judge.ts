@@ -26,7 +26,7 @@ export interface Finding {
   readonly show?: Guard['show']
 }
 
-/** The information that `judge` needs in addition to the two answers. */
+/** The information that `classify` needs in addition to the two answers. */
 export interface Circumstances {
   /**
    * The kind of check. `entry`: whether an external client is admitted. `policy`: whether NetworkPolicy allows a
@@ -55,7 +55,7 @@ export interface Circumstances {
 }
 
 /** Classifies the difference between two answers. Returns an empty list if they are equivalent. */
-export function judge(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
+export function classify(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
   const finding = (section: Finding['section'], protection?: string): Finding => {
     const [before, after] = [old.ranges ?? old.text, now.ranges ?? now.text]
     const showsRanges = protection === 'source ranges' && before !== after
@@ -73,7 +73,7 @@ export function judge(old: Answer, now: Answer, circumstances: Circumstances): r
   if (mayGetIn(old) && now.doubts?.some((doubt) => !old.doubts?.includes(doubt))) return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
-    if (mayGetIn(now)) return judgeAdmitted(old, now, circumstances)
+    if (mayGetIn(now)) return classifyAdmitted(old, now, circumstances)
     if (hasLostRedirect(old, now)) return cut()
     const isSameKind = old.status === now.status && old.redirect === now.redirect
     const details = isSameKind && involvesRoute(old, now) ? changedDetails(old, now) : []
@@ -126,7 +126,7 @@ function isOnlyDefaultCertificate(old: Answer, now: Answer, schemes: NonNullable
 }
 
 /** Classifies two answers that both admit the client, by comparing their guards, backends and details. */
-function judgeAdmitted(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
+function classifyAdmitted(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
   const texts = { before: old.text, after: now.text }
   const lost = weakenedGuards(old, now).map((one): Finding => ({ section: 'lostProtections', ...one }))
   if (old.nodePort !== undefined && now.nodePort !== undefined && old.nodePort !== now.nodePort)
