@@ -95,7 +95,7 @@ class WorkerGroup implements Workers {
   reload(): Promise<void> {
     this.reloading = this.reloading.then(async () => {
       for (const worker of this.workers.values()) {
-        const isLoaded = await this.ask(worker, (id) => ({ kind: 'reload', id }), reloadLimitMs)
+        const isLoaded = await this.request(worker, (id) => ({ kind: 'reload', id }), reloadLimitMs)
         if (isLoaded !== true) return
       }
     })
@@ -131,12 +131,12 @@ class WorkerGroup implements Workers {
     // `/metrics` before the others exist.
     const [first] = this.workers.values()
     const targets = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
-    const parts = targets.map((worker) => this.ask(worker, (id) => ({ kind: 'tell', id, fact }), reportTimeoutMs))
+    const parts = targets.map((worker) => this.request(worker, (id) => ({ kind: 'tell', id, fact }), reportTimeoutMs))
     return (await Promise.all(parts)).filter((value) => value !== undefined)
   }
 
   /** Sends a request to a worker, and resolves to its reply, or to `undefined` if the worker exits or times out. */
-  private ask(worker: Worker, buildMessage: (id: number) => ToWorker, limitMs: number): Promise<unknown> {
+  private request(worker: Worker, buildMessage: (id: number) => ToWorker, limitMs: number): Promise<unknown> {
     const id = this.nextId++
     return new Promise((resolve) => {
       const end = (value: unknown): void => {

@@ -69,7 +69,7 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
       get size() {
         return reader.entries.size
       },
-      get: (name, namespace = 'default') => reader.ask(name, namespace),
+      get: (name, namespace = 'default') => reader.lookUp(name, namespace),
       *[Symbol.iterator]() {
         for (const { secret } of reader.entries.values()) if (secret !== undefined) yield secret
       },
@@ -121,7 +121,7 @@ class SecretReader {
   }
 
   /** Returns the cached Secret, and starts fetching it if this is its first lookup. */
-  ask(name: string, namespace: string): Secret | undefined {
+  lookUp(name: string, namespace: string): Secret | undefined {
     const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
     if (name === '' || !isWatched) return undefined
     const entry = this.entries.get(objectKey(namespace, name)) ?? this.#open(name, namespace)

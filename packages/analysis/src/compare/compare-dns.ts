@@ -48,7 +48,7 @@ export interface DnsComparePorts {
 }
 
 /** The result of one query in one round. */
-interface Asked {
+interface QueryResult {
   readonly question: DnsQuestion
   readonly compared: Compared
   /** How long the running server may keep serving this reply from its cache. */
@@ -91,20 +91,20 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
     ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
   const verdicts: Compared[] = []
-  let open: readonly Asked[] | undefined
+  let open: readonly QueryResult[] | undefined
   for (let round = 1; open?.length !== 0; round++) {
     const earlier = new Map(open?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
-    const { asked, notes } = await askRound(
+    const { asked: results, notes } = await runRound(
       ports,
       round === 1 ? first : await ports.read(),
       changes,
       open && [...earlier.keys()],
     )
     if (round === 1) read.push(...notes)
-    const isSettled = ({ question, compared }: Asked): boolean =>
+    const isSettled = ({ question, compared }: QueryResult): boolean =>
       compared.verdict === 'same' || earlier.get(question) === JSON.stringify(compared)
-    open = round < mostRounds ? asked.filter((one) => !isSettled(one)) : []
-    for (const one of asked) {
+    open = round < mostRounds ? results.filter((one) => !isSettled(one)) : []
+    for (const one of results) {
       if (isSettled(one)) verdicts.push(one.compared)
       else if (round === mostRounds && one.compared.verdict !== 'same')
         verdicts.push({ ...one.compared, verdict: 'not compared', cause: 'the answers keep changing' })
@@ -125,12 +125,12 @@ function noteOn(title: string, names: readonly string[]): readonly string[] {
  * Sends one round of queries to both servers. `given` has the queries to repeat; the first round omits it and sends all
  * sample queries.
  */
-async function askRound(
+async function runRound(
   ports: DnsComparePorts,
   { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
   changes: readonly VersionChange[],
   given: readonly DnsQuestion[] | undefined,
-): Promise<{ readonly asked: readonly Asked[]; readonly notes: readonly string[] }> {
+): Promise<{ readonly asked: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
   try {
@@ -141,9 +141,9 @@ async function askRound(
     const { blocks } = parseCorefile(corefile.text, corefile.fileName, surroundingsOf(files))
     const questions = given ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
     const assumed = assumedServices(input)
-    const asked: (Asked | undefined)[] = []
+    const results: (QueryResult | undefined)[] = []
     const remaining = questions.entries()
-    const askRemaining = async (): Promise<void> => {
+    const sendRemaining = async (): Promise<void> => {
       for (const [at, question] of remaining) {
         ports.progress(`asking ${at + 1} of ${questions.length} queries`)
         const query = queryOf(question.name, question.type, { transport: 'tcp' })
@@ -160,17 +160,17 @@ async function askRound(
             shows?.test(symptomOf(theirs, ours)),
         )
         const compared = { ...replyComparison, ...knownAs(known) }
-        asked[at] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
+        results[at] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
       }
     }
-    await Promise.all(Array.from({ length: queriesAtOnce }, askRemaining))
-    const answered = new Set(asked.map((one) => one?.question.name))
+    await Promise.all(Array.from({ length: queriesAtOnce }, sendRemaining))
+    const answered = new Set(results.map((one) => one?.question.name))
     const forwarded = questions.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
     const notes = [
       ...noteOn('not read, and taken as empty', [...unread]),
       ...noteOn('not asked, because they would be forwarded', forwarded),
     ]
-    return { asked: asked.filter((one) => one !== undefined), notes }
+    return { asked: results.filter((one) => one !== undefined), notes }
   } finally {
     server.close()
   }

@@ -13,7 +13,7 @@ import {
   sourceTree,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import type { AskRequest } from '../diff/answers/entrances.ts'
+import type { RequestEvaluator } from '../diff/answers/entrances.ts'
 import { judgeHost } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
 import { type HostQuestions, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
@@ -25,7 +25,7 @@ import type { Input } from '../input/input.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
 import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
 import { type Compared, type Comparison, comparisonOf, type Dump, same } from './comparison.ts'
-import { type ConfigWay, configAsker, listenPort } from './config-ways.ts'
+import { type ConfigWay, configSimulator, listenPort } from './config-ways.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
 import { type Circumstances, canaryVerdicts, directiveVerdict, requestVerdict } from './ingress-causes.ts'
@@ -51,7 +51,7 @@ const limits = [
   'worker processes, resolvers, hash sizes, socket options, and keepalive connections to backends',
 ]
 
-type Askers = readonly [
+type Simulators = readonly [
   running: (request: SimulatedRequest) => ConfigWay,
   ours: (request: SimulatedRequest) => ConfigWay,
 ]
@@ -80,9 +80,9 @@ export function compareIngress(
   const known = { ...controller, input, changes: ingressChanges(input, controller, version) }
   const model = controller.translation.value
   const ours = sourceTree(renderConfig(model))
-  const askers: Askers = [
-    configAsker(running, upstreamLua(model, listenPort(running, 'https'))),
-    configAsker(ours, withEndpoints(model)),
+  const simulators: Simulators = [
+    configSimulator(running, upstreamLua(model, listenPort(running, 'https'))),
+    configSimulator(ours, withEndpoints(model)),
   ]
   const hosts = sampleRequests([...serverSamples(model), ...(isPartial ? [] : configSamples(running))])
   const global = [
@@ -93,7 +93,7 @@ export function compareIngress(
   const verdicts = [
     ...hosts.flatMap((questions, at) => {
       progress?.(`host ${at + 1} of ${hosts.length}`)
-      return compareHost(questions, askers, known)
+      return compareHost(questions, simulators, known)
     }),
     ...global.map((one) => directiveVerdict(one, { question: one.name }, known)),
     ...canaryVerdicts(model),
@@ -134,20 +134,20 @@ function withEndpoints(model: Model): LuaPort {
  * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
  * that apply to the request.
  */
-function compareHost(questions: HostQuestions, askers: Askers, known: Circumstances): Compared[] {
+function compareHost(questions: HostQuestions, simulators: Simulators, known: Circumstances): Compared[] {
   const subject = questions.hostname
   const questionOf = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
   const sent = new Map<string, ConfigWay[]>()
   const recording =
-    (ask: Askers[number]): AskRequest =>
+    (simulate: Simulators[number]): RequestEvaluator =>
     (request) => {
-      const [key, found] = [questionOf(request), ask(request)]
+      const [key, found] = [questionOf(request), simulate(request)]
       sent.set(key, [...(sent.get(key) ?? []), found])
       return new Map([['', [found.way]]])
     }
   const findings = groupBy(
-    judgeHost(questions, [recording(askers[0]), recording(askers[1])], { isExact: true }),
+    judgeHost(questions, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
     ({ request, client }) => questionOf(request, client.address),
   )
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()

@@ -126,7 +126,7 @@ function simulateClients(
 ): readonly PacketResults[] {
   const simulate = (client: PacketSource): PacketResults => {
     const packet = { ...client, protocol, destination: ip, destinationPort: port, sourcePort: 40_000 }
-    return { client, running: running?.ask(packet, machine), generated: generated.ask(packet, machine) }
+    return { client, running: running?.simulate(packet, machine), generated: generated.simulate(packet, machine) }
   }
   // Only the node itself can reach its loopback address.
   const sources = ip.text === loopback.text ? [{ name: 'the node', entry: 'local', source: ip } as const] : clients

@@ -59,7 +59,10 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
  * Returns a function that simulates requests against a configuration. The simulated client passes every authentication
  * check, and the result lists the credentials that were required.
  */
-export function configAsker(written: readonly SourceNode[], lua: LuaPort): (request: SimulatedRequest) => ConfigWay {
+export function configSimulator(
+  written: readonly SourceNode[],
+  lua: LuaPort,
+): (request: SimulatedRequest) => ConfigWay {
   const http = httpLevel(written).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
   const nodes = effectiveDirectives([written], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }

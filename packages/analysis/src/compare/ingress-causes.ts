@@ -3,7 +3,7 @@
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
-import { askIngresses, claimsOf } from '@kubewire/nginx-gen/internal'
+import { claimsOf, simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { notServed } from '../diff/answers/answer.ts'
 import type { RequestFinding } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
@@ -39,7 +39,7 @@ export function requestVerdict(
   const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
   const witness = { subject: hostname, question, running, kubewire }
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
-  const { decision } = askIngresses(model, { ...request, port, clientAddress: client.address }, problems)
+  const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
   const [problem = rejectionOf(hostname, owner, known)] =
     decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
   if (problem !== undefined) return refusalVerdict(problem, witness, known)
@@ -173,11 +173,11 @@ const keyOfDirective = new Map([
 /** Determines why a directive or setting differs, and which ConfigMap key to check. */
 export function directiveVerdict(
   { name, ...values }: DirectiveDifference,
-  asked: Pick<Witness, 'subject' | 'question'>,
+  sample: Pick<Witness, 'subject' | 'question'>,
   known: Circumstances,
   theirs?: ConfigWay,
 ): Compared {
-  const witness = { ...asked, ...values }
+  const witness = { ...sample, ...values }
   if (theirs && isImprovement(name, theirs, known))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
   const spellings = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))

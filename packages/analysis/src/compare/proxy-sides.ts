@@ -37,10 +37,10 @@ export interface RuleTarget {
   readonly port: number
 }
 
-/** One of the two rulesets of `proxy compare`. `targets` lists its destinations, and `ask` simulates a packet. */
+/** One of the two rulesets of `proxy compare`. `targets` lists its destinations, and `simulate` simulates a packet. */
 export interface ProxySide {
   readonly targets: () => readonly RuleTarget[]
-  readonly ask: (packet: Packet, machine: Machine) => PacketAnswer
+  readonly simulate: (packet: Packet, machine: Machine) => PacketAnswer
 }
 
 /**
@@ -64,7 +64,7 @@ export function iptablesSide(whole: Ruleset): ProxySide {
         const protocol = rule.matches.find((match) => match.kind === 'protocol')?.protocol
         return port === undefined || protocol === undefined ? [] : { protocol, address, port }
       }),
-    ask(packet, machine) {
+    simulate(packet, machine) {
       const { outcomes } = simulatePacket(ruleset, packet, machine)
       const entered = [...new Set(outcomes.flatMap(({ steps }) => steps.map(({ rule }) => jumpOf(rule))))]
       const matchesIn = (prefix: RegExp): Rule['matches'] =>
@@ -97,7 +97,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
         protocol: key.at(-2) ?? '',
         port: Number(key.at(-1)),
       })),
-    ask(packet, machine) {
+    simulate(packet, machine) {
       const outcomes = simulateNftPacket(table, packet, machine)
       const entered = new Set(outcomes.flatMap(({ chains }) => chains))
       const rules = [...entered].flatMap((chain) => table.chains.get(chain)?.rules ?? [])

@@ -29,8 +29,8 @@ const withEveryBackend = oncePer((model: Model) =>
  * because nginx would otherwise answer 503 before it runs the access checks.
  */
 export function simulationOf(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
-  const asked = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }
-  return request.credentials ? [withEveryBackend(model), withPassword(asked)] : [model, asked]
+  const simulated = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }
+  return request.credentials ? [withEveryBackend(model), withPassword(simulated)] : [model, simulated]
 }
 
 /** Returns a hop for the source ranges and one for authentication, each only if it denies the client or might. */

@@ -81,11 +81,11 @@ export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop
 /**
  * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes.
  *
- * @param asked - A description of the connection, which starts the summary line.
+ * @param description - A description of the connection, which starts the summary line.
  */
 export function diagnosisOf(
   { input, notes, unobserved, arrivals }: Scene,
-  asked: string,
+  description: string,
   path: readonly UntriedHop[],
 ): Diagnosis {
   const hops = path.map(({ edits: _, ...hop }): Hop => {
@@ -103,7 +103,7 @@ export function diagnosisOf(
     .map((object) => printRef(refOf(withDefaultNamespace(object))))
   return {
     verdict,
-    summary: `${asked}: ${(deciding ?? hops.at(-1))?.what}`,
+    summary: `${description}: ${(deciding ?? hops.at(-1))?.what}`,
     ...(cause === undefined ? {} : { cause }),
     ...(fix === undefined ? {} : { fix }),
     hops,

@@ -9,7 +9,7 @@ import {
   type ResolvedRule,
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
-import { askController } from '@kubewire/nginx-gen/internal'
+import { simulateController } from '@kubewire/nginx-gen/internal'
 import { weighted, writtenRoute } from '../input/gateway-input.ts'
 import { howToKnow } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
@@ -140,7 +140,7 @@ function admissionHops(
       ? hops
       : undefined
   }
-  const answer = askController(...simulationOf(model, request), keyOf(gateway.object))
+  const answer = simulateController(...simulationOf(model, request), keyOf(gateway.object))
   const paths = answer.branches.map((branch) => {
     const access = accessOf(model, request, branch, answer.gateway)
     noteReplacedAddress(scene, model, access, gateway.ref)

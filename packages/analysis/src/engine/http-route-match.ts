@@ -58,20 +58,20 @@ function mayMatch(
   { pathType, path, pathSuffix = '', method, headers, queryParams }: ResolvedMatch,
   request: WebRequest,
 ): boolean {
-  const [asked = '/', query = ''] = request.path.split('?')
+  const [requestPath = '/', query = ''] = request.path.split('?')
   const sent = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
   const holds = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
     found != null && (type === 'RegularExpression' || found === value)
   const start = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
   const fits =
     pathType === 'Exact'
-      ? asked === path
+      ? requestPath === path
       : pathType === 'PathPrefix'
-        ? `${asked}/`.startsWith(`${path}/`)
-        : asked.startsWith(start)
+        ? `${requestPath}/`.startsWith(`${path}/`)
+        : requestPath.startsWith(start)
   return (
     fits &&
-    asked.endsWith(pathSuffix) &&
+    requestPath.endsWith(pathSuffix) &&
     (method === undefined || method === (request.method ?? 'GET')) &&
     headers.every((one) => holds(one, sent.get(one.name))) &&
     queryParams.every((one) => holds(one, new URLSearchParams(query).get(one.name)))

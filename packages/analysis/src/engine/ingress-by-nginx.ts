@@ -3,7 +3,7 @@
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../input/find-controller.ts'
 import { translateInput } from '../input/ingress-input.ts'
 import { oncePer } from '../input/knows.ts'
@@ -36,11 +36,11 @@ export function throughNginx(
 ): RouteResult {
   const { value: model, problems } = controller.translation
   // Drop the request's port, because the controller's Service maps it to nginx's own.
-  const [simulated, { port: _, ...asked }] = simulationOf(model, request)
-  const branch = askIngresses(simulated, asked, problems)
+  const [simulated, { port: _, ...simulatedRequest }] = simulationOf(model, request)
+  const branch = simulateIngresses(simulated, simulatedRequest, problems)
   const { trace, decision } = branch
   const { targets, location } = decision
-  const steps = explainAnswer(asked, trace, model).steps ?? []
+  const steps = explainAnswer(simulatedRequest, trace, model).steps ?? []
   const owner = location?.route.ingress
   const ingress = (owner && scene.snapshot.ingresses.get(owner.name, owner.namespace)) ?? first
   const object = refOf(ingress)
@@ -58,7 +58,7 @@ export function throughNginx(
       hops: [
         {
           ...(rejectedHop(scene, controller, ingresses) ??
-            displacedHop(controller, asked) ??
+            displacedHop(controller, simulatedRequest) ??
             noServedPath(controller, ingresses, first, request)),
           steps,
         },
@@ -188,7 +188,7 @@ const withoutOwnership = oncePer(
 function displacedHop(controller: Controller, request: SimulatedRequest): Hop | undefined {
   const lost = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
   if (!controller.options.hostOwnership || lost.length === 0) return undefined
-  const { variables } = askIngresses(withoutOwnership(controller), request).trace
+  const { variables } = simulateIngresses(withoutOwnership(controller), request).trace
   const problem = lost.find(
     ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],
   )

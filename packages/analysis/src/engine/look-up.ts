@@ -76,7 +76,7 @@ async function walk(
     let isForwarded = false
     for (const name of names) {
       for (const type of ['A', 'AAAA']) {
-        const { explanation, addresses } = await ask(plainListener(dns.server), name, type, from)
+        const { explanation, addresses } = await sendQuery(plainListener(dns.server), name, type, from)
         const { outcome, openAlias, zone: _, ...step } = explanation
         if (type === 'A' || addresses.length > 0) steps.push(step)
         isForwarded ||= outcome === 'forwarded'
@@ -91,7 +91,7 @@ async function walk(
   }
 }
 
-async function ask(
+async function sendQuery(
   listener: Listener,
   name: string,
   type: string,

@@ -26,11 +26,11 @@ export function explainOtherController(
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
   const scene = sceneOf(input, { ingress })
-  const asked = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
-  const entrances = entrancesFor(scene, asked).filter(({ rank }) => rank < 2)
+  const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
+  const entrances = entrancesFor(scene, webRequest).filter(({ rank }) => rank < 2)
   if (entrances.length === 0 || entrances.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
     return undefined
-  const hops = follow(scene, [throughBest(entrances, (entrance) => toRoutes(entrance, entrance.pods[0], asked))])
+  const hops = follow(scene, [throughBest(entrances, (entrance) => toRoutes(entrance, entrance.pods[0], webRequest))])
   const { gateway, name } = entrances[0] ?? {}
   return diagnosisOf(scene, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
 }

@@ -26,7 +26,7 @@ interface Answer {
   readonly diagnosis: Diagnosis
 }
 
-type Ask = (clients: readonly string[], credentials?: Answer['credentials']) => Promise<readonly Answer[]>
+type ExplainFrom = (clients: readonly string[], credentials?: Answer['credentials']) => Promise<readonly Answer[]>
 type Lists = readonly (readonly string[])[]
 
 const isDenied = ({ diagnosis }: Answer): boolean => diagnosis.verdict === 'fails'
@@ -46,7 +46,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
       ...(method && { method }),
       ...(headers.length > 0 && { headers: request.headers }),
     })
-    const ask: Ask = (clients, credentials = 'all') =>
+    const explainFrom: ExplainFrom = (clients, credentials = 'all') =>
       Promise.all(
         clients.map(async (from) => ({
           from,
@@ -54,7 +54,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
           diagnosis: await explainVerdict(input, { ...question, from, credentials: [credentials] }, options),
         })),
       )
-    const { answers, lists } = await answersByClient(ask)
+    const { answers, lists } = await answersByClient(explainFrom)
     const add = ({ from, credentials }: Answer, expect: object): unknown =>
       rules.connections.push({ ...written(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
@@ -66,7 +66,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     const key = JSON.stringify([printRef(owner), lists])
     if (admitted && !listsWithBoundaries.has(key)) {
       listsWithBoundaries.add(key)
-      for (const answer of await answersAtBoundaries(ask, lists)) {
+      for (const answer of await answersAtBoundaries(explainFrom, lists)) {
         const [backend] = routedServices(answer.diagnosis)
         if (isDenied(answer)) add(answer, { verdict: 'fails' })
         else if (backend !== undefined) add(answer, { backend })
@@ -88,22 +88,25 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
  * Explains a request from an arbitrary external client, and from private addresses too if that fails. If source ranges
  * apply, it uses one address from each group that they distinguish instead.
  */
-async function answersByClient(ask: Ask): Promise<{ readonly answers: readonly Answer[]; readonly lists: Lists }> {
-  const outside = await ask([''])
-  const first = outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await ask(privateAddresses))] : outside
+async function answersByClient(
+  explainFrom: ExplainFrom,
+): Promise<{ readonly answers: readonly Answer[]; readonly lists: Lists }> {
+  const outside = await explainFrom([''])
+  const first =
+    outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(privateAddresses))] : outside
   const lists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
   if (lists.length === 0) return { answers: first, lists }
   // Behind an internal load balancer, only a private address can show that a source range denies a client.
-  const isInternal = (await ask([outsideAddress]))[0]?.diagnosis.hops.every(({ stage }) => stage !== 'route')
-  return { answers: await ask(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }
+  const isInternal = (await explainFrom([outsideAddress]))[0]?.diagnosis.hops.every(({ stage }) => stage !== 'route')
+  return { answers: await explainFrom(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }
 }
 
 /**
  * Explains the request from the addresses at the edges of the source ranges. With `satisfy: any`, credentials admit
  * every address, so if none is denied the requests are repeated without credentials.
  */
-async function answersAtBoundaries(ask: Ask, lists: Lists): Promise<readonly Answer[]> {
+async function answersAtBoundaries(explainFrom: ExplainFrom, lists: Lists): Promise<readonly Answer[]> {
   const addresses = boundaryAddresses(lists.flat())
-  const answers = await ask(addresses)
-  return answers.some(isDenied) ? answers : ask(addresses, 'none')
+  const answers = await explainFrom(addresses)
+  return answers.some(isDenied) ? answers : explainFrom(addresses, 'none')
 }

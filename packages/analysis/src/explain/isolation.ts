@@ -44,10 +44,10 @@ export function explainAnyWay(
     ]
   })
   const open = mostOpen([...ways, ...unreadWays(scene)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
-  const asked = `${from || 'a client outside'} → ${to}`
+  const description = `${from || 'a client outside'} → ${to}`
   if (open !== undefined)
-    return diagnosisOf({ ...scene, arrivals: [...open.arrivals] }, `${asked} by ${open.name}`, open.hops)
-  return diagnosisOf(scene, asked, [
+    return diagnosisOf({ ...scene, arrivals: [...open.arrivals] }, `${description} by ${open.name}`, open.hops)
+  return diagnosisOf(scene, description, [
     fails('client', { what: 'no port or route is open', fix: 'ask kubewire explain about one connection' }),
   ])
 }

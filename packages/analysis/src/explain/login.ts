@@ -24,8 +24,8 @@ export interface LoginAnswer {
  *
  * @throws ArgumentError when the request is malformed, or its client is not in the input
  */
-export function explainLogin(source: Source, asked: Question, options: ExplainOptions = {}): LoginAnswer {
-  const question = { ...asked, credentials: ['none'] }
+export function explainLogin(source: Source, request: Question, options: ExplainOptions = {}): LoginAnswer {
+  const question = { ...request, credentials: ['none'] }
   const target = readTarget(question)
   const scene = sceneOf(toInput(source), options, question)
   const clients = readClients(scene, question)
@@ -49,7 +49,7 @@ export function explainLogin(source: Source, asked: Question, options: ExplainOp
     : path
   return {
     login: loginOf(hops),
-    diagnosis: diagnosisOf(scene, `${asked.from || 'a client outside'} → ${asked.to}`, hops),
+    diagnosis: diagnosisOf(scene, `${request.from || 'a client outside'} → ${request.to}`, hops),
   }
 }
 

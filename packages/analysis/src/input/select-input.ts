@@ -40,28 +40,28 @@ export function selectInput(input: Input, selection: Selection): Input {
 /** Applies `selectInput` to inputs that will be compared. It is enough for one of them to contain a selected object. */
 export function selectInputs(inputs: readonly Input[], selection: Selection): readonly Input[] {
   if (selection.namespace === '' && selection.selector === '') return inputs
-  const isAsked = askedBy(selection)
+  const isSelected = selectedBy(selection)
   const subjects = inputs.flatMap(({ snapshot }) => [
     ...snapshot.services,
     ...snapshot.ingresses,
     ...routesOf(snapshot),
   ])
-  const isPlaced = selection.selector === '' && inputs.some(({ objects }) => objects.some(isAsked))
-  if (!isPlaced && !subjects.some(isAsked)) throw nothingSelected(selection, subjects)
-  return inputs.map((input) => narrowed(input, selection, isAsked))
+  const isPlaced = selection.selector === '' && inputs.some(({ objects }) => objects.some(isSelected))
+  if (!isPlaced && !subjects.some(isSelected)) throw nothingSelected(selection, subjects)
+  return inputs.map((input) => narrowed(input, selection, isSelected))
 }
 
-type IsAsked = (object: KubeObject) => boolean
+type IsSelected = (object: KubeObject) => boolean
 
-function narrowed(input: Input, selection: Selection, isAsked: IsAsked): Input {
+function narrowed(input: Input, selection: Selection, isSelected: IsSelected): Input {
   const { services, ingresses } = input.snapshot
-  const routes = routesOf(input.snapshot).filter(isAsked)
+  const routes = routesOf(input.snapshot).filter(isSelected)
   const named = new Set([
-    ...[...ingresses].filter(isAsked).flatMap(servicesOf),
+    ...[...ingresses].filter(isSelected).flatMap(servicesOf),
     ...routes.flatMap(routeServices).map(printRef),
   ])
   const isKept = (object: KubeObject): boolean =>
-    !isSubject(object) || isAsked(object) || named.has(printRef(refOf(object)))
+    !isSubject(object) || isSelected(object) || named.has(printRef(refOf(object)))
   const left: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
   const collections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
@@ -75,7 +75,7 @@ function narrowed(input: Input, selection: Selection, isAsked: IsAsked): Input {
       ...Object.fromEntries(collections.map((name) => [name, left[name] ?? emptySnapshot.ingresses])),
     },
     problems: input.problems.filter(({ object }) => isKept(byRef.get(printRef(object)) ?? {})),
-    selected: { whole: input, holds: refSelector(input, selection, isAsked) },
+    selected: { whole: input, holds: refSelector(input, selection, isSelected) },
   }
 }
 
@@ -83,7 +83,7 @@ function isSubject({ kind }: KubeObject): boolean {
   return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }
 
-function askedBy({ namespace, selector }: Selection): IsAsked {
+function selectedBy({ namespace, selector }: Selection): IsSelected {
   const requirements = parseSelector(selector)
   if (requirements === undefined) {
     throw new ArgumentError(`expected a selector such as app=tea,tier!=test, found ${quoteFound(selector)}`)
@@ -96,11 +96,15 @@ function askedBy({ namespace, selector }: Selection): IsAsked {
  * Returns a function that reports whether a reference names a selected object. For an object that is not in the input,
  * only the namespace is checked.
  */
-function refSelector({ objects }: Input, { namespace }: Selection, isAsked: IsAsked): (ref: ObjectRef) => boolean {
+function refSelector(
+  { objects }: Input,
+  { namespace }: Selection,
+  isSelected: IsSelected,
+): (ref: ObjectRef) => boolean {
   const known = new Map(objects.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
   return (ref) => {
     const object = known.get(printRef(ref))
-    return object === undefined ? namespace === '' || ref.namespace === namespace : isAsked(object)
+    return object === undefined ? namespace === '' || ref.namespace === namespace : isSelected(object)
   }
 }
 

@@ -5,7 +5,7 @@ import { type ClusterSnapshot, type KubeObject, type ObjectRef, printRef } from 
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 
 /** The Service that an `auth-url` names, and the error, if any, that prevents the auth subrequest from reaching it. */
 export interface AuthService {
@@ -92,7 +92,7 @@ function externalAuthOf(
   model: Model,
   request: SimulatedRequest,
 ): { readonly url: string; readonly signIn: string | undefined; readonly server: string | undefined } | undefined {
-  const { trace, decision, features = model.plain, target } = askIngresses(model, request)
+  const { trace, decision, features = model.plain, target } = simulateIngresses(model, request)
   const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''
   const { authUrl, satisfiesAny } = protectionsOf(model, features, path, target)
   if (authUrl === undefined || satisfiesAny || decision.location === undefined || decision.kind === 'redirected')

@@ -17,14 +17,14 @@ interface Known {
  * generated if its source is a local address and no input interface is given.
  */
 export function placeOnNode(
-  asked: Packet,
+  given: Packet,
   node: Node | undefined,
   { nodeAddresses = [], inInterface, outInterface }: Known,
 ): { readonly packet: Packet; readonly localAddresses: readonly Cidr[] } {
   const own = [...localAddresses(node), ...nodeAddresses.map(hostPrefix)]
-  const entry = !inInterface && own.some((cidr) => contains(cidr, asked.source)) ? 'local' : 'arriving'
+  const entry = !inInterface && own.some((cidr) => contains(cidr, given.source)) ? 'local' : 'arriving'
   return {
-    packet: { ...asked, entry, ...(inInterface ? { inInterface } : {}), ...(outInterface ? { outInterface } : {}) },
+    packet: { ...given, entry, ...(inInterface ? { inInterface } : {}), ...(outInterface ? { outInterface } : {}) },
     localAddresses: own,
   }
 }

@@ -37,6 +37,6 @@ export function firstPortNote(text: string, snapshot: ClusterSnapshot): readonly
   const ports = snapshot.services.get(name, namespace)?.spec?.ports ?? []
   const [first] = ports
   if (first === undefined || ports.length < 2) return []
-  const asked = `${first.port}/${(first.protocol ?? 'TCP').toLowerCase()}`
-  return [`using port ${asked}, the first of ${ports.length} (${text}:PORT selects another)`]
+  const portText = `${first.port}/${(first.protocol ?? 'TCP').toLowerCase()}`
+  return [`using port ${portText}, the first of ${ports.length} (${text}:PORT selects another)`]
 }

@@ -4,7 +4,7 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { translateInput } from '../input/ingress-input.ts'
 import { oncePer } from '../input/knows.ts'
 
@@ -41,7 +41,7 @@ export function translationOf(snapshot: ClusterSnapshot): Translation {
 /** Simulates a request as if every Service had an endpoint. Missing endpoints are reported by other rules. */
 export function outcomeOf(snapshot: ClusterSnapshot, request: SimulatedRequest): RequestOutcome {
   const { value: model } = translationOf(snapshot)
-  return askIngresses(withEndpoints(model), request).trace.outcome
+  return simulateIngresses(withEndpoints(model), request).trace.outcome
 }
 
 /** Returns a copy of the model in which every backend has an endpoint. */

@@ -27,7 +27,7 @@ export interface Responder {
   /** The Ingress or route that forwarded the request. */
   readonly route?: ObjectRef | undefined
   /** The path that the client requested, before any rewrite. */
-  readonly askedPath?: string | undefined
+  readonly requestedPath?: string | undefined
   readonly limits?: ResponseLimits | undefined
 }
 
@@ -90,7 +90,7 @@ export function diagnoseReply(
   seen: BackendSeen = {},
 ): Hop | undefined {
   if (isGood(reply)) return undefined
-  const { stage, name, object, route, askedPath = check.path } = responder
+  const { stage, name, object, route, requestedPath = check.path } = responder
   const { status, outcome } = reply
   const { otherScheme, otherHost } = seen
   const isPlain = check.kind === 'http'
@@ -166,9 +166,9 @@ export function diagnoseReply(
   if (status === 404 && route !== undefined)
     return fails(stage, {
       what:
-        askedPath === check.path
+        requestedPath === check.path
           ? `${answers}, which ${printRef(route)} passes on unchanged`
-          : `${answers}, to which ${printRef(route)} rewrites ${askedPath}`,
+          : `${answers}, to which ${printRef(route)} rewrites ${requestedPath}`,
       object: route,
       fix: 'rewrite the path to one that the application serves, or set its base path',
     })

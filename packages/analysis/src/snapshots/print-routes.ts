@@ -15,7 +15,7 @@ import {
 import { type GatewayRoute, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { withSortedKeys } from '../diff/report/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
 import { type Rule, rulesIn } from '../engine/ingress-rules.ts'
@@ -126,7 +126,7 @@ function isDenied({ translation: { value: model, problems } }: Controller, [firs
   )
   if (own.length === 0) return false
   const request = requestOf([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
-  return askIngresses(model, request, own).decision.kind === 'denied'
+  return simulateIngresses(model, request, own).decision.kind === 'denied'
 }
 
 /** Prints one line for each field that is set. A list of objects gets one line for each item. */

@@ -48,9 +48,9 @@ type Case = readonly [
 
 /** Defines one test for each case. `common` and `base` are the objects and settings that all cases share. */
 export function itAnswers(common: readonly KubeObject[], base: Setting, cases: readonly Case[]): void {
-  for (const [title, objects, asked, outcome, { says, fix, shows, notes, ...exact } = {}] of cases)
+  for (const [title, objects, overrides, outcome, { says, fix, shows, notes, ...exact } = {}] of cases)
     it(title, async () => {
-      const setting = { to: '', ...base, ...(typeof asked === 'string' ? { to: asked } : asked) }
+      const setting = { to: '', ...base, ...(typeof overrides === 'string' ? { to: overrides } : overrides) }
       const input = inputOf([...common, ...objects], setting)
       const diagnosis = await (fix ? explain : withoutTrying)(input, setting, setting)
       const text = printDiagnosis(diagnosis, { isVerbose: true })

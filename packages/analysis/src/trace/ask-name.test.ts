@@ -2,13 +2,13 @@ import { emptySnapshot, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
 import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
-import { askName, explainNameAnswer } from './ask-name.ts'
+import { explainNameAnswer, simulateLookup } from './ask-name.ts'
 import { aliasHints } from './hints/name-hints.ts'
 
 async function what(name: string, corefile = corefileOf(emptySnapshot).text): Promise<string> {
   const { server } = startClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
   const question = { name, type: 'A', client: '' }
-  const answer = explainNameAnswer(await askName(plainListener(server), emptySnapshot, question))
+  const answer = explainNameAnswer(await simulateLookup(plainListener(server), emptySnapshot, question))
   server.close()
   return answer.what
 }
@@ -31,7 +31,7 @@ test('an alias of a name of elsewhere says where its chain ends', async () => {
   const snapshot = snapshotOf([away, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } }])
   const { server } = startClusterDns(snapshot, corefileOf(snapshot))
   const question = { name: 'away.shop.svc.cluster.local', type: 'A', client: '' }
-  const { tried } = await askName(plainListener(server), snapshot, question)
+  const { tried } = await simulateLookup(plainListener(server), snapshot, question)
   server.close()
   expect(tried.map(({ explanation }) => [explanation.outcome, explanation.openAlias])).toEqual([
     ['records', 'api.example.com.'],
@@ -43,7 +43,11 @@ test('the zone names its own servers by the Service of the cluster', async () =>
   const dns = service('kube-system/kube-dns', { clusterIP: '10.96.0.10', clusterIPs: ['10.96.0.10'] })
   const snapshot = snapshotOf([namespace('kube-system'), dns, endpointSlice('kube-system/kube-dns', ['10.244.1.53'])])
   const { server } = startClusterDns(snapshot, corefileOf(snapshot))
-  const { tried } = await askName(plainListener(server), snapshot, { name: 'cluster.local', type: 'NS', client: '' })
+  const { tried } = await simulateLookup(plainListener(server), snapshot, {
+    name: 'cluster.local',
+    type: 'NS',
+    client: '',
+  })
   server.close()
   expect(tried[0]?.explanation.what).toContain('IN NS kube-dns.kube-system.svc.cluster.local.')
 })

@@ -40,7 +40,7 @@ export interface TriedName {
  * @param objects - The objects in which to find the client Pod, or the workload that would create it.
  * @throws ArgumentError if the record type, the client or the name is invalid
  */
-export async function askName(
+export async function simulateLookup(
   listener: Listener,
   snapshot: ClusterSnapshot,
   question: NameQuestion,

@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { node } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { nodeAsked, packetOf } from './ask-packet.ts'
+import { nodeForPacket, packetOf } from './ask-packet.ts'
 
 const snapshot = snapshotOf([
   node('node-1', ['192.0.2.11']),
@@ -24,7 +24,7 @@ test.each([
   ['a packet from the pod network of a node by that node', '10.244.3.9', '10.96.4.4:80', 'node-3'],
   ['other addresses say nothing', '192.0.2.99', '10.96.4.4:80', ''],
 ])('%s', (_name, from, to, name) => {
-  expect(nodeAsked({ from, to, protocol: '' }, snapshot)).toBe(name)
+  expect(nodeForPacket({ from, to, protocol: '' }, snapshot)).toBe(name)
 })
 
 test.each([

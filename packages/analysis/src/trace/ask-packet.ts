@@ -53,7 +53,7 @@ export function packetOf(question: PacketQuestion, snapshot: ClusterSnapshot, no
  * of preference: a node named as the destination or source, the source Pod's node, or the node that owns the source
  * address.
  */
-export function nodeAsked({ from, to }: PacketQuestion, snapshot: ClusterSnapshot): string {
+export function nodeForPacket({ from, to }: PacketQuestion, snapshot: ClusterSnapshot): string {
   const { nodes, pods } = snapshot
   const [, name = ''] = /^node\/([^:]+)/.exec(to) ?? /^node\/([^:]+)/.exec(from) ?? []
   if (name !== '') return name

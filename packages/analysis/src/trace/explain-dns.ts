@@ -5,7 +5,7 @@ import { sceneOf } from '../engine/scene.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/proxy-place.ts'
-import { askName, explainNameAnswer } from './ask-name.ts'
+import { explainNameAnswer, simulateLookup } from './ask-name.ts'
 import type { Explained } from './explained.ts'
 import { blockHints } from './hints/block-hints.ts'
 import { aliasHints, nameHints } from './hints/name-hints.ts'
@@ -40,7 +40,7 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
   const { server, problems } = startClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
   try {
     const listener = plainListener(server)
-    const answer = await askName(listener, snapshot, { name, type, client })
+    const answer = await simulateLookup(listener, snapshot, { name, type, client })
     const explanation = explainNameAnswer(answer)
     const last = answer.tried.at(-1)
     const hints =
@@ -55,14 +55,14 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
               last.explanation,
             )),
           ]
-    const asked = answer.tried.flatMap(
+    const serviceKeys = answer.tried.flatMap(
       (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],
     )
     const isUnseen =
       !input.isCluster &&
       last?.explanation.outcome === 'failure' &&
-      asked.length > 0 &&
-      asked.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
+      serviceKeys.length > 0 &&
+      serviceKeys.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
     const doubt = isUnseen ? ', unless the Service is defined outside these files' : ''
     return {
       explanation: { ...explanation, what: explanation.what + doubt, steps: [...(explanation.steps ?? []), ...hints] },

@@ -2,7 +2,7 @@
 // nginx configuration generated from manifests, and adds hints on why the request fails.
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
-import { askController } from '@kubewire/nginx-gen/internal'
+import { simulateController } from '@kubewire/nginx-gen/internal'
 import { explainOtherController } from '../engine/other-controller.ts'
 import { sceneOf } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
@@ -54,7 +54,7 @@ export function explainIngress(
   )
   const { snapshot, translation } = findController(input, options)
   const { value: model, problems } = translation
-  const { gateway: traced, branches } = askController(model, request, asked.gateway || undefined)
+  const { gateway: traced, branches } = simulateController(model, request, asked.gateway || undefined)
   if (asked.gateway && traced === undefined)
     throw new ArgumentError(
       `no handled Gateway ${asked.gateway} (namespace/name) has a valid listener for ${asked.url}`,

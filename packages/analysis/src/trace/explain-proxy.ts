@@ -7,7 +7,7 @@ import { nftOptionsOf, readInstalledTable, usesNftables } from '../input/nft-inp
 import { checkNode, nodeOf, type ProxySettings, withAssumedPod } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote, firstPortNote } from '../layers/proxy-place.ts'
-import { nodeAsked, packetOf } from './ask-packet.ts'
+import { nodeForPacket, packetOf } from './ask-packet.ts'
 import type { Explained } from './explained.ts'
 import { packetHints } from './hints/packet-hints.ts'
 import { policyHints } from './hints/policy-hints.ts'
@@ -40,7 +40,7 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const { snapshot } = to
   const ends = { from: from.text, to: to.text, protocol }
   checkNode([snapshot], connection)
-  const given = { ...connection, node: connection.node || nodeAsked(ends, snapshot) }
+  const given = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
   const node = nodeOf(snapshot, given)
   const packet = packetOf(ends, snapshot, node)
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0

@@ -9,11 +9,11 @@ import type { NodeDetails } from './trace-on-node.ts'
 /** Returns the trace and its explanation, whose summary line lists the assumptions. */
 export function traceNftOnNode(
   { table, assumptions }: ParsedNftRuleset,
-  asked: Packet,
+  sent: Packet,
   node: Node | undefined,
   details: NodeDetails,
 ): NftTrace {
-  const { packet, localAddresses } = placeOnNode(asked, node, details)
+  const { packet, localAddresses } = placeOnNode(sent, node, details)
   const { trace, explanation } = traceNftPacket(table, packet, { localAddresses })
   const parts = [explanation.what]
   const { text } = packet.destination

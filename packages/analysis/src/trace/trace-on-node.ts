@@ -33,12 +33,12 @@ export interface NodeDetails {
 /** Returns the trace and its explanation. For saved rules, the summary line lists the assumptions. */
 export function traceOnNode(
   { value: ruleset, problems }: WithProblems<Ruleset>,
-  asked: Packet,
+  sent: Packet,
   node: Node | undefined,
   details: NodeDetails,
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
-  const { packet, localAddresses: own } = placeOnNode(asked, node, details)
+  const { packet, localAddresses: own } = placeOnNode(sent, node, details)
   const presumes = rules === undefined ? [] : [...presumptions.keys()]
   const machine: Machine = { localAddresses: own, ipSets: parseIpSets(ipSets), presumes }
   const trace = simulatePacket(ruleset, packet, machine)

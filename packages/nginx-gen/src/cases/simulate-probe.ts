@@ -7,7 +7,7 @@ import { expectProblem } from '@kubewire/kube-model/internal'
 import { mayHitMatchLimit } from '../language/values/pattern.ts'
 import { defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
-import { askController } from '../simulate/ask-controller.ts'
+import { simulateController } from '../simulate/ask-controller.ts'
 import type { ServingBackend } from '../simulate/canary.ts'
 import type { Decision } from '../simulate/decide.ts'
 import { printOutcome } from '../simulate/explain.ts'
@@ -70,7 +70,9 @@ export function checkRequest(
   // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80))
   // `branches` has one element for each possible outcome, such as the two backends of a weighted canary.
-  const { gateway, branches } = askController(model, { ...request, port }, undefined, () => traceIngresses(request))
+  const { gateway, branches } = simulateController(model, { ...request, port }, undefined, () =>
+    traceIngresses(request),
+  )
   const skipReason = gateway?.isUncertain
     ? 'a regex cannot be simulated'
     : branches

@@ -2,14 +2,14 @@ import { ingress } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { type ShopOptions, shop } from '../testing/shop.ts'
-import { askController } from './ask-controller.ts'
+import { simulateController } from './ask-controller.ts'
 import { explainRequest } from './explain.ts'
 import { effectiveArgument } from './host-block.ts'
 import type { SimulatedRequest } from './request.ts'
 
 function ask(options: ShopOptions, request: Partial<SimulatedRequest> = {}) {
   const { value: model } = shop(options).translation
-  return { model, ...askController(model, { host: 'tea.example', ...request }).branches[0] }
+  return { model, ...simulateController(model, { host: 'tea.example', ...request }).branches[0] }
 }
 
 const gateway = {

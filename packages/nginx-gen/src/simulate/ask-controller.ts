@@ -31,7 +31,7 @@ export interface ControllerResult {
  * the host
  * @param traceIngresses - replaces the simulation of Ingresses, for a caller that has its own nginx configuration
  */
-export function askController(
+export function simulateController(
   model: Model,
   request: SimulatedRequest,
   gateway?: string,
@@ -48,11 +48,11 @@ export function askController(
 }
 
 /**
- * Like `askController`, but ignores Gateways, for a client that is known to connect to the address of the Ingresses.
+ * Like `simulateController`, but ignores Gateways, for a client that is known to connect to the address of the Ingresses.
  *
  * @param problems - the translation's problems, which explain why a location denies requests
  */
-export function askIngresses(model: Model, request: SimulatedRequest, problems?: readonly Problem[]): Branch {
+export function simulateIngresses(model: Model, request: SimulatedRequest, problems?: readonly Problem[]): Branch {
   return ingressBranch(model, request, simulateIngress(model, request), problems)
 }
 

@@ -1,5 +1,5 @@
 // Simulates a request to a Gateway, using the routing table and nginx.conf that ingress-ts would generate. Called by
-// `askController`, and exported from `@kubewire/nginx-gen/gateway`.
+// `simulateController`, and exported from `@kubewire/nginx-gen/gateway`.
 
 import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import {

@@ -1,5 +1,5 @@
 // Simulates a request to an Ingress, using the routing table and nginx.conf that ingress-ts would generate. Called by
-// `askController` and by the scenario runner.
+// `simulateController` and by the scenario runner.
 
 import type { Model } from '../read/model/model.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'

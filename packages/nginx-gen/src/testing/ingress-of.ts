@@ -8,7 +8,7 @@ import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { askController } from '../simulate/ask-controller.ts'
+import { simulateController } from '../simulate/ask-controller.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import type { Trace } from '../simulate/trace.ts'
 import { otherClaim } from './other-claims.ts'
@@ -79,6 +79,6 @@ export function ingressOf(
         : otherClaim(inferred.snapshot, model, [...accepted, ...refused], name, isServed)
       return claim && `${claim} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
     },
-    request: (request) => askController(model, readRequest(request)).branches[0].trace,
+    request: (request) => simulateController(model, readRequest(request)).branches[0].trace,
   }
 }

@@ -4,7 +4,7 @@
 import { printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { Backend } from '../read/model/backend.ts'
-import { askController, type Branch } from '../simulate/ask-controller.ts'
+import { type Branch, simulateController } from '../simulate/ask-controller.ts'
 import { isBuiltInBackend } from '../simulate/decide.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
@@ -25,7 +25,7 @@ function toServe(
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
   const wanted = readAnswer(controller, answer)
-  const { gateway: routed, branches } = askController(controller.model, request, undefined, () =>
+  const { gateway: routed, branches } = simulateController(controller.model, request, undefined, () =>
     controller.request(request),
   )
   const [{ trace: first, decision }] = branches

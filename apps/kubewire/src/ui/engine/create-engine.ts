@@ -4,7 +4,6 @@
 import { type Diagnosis, explain, type Input, type RuleFinding } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import {
-  askName,
   type ClusterDns,
   callersOfServices,
   corefileOf,
@@ -14,7 +13,7 @@ import {
   findController,
   isUnread,
   localAddresses,
-  nodeAsked,
+  nodeForPacket,
   nodeOf,
   packetOf,
   plainListener,
@@ -29,6 +28,7 @@ import {
   servedPaths,
   servedRules,
   servedStreams,
+  simulateLookup,
   startClusterDns,
 } from '@kubewire/analysis/internal'
 import { buildRuleset, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
@@ -46,7 +46,7 @@ import {
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { appliedObjects, assumedPods, manifestSnapshot } from '@kubewire/kube-model/infer'
 import type { Translation } from '@kubewire/nginx-gen'
-import { askController } from '@kubewire/nginx-gen/internal'
+import { simulateController } from '@kubewire/nginx-gen/internal'
 import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { connectionPath } from '../path/connection-path.ts'
 import { hopPath } from '../path/hop-path.ts'
@@ -107,7 +107,7 @@ export function createEngine(document: ClusterDocument): Engine {
     const values = {
       clusterCidrs: flags['cluster-cidr'],
       masqueradeAll: flags['masquerade-all'],
-      node: asked.node || nodeAsked(ends, to.snapshot),
+      node: asked.node || nodeForPacket(ends, to.snapshot),
     }
     const node = nodeOf(snapshot, values)
     const packet = packetOf(ends, to.snapshot, node)
@@ -121,7 +121,7 @@ export function createEngine(document: ClusterDocument): Engine {
   const askUrl = (asked: UrlAsked): PathAnswer => {
     const request = requestOf([asked.method, asked.url], asked.headers, '192.0.2.99')
     const { value: model } = ingress()
-    const { gateway: traced, branches } = askController(model, request)
+    const { gateway: traced, branches } = simulateController(model, request)
     const other = traced === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
     if (other !== undefined) return hopPath('', asked.url, other)
     const answer =
@@ -137,7 +137,7 @@ export function createEngine(document: ClusterDocument): Engine {
     const { server } = dns()
     const listener = plainListener(server)
     const client = resolvePlace(asked.client, input)
-    const answer = await askName(listener, client.snapshot, { ...asked, client: client.text })
+    const answer = await simulateLookup(listener, client.snapshot, { ...asked, client: client.text })
     if (answer.tried.length === 0)
       throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)
     return namePath(listener, asked.type, answer, index())

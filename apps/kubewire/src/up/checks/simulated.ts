@@ -11,7 +11,7 @@ import {
 import { buildRuleset, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains } from '@kubewire/kube-model'
 import { printOutcome } from '@kubewire/nginx-gen'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { Check } from './check.ts'
 
 /** One packet: from, to, what becomes of it, and the fact. */
@@ -140,7 +140,7 @@ function requestCheck([url, headers, expected, name]: RequestRow): Check<Cluster
       const { protocol, host, pathname, search } = new URL(url)
       const scheme = protocol === 'https:' ? 'https' : 'http'
       const request = { scheme, host, path: pathname + search, headers } as const
-      return printOutcome(askIngresses(model, request).trace.outcome)
+      return printOutcome(simulateIngresses(model, request).trace.outcome)
     },
   }
 }

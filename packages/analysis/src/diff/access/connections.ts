@@ -72,7 +72,7 @@ export function serviceEntries(
         ...policyObjects(side, clientIn(side, name), 'egress'),
         ...(callee.service ? [refOf(callee.service, 'Service')] : []),
       ])
-    const asked = {
+    const sample = {
       client: name,
       request: `${callee.name} of ${callee.subject}`,
       explain: explainWords(callee, after.clients.get(name)?.ref),
@@ -82,7 +82,7 @@ export function serviceEntries(
       question: `${callee.name} from ${shown}`,
       before: old.text,
       after: now.text,
-      witness: witnessOf(inputs, asked, old, now, objects),
+      witness: witnessOf(inputs, sample, old, now, objects),
     }
     const concerns = [
       ...workloadsBehind(callee).map((one) => `ingress ${one}`),
@@ -146,8 +146,8 @@ function entriesOf(inputs: readonly [Input, Input], sides: Sides, questions: Pol
     const [source, target] = [sides[1].clients.get(client.name), destination.peers[1]]
     const address = target.kind === 'address' && target.ip ? joinHostPort(target.ip.text, ports[1]) : undefined
     const explain = source && address && [`${address}/${protocol.toLowerCase()}`, '--from', clientWord(source.ref)]
-    const asked = { client: client.name, request: `${port} of ${destination.name}`, explain: explain || undefined }
-    const witness = witnessOf(inputs, asked, old, now, objects)
+    const sample = { client: client.name, request: `${port} of ${destination.name}`, explain: explain || undefined }
+    const witness = witnessOf(inputs, sample, old, now, objects)
     const isIsolationLost = section === 'lostProtections' && is.names.length === 0
     const texts = isIsolationLost
       ? { question: direction, before: `restricted by NetworkPolicy ${was.names.join(', ')}`, after: 'not restricted' }

@@ -52,9 +52,9 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
         const isPlace = protection === undefined && old.rule?.how !== now.rule?.how
         const [from, to] = isPlace ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
         const address = addressToExplain(client, ways)
-        const canAsk =
+        const canExplain =
           target && address && !(section === 'cut' && mayGetIn(now)) && !hasOtherWay(subject, what, target, address)
-        const explain = canAsk ? [target, '--from', address] : undefined
+        const explain = canExplain ? [target, '--from', address] : undefined
         const change = {
           subject,
           question: protection === undefined ? what : `${what}: ${protection}`,

@@ -15,9 +15,9 @@ import { oncePer } from '../../input/knows.ts'
 import type { Answer } from '../answers/answer.ts'
 import { portsOfWorkloads, printBackend } from '../answers/backends.ts'
 import {
-  type AskRequest,
-  createAsker,
+  createEvaluator,
   foreignIngresses,
+  type RequestEvaluator,
   type Scope,
   specifiedGateways,
   unservedObjects,
@@ -63,9 +63,9 @@ export function compareRequests(
     ...changedHostnames(hostsOf(old), hostsOf(now)),
     ...ofRoutes.map(({ hostname }) => hostname),
   ])
-  const isAsked = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changed.has(name))
+  const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changed.has(name))
   const covering = new Set([...changed].flatMap(coveringHostnames))
-  const isNeeded = (name: string): boolean => covering.has(hostnameOf(name)) || isAsked(hostnameOf(name))
+  const isNeeded = (name: string): boolean => covering.has(hostnameOf(name)) || isAffected(hostnameOf(name))
   const isWanted = (server: Server): boolean =>
     hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
   const reachedRules = new Set<string>()
@@ -78,16 +78,16 @@ export function compareRequests(
   ]
   const scope = { isWanted, hasAllControllers }
   const recording =
-    (ask: AskRequest): AskRequest =>
+    (evaluate: RequestEvaluator): RequestEvaluator =>
     (request) => {
-      const entrances = ask(request)
+      const entrances = evaluate(request)
       for (const ways of entrances.values()) for (const { answer } of ways) reachedRules.add(answer.rule?.source ?? '')
       return entrances
     }
-  const askers = [recording(createAsker(old, now, scope)), recording(createAsker(now, old, scope))] as const
+  const evaluators = [recording(createEvaluator(old, now, scope)), recording(createEvaluator(now, old, scope))] as const
   const proxies = trustedProxies([old.model, now.model])
   const routed = new Set(ofRoutes.map(({ hostname }) => hostname))
-  const findings = sampleRequests(samples, isAsked).flatMap((direct) => {
+  const findings = sampleRequests(samples, isAffected).flatMap((direct) => {
     // Requests from a TLS-terminating proxy are added only for hosts with routes, because all Ingresses handle the
     // forwarded scheme in the same way.
     const hasRoute = coveringHostnames(direct.hostname).some((name) => routed.has(name))
@@ -102,7 +102,7 @@ export function compareRequests(
       return isClaimed
     }
     return firstOfEach(
-      judgeHost(questions, askers, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
+      judgeHost(questions, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
       traitsOf,
     )
   })
@@ -250,9 +250,9 @@ function requestWitness(
   )
   const credentials = printCredentials(client.credentials).flatMap((word) => ['--credentials', word])
   const isDirect = from !== undefined && request.proxyAddress === undefined
-  const canAsk = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], now)
-  const explain = canAsk ? [...printed.explain, '--from', from, ...credentials] : undefined
-  const asked = { client: printClient(client), request: printed.request, explain }
+  const canExplain = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], now)
+  const explain = canExplain ? [...printed.explain, '--from', from, ...credentials] : undefined
+  const description = { client: printClient(client), request: printed.request, explain }
   // The cause may be another Ingress for the same host, or a changed Secret or workload in the rule's namespace.
   const suspects = (): readonly ObjectRef[] => {
     const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
@@ -260,7 +260,7 @@ function requestWitness(
     const nearby = [...differingObjects(inputs).values()].filter(({ metadata }) => namespaces.has(metadata?.namespace))
     return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
   }
-  const witness = witnessOf(inputs, asked, old, now, suspects)
+  const witness = witnessOf(inputs, description, old, now, suspects)
   return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
 }
 

@@ -10,14 +10,14 @@ import type { Input } from '../../input/input.ts'
 import type { Answer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
 import { classify } from '../judgement/judge.ts'
-import { type Asked, witnessOf } from '../judgement/witness.ts'
+import { type SampleDescription, witnessOf } from '../judgement/witness.ts'
 import { wayQuestions } from '../questions/way-questions.ts'
 import { workloadsOf } from '../questions/workloads.ts'
 import type { EffectChange } from '../report/effect.ts'
 import type { Compared, Entry } from './entry.ts'
 
 type Inputs = readonly [Input, Input]
-type Question = Asked & Pick<EffectChange, 'subject' | 'question' | 'url'>
+type Question = SampleDescription & Pick<EffectChange, 'subject' | 'question' | 'url'>
 
 /**
  * Returns an entry for each published URL, Service port and DNS client whose end-to-end result changes.
@@ -43,12 +43,12 @@ export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 
 
 function entriesOf(
   inputs: Inputs,
-  asked: Question,
+  sample: Question,
   old: Answer,
   now: Answer,
   suspects?: () => readonly ObjectRef[],
 ): readonly Entry[] {
-  const { subject, question, url } = asked
+  const { subject, question, url } = sample
   return classify(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
     section,
     change: {
@@ -57,7 +57,7 @@ function entriesOf(
       before,
       after,
       ...(url && { url }),
-      witness: witnessOf(inputs, asked, old, now, suspects),
+      witness: witnessOf(inputs, sample, old, now, suspects),
     },
   }))
 }
@@ -76,8 +76,8 @@ export function lostEndpoints(inputs: Inputs): readonly Entry[] {
       const { ends = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
       const workloads = (): readonly ObjectRef[] =>
         ends.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
-      const asked = { subject, question, client: 'a Pod', request: `${question} of Service ${keyOf(service)}` }
-      return entriesOf(inputs, asked, old, now, workloads)
+      const sample = { subject, question, client: 'a Pod', request: `${question} of Service ${keyOf(service)}` }
+      return entriesOf(inputs, sample, old, now, workloads)
     }),
   )
 }

@@ -7,7 +7,7 @@ import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames }
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { askController, askIngresses, type ControllerResult } from '@kubewire/nginx-gen/internal'
+import { type ControllerResult, simulateController, simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { forSimulation, withPassword } from '../../engine/demands.ts'
 import { hostRank, nginx, type Rule, rulesIn } from '../../engine/ingress-rules.ts'
 import type { Controller } from '../../input/find-controller.ts'
@@ -25,7 +25,7 @@ export type Entrances = ReadonlyMap<string, readonly Way[]>
 /**
  * Evaluates a request against one side, which may be a set of manifests or the configuration of a running controller.
  */
-export type AskRequest = (request: SimulatedRequest) => Entrances
+export type RequestEvaluator = (request: SimulatedRequest) => Entrances
 
 /** Limits which parts of a side are evaluated. */
 export interface Scope {
@@ -49,26 +49,26 @@ interface Entrance {
  * Returns a function that evaluates requests against `side`. `otherSide` is used to decide which rejected objects were
  * probably meant to be served, and which hosts have clients that connect to the address of the Ingresses.
  */
-export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): AskRequest {
+export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): RequestEvaluator {
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
-  const ask = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
-    askController(simulated(model), request, gateway)
+  const simulate = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
+    simulateController(simulated(model), request, gateway)
   const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerResult): Entrance => {
     const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntrance(model)
-    const asked = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
-    return { name, rank: simulatedRank(answer, request.host), ways: simulatedWays(asked, answer) }
+    const simulation = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
+    return { name, rank: simulatedRank(answer, request.host), ways: simulatedWays(simulation, answer) }
   }
   const usualEntrance = (request: SimulatedRequest): Entrance => {
-    const answer = ask(side.foreignModel, request)
+    const answer = simulate(side.foreignModel, request)
     const isForeign = answer.gateway !== undefined && side.foreign.has(printRef(answer.gateway.port.gateway))
     if (isForeign || side.foreignModel === side.model) return entranceOf(side.foreignModel, request, answer)
-    return entranceOf(side.model, request, ask(side.model, request))
+    return entranceOf(side.model, request, simulate(side.model, request))
   }
   if (!hasAllControllers) return (request) => new Map([['', usualEntrance(withPassword(request)).ways]])
 
   const unserved = unservedObjects(side)
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
-  const specifiedClasses = createClassAsker(side, meantToBeServed)
+  const specifiedClasses = createClassEvaluator(side, meantToBeServed)
   const gateways = specifiedGateways(side)
   const ourGateways = (side.model.gateway?.ports ?? [])
     .map(({ gateway }) => printRef(gateway))
@@ -85,7 +85,7 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
     const name = printRef(gateway.ref)
     const isOurs = !side.foreign.has(name) && !gateway.isAssumed
     const model = isOurs ? side.model : side.foreignModel
-    const answer = gateway.isAssumed ? undefined : ask(model, request, keyOf(gateway.object))
+    const answer = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
     const own = answer?.gateway && entranceOf(model, request, answer)
     const ways = listenersFor(gateway, request).flatMap((one) => routeWay(side.input, gateway, one, request) ?? [])
     const rank = routeRank(gateway, request.host)
@@ -99,7 +99,7 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
   return (given) => {
     const request = withPassword(given)
     const ofClasses = side.otherControllers.map(({ translation: { value: model } }) =>
-      entranceOf(model, request, { gateway: undefined, branches: [askIngresses(simulated(model), request)] }),
+      entranceOf(model, request, { gateway: undefined, branches: [simulateIngresses(simulated(model), request)] }),
     )
     const ofGateways = [
       ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
@@ -179,7 +179,10 @@ export const foreignIngresses: (side: Side) => readonly Ingress[] = oncePer((sid
  * Returns a function that evaluates a request against the Ingresses that are not simulated: those of other classes, and
  * the rejected ones named in `meant`. Each class gives a public and an internal entry point, as needed.
  */
-function createClassAsker(side: Side, meant: ReadonlySet<string>): (request: SimulatedRequest) => readonly Entrance[] {
+function createClassEvaluator(
+  side: Side,
+  meant: ReadonlySet<string>,
+): (request: SimulatedRequest) => readonly Entrance[] {
   const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
   const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeant)].filter(
     ({ metadata }) => metadata?.annotations?.[`${nginx}canary`] !== 'true',

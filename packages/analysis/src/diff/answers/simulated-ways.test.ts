@@ -5,7 +5,7 @@ import { configMap, gateway, ingress, object, route, service, to } from '../../t
 import { pem } from '../../testing/pem.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
 import { answerFor } from './answer.ts'
-import { createAsker } from './entrances.ts'
+import { createEvaluator } from './entrances.ts'
 import { completeSides } from './sides.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
@@ -22,7 +22,7 @@ const base = [
 /** The answer for the first client that gets in, or else for the first client. */
 function observe(objects, { scheme = 'http', ...request } = {}) {
   const [side, other] = completeSides([toInput([...base, objects].flat()), toInput([])], {}, false)
-  const ask = createAsker(side, other, { isWanted: () => true, hasAllControllers: false })
+  const ask = createEvaluator(side, other, { isWanted: () => true, hasAllControllers: false })
   const waysFrom = (clientAddress) =>
     [...ask({ scheme, host: 'shop.test', path: '/', ...request, clientAddress }).values()].flat()
   const answers = addressesFor(waysFrom('192.0.2.99')).flatMap((address) =>

@@ -29,7 +29,7 @@ import { unknownPortsLabel } from './sides.ts'
 import { gatewayPlace, ingressPlace, type Place, policyGuards, vendorFilterGuards } from './specified-ways.ts'
 
 /** A request and the controller that it was simulated against. */
-export interface Asked {
+export interface Simulation {
   readonly input: Input
   /** The objects that the controller sees, including assumed Services. */
   readonly snapshot: ClusterSnapshot
@@ -51,11 +51,11 @@ interface Taken extends Place {
  * Returns one path for each backend that may receive the request, or one for the response that the controller sends
  * itself.
  */
-export function simulatedWays(asked: Asked, { gateway, branches }: ControllerResult): readonly Way[] {
-  const { input, snapshot, model, request } = asked
-  const taken = gateway === undefined ? byIngress(asked, branches[0]) : byRoute(asked, gateway)
+export function simulatedWays(simulation: Simulation, { gateway, branches }: ControllerResult): readonly Way[] {
+  const { input, snapshot, model, request } = simulation
+  const taken = gateway === undefined ? byIngress(simulation, branches[0]) : byRoute(simulation, gateway)
   const { rule, filters } = taken
-  const front = asked.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
+  const front = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
   const isInternal = taken.isInternal || (front.length > 0 && front.every(isInternalBalancer))
   return branches.flatMap((branch): readonly Way[] => {
     const { probability, trace, decision, features = model.plain, target } = branch
@@ -84,7 +84,7 @@ export function simulatedWays(asked: Asked, { gateway, branches }: ControllerRes
       ...taken.guards,
       ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...taken })),
       // Other implementations do not set the client certificate headers.
-      ...(asked.isForeign ? [] : identityGuard(trace, certificateMode)),
+      ...(simulation.isForeign ? [] : identityGuard(trace, certificateMode)),
       ...(hasRanges && front.length > 0 ? [clientAddressGuard(replacingAddress(front, model))] : []),
     ]
     const details = {
@@ -151,7 +151,7 @@ export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, 
   }
 }
 
-function byIngress({ input, model, request }: Asked, { decision }: Branch): Taken {
+function byIngress({ input, model, request }: Simulation, { decision }: Branch): Taken {
   const { server, location } = decision
   const owner = location?.route.ingress
   const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
@@ -189,7 +189,7 @@ function byIngress({ input, model, request }: Asked, { decision }: Branch): Take
   }
 }
 
-function byRoute({ input, request, isForeign }: Asked, traced: GatewayTrace): Taken {
+function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace): Taken {
   const { rules, branches, port, listener, others } = traced
   const [winner] = rules
   const [{ target }] = branches

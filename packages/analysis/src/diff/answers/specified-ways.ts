@@ -130,8 +130,8 @@ export function routeWay(
   request: SimulatedRequest,
 ): (Way & { readonly route: ObjectRef }) | undefined {
   const { scheme = 'http', port = 80, path = '/' } = request
-  const asked = { ...request, scheme, port, path, protocol: 'TCP', isOpaque: false, clientIp: undefined }
-  const winner = chooseRule(listeners, asked, undefined, gateway.ref)
+  const webRequest = { ...request, scheme, port, path, protocol: 'TCP', isOpaque: false, clientIp: undefined }
+  const winner = chooseRule(listeners, webRequest, undefined, gateway.ref)
   if (winner === undefined) return undefined
   const { ref: route } = winner.route
   const { index, matches, targets } = winner.rule

@@ -4,7 +4,7 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../../input/find-controller.ts'
 import { unknownTargets } from '../../input/slices-of.ts'
 import { printAnswer } from '../../layers/ask-request.ts'
@@ -75,7 +75,7 @@ function requestEffects(model: Model): readonly Effect[] {
     return schemes.flatMap((scheme) =>
       [...paths].map((path): Effect => {
         const request = { scheme, host: name, path }
-        const { trace, decision } = askIngresses(model, request)
+        const { trace, decision } = simulateIngresses(model, request)
         const { backends: serving } = decision
         // Passes `http` to omit the certificate, which belongs to the host and would be repeated for every path.
         const behind = explainDataPlane(model, serving, { ...request, scheme: 'http' })

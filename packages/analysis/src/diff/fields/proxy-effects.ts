@@ -114,7 +114,7 @@ function placement(snapshot: ClusterSnapshot, service: Service): object {
   return Object.fromEntries(entries) as object
 }
 
-function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: AskedNode): Effect[] {
+function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): Effect[] {
   const { family } = options
   const { ruleset, ports } = buildRuleset(snapshot, options)
   const podIp = options.detector?.kind === 'cidr' ? options.detector.cidr.address : undefined
@@ -144,7 +144,7 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: A
 }
 
 /** The node on which packets are simulated. */
-interface AskedNode {
+interface SimulatedNode {
   readonly ip: Ip | undefined
   /** The text that follows `node port 30080 of` in the report. */
   readonly name: string
@@ -158,7 +158,7 @@ function nodeFor(
   values: ProxySettings,
   nodeIp: Ip | undefined,
   family: IpFamily,
-): AskedNode {
+): SimulatedNode {
   const node = nodeOf(snapshot, values)
   const known = localAddresses(node)
   if (nodeNetworks(node).some((cidr) => cidr.family === family))

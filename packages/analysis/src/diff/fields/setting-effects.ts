@@ -101,7 +101,7 @@ function ingressesOf(snapshot: ClusterSnapshot, { service }: Backend): readonly 
 }
 
 function serverEffects(server: Server, model: Model): readonly Effect[] {
-  const { host, locations: _asked, certificate, ...rest } = server
+  const { host, locations: _locations, certificate, ...rest } = server
   const subject = `host ${host}`
   const effects = [...flattenValue(rest)].map(
     ([leaf, answer]): Effect => ({

@@ -4,7 +4,7 @@
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
 import { type Answer, answerFor, filtersOf, type Way } from '../answers/answer.ts'
-import type { AskRequest, Entrances } from '../answers/entrances.ts'
+import type { Entrances, RequestEvaluator } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostQuestions } from '../questions/sample-requests.ts'
 import { type Circumstances, classify, type Finding } from './judge.ts'
@@ -39,14 +39,18 @@ interface Sent {
  */
 export function judgeHost(
   { hostname, sockets, requests }: HostQuestions,
-  [askOld, askNew]: readonly [AskRequest, AskRequest],
+  [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
   known: Pick<Circumstances, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
   const rounds = requests.flatMap((shape) => {
     const send = (clientAddress: string): readonly Sent[] =>
       sockets.map((socket) => {
         const request = { ...socket, ...shape }
-        return { request, old: askOld({ ...request, clientAddress }), now: askNew({ ...request, clientAddress }) }
+        return {
+          request,
+          old: evaluateOld({ ...request, clientAddress }),
+          now: evaluateNew({ ...request, clientAddress }),
+        }
       })
     const first = send(outsideAddress)
     return addressesFor(first.flatMap(waysOfBoth)).map((address) => ({

@@ -224,8 +224,10 @@ function changedDetails(old: Answer, now: Answer): readonly Finding[] {
     // several hosts, and an Ingress may rely on another's certificate.
     if (name === 'TLS Secret')
       return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
-    const bothAsk = [old, now].every(({ guards = [] }) => guards.some((one) => one.name === 'external authentication'))
-    return before !== after && (bothAsk || !name.startsWith('external-auth.'))
+    const bothUseExternalAuth = [old, now].every(({ guards = [] }) =>
+      guards.some((one) => one.name === 'external authentication'),
+    )
+    return before !== after && (bothUseExternalAuth || !name.startsWith('external-auth.'))
   })
   if (names.length + gained.length === 0) return []
   const print = (details: typeof was, side: 'before' | 'after'): string =>

@@ -16,7 +16,7 @@ import { differingPaths } from '../uncompared/changed-values.ts'
 /**
  * A client and its request as text, with the arguments of `kubewire explain` if that command can reproduce the request.
  */
-export interface Asked {
+export interface SampleDescription {
   readonly client: string
   readonly request: string
   readonly explain?: readonly string[] | undefined
@@ -31,7 +31,7 @@ const mostFields = 5
  */
 export function witnessOf(
   inputs: readonly [Input, Input],
-  { client, request, explain }: Asked,
+  { client, request, explain }: SampleDescription,
   old: Answer,
   now: Answer,
   suspects: () => readonly ObjectRef[] = () => [],

@@ -196,8 +196,8 @@ function witnessLines({ witness, question, before, after, environment }: EffectC
     (one, at, both) => one === both[1 - at] || one.startsWith(`${both[1 - at]} as `),
   )
   const isSameAnswer = (witness.before === before && witness.after === after) || isOneAnswer
-  const asked = question.includes(request) ? `for ${client}` : `${request} from ${client}`
-  const lines = [isSameAnswer ? asked : `${asked}: ${witness.before} → ${witness.after}`]
+  const sample = question.includes(request) ? `for ${client}` : `${request} from ${client}`
+  const lines = [isSameAnswer ? sample : `${sample}: ${witness.before} → ${witness.after}`]
   if (fields.length > 0) lines.push(`changed: ${fields.join(', ')}`)
   if (command !== undefined) lines.push(environment === undefined ? command : `${command} --env ${environment}`)
   return lines

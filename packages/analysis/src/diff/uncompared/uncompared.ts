@@ -46,8 +46,8 @@ export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedV
  */
 export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
   const whole = [...before.objects, ...given.objects]
-  const [after, unasked] = splitByAsked(given, before.wasAskedFor)
-  const unknown = unasked ? Object.values(parts).flatMap((of) => of(unasked, whole).map(([name]) => name)) : []
+  const [after, unlisted] = splitByListed(given, before.wasAskedFor)
+  const unknown = unlisted ? Object.values(parts).flatMap((of) => of(unlisted, whole).map(([name]) => name)) : []
   // The source of an unrendered release is already among its compared values, so a changed source is not reported
   // twice.
   const isComparedByValues = (id: string): boolean =>
@@ -106,7 +106,7 @@ export function configMapName(object: KubeObject): string {
  * Splits an input into the objects that can be compared with a cluster, because their kind and namespace were listed
  * there, and the rest, including everything unrendered.
  */
-function splitByAsked(input: Input, wasAskedFor: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
+function splitByListed(input: Input, wasAskedFor: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
   if (wasAskedFor === undefined) return [input]
   return [
     { ...input, objects: input.objects.filter(wasAskedFor), skipped: [] },

@@ -42,8 +42,8 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
     env.flatMap(({ value = '' }, e): LintFinding[] => {
       const name = hostIn(value)
       if (name === undefined || needsSearchList(name, snapshot)) return []
-      const asked = searchNames(name, resolver)
-      const cost = asked.indexOf(`${name}.`) + 1
+      const tried = searchNames(name, resolver)
+      const cost = tried.indexOf(`${name}.`) + 1
       return cost < 2
         ? []
         : [

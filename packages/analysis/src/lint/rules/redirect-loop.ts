@@ -32,10 +32,10 @@ spec:
       redirects.some((name) => annotationOf(ingress, name) !== undefined),
     )
     if (suspects.length === 0) return []
-    const ask = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
+    const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
     return suspects.flatMap((ingress) => {
       const found = startsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
-        const way = circleFrom(request, ask)
+        const way = circleFrom(request, simulate)
         return way === undefined ? [] : [finding(ingress, path, `redirect loop: ${way.join(' → ')}`)]
       })
       return found.slice(0, 1)
@@ -70,11 +70,11 @@ function startsOf({ spec }: Ingress): Start[] {
  */
 function circleFrom(
   start: SimulatedRequest,
-  ask: (request: SimulatedRequest) => RequestOutcome,
+  simulate: (request: SimulatedRequest) => RequestOutcome,
 ): readonly string[] | undefined {
   const way = [urlOf(start)]
   for (let request = start; way.length < 10; ) {
-    const outcome = ask(request)
+    const outcome = simulate(request)
     if (outcome.kind !== 'answer' || outcome.location === undefined) return undefined
     const target = URL.canParse(outcome.location, urlOf(request))
       ? new URL(outcome.location, urlOf(request))

@@ -2,7 +2,7 @@ import { queryOf } from '@kubewire/dns-core'
 import { emptySnapshot } from '@kubewire/kube-model'
 import { expect, test } from 'vitest'
 import { plainListener, startClusterDns } from '../../input/cluster-dns.ts'
-import { askName } from '../ask-name.ts'
+import { simulateLookup } from '../ask-name.ts'
 import { blockHints } from './block-hints.ts'
 
 const corefile = `.:53 {
@@ -23,7 +23,7 @@ example.org:53 {
 async function hintsFor(name: string): Promise<readonly (string | undefined)[]> {
   const { server } = startClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
   const listener = plainListener(server)
-  const { tried } = await askName(listener, emptySnapshot, { name, type: 'A', client: '' })
+  const { tried } = await simulateLookup(listener, emptySnapshot, { name, type: 'A', client: '' })
   const explanation = tried[0]?.explanation
   if (explanation === undefined) throw new Error('nothing was asked')
   const hints = await blockHints(listener, emptySnapshot, queryOf(`${name}.`, 1), explanation)

@@ -29,7 +29,7 @@ export async function blockHints(
   for (const block of listener.blocks) {
     const other = zoneOf(block, listener, query)
     if (other === undefined || other.length >= zone.length) continue
-    const would = await askAlone(block, listener, snapshot, query)
+    const would = await queryBlock(block, listener, snapshot, query)
     const renamed = would === undefined ? undefined : changedQuestion(would)
     if (would === undefined || (would.outcome !== 'records' && renamed === undefined)) continue
     const answer = would.outcome === 'records' ? would.what.slice(would.what.indexOf('→')) : `→ ${renamed}`
@@ -49,7 +49,7 @@ function zoneOf({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Qu
   return holding.sort((a, b) => b.length - a.length)[0]
 }
 
-async function askAlone(
+async function queryBlock(
   { plan }: RunningBlock,
   { scheme, port }: Listener,
   snapshot: ClusterSnapshot,
