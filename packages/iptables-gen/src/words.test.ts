@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { forceQuotes, quoteWord, splitWords } from './words.ts'
+import { forceQuotes, quoteArgument, splitWords } from './words.ts'
 
 describe('splitWords', () => {
   it.each([
@@ -14,7 +14,7 @@ describe('splitWords', () => {
     fc.assert(
       fc.property(fc.array(fc.string({ unit: 'grapheme', minLength: 1 })), (words) => {
         const plain = words.map((word) => word.replaceAll(/[\u0000-\u001f\u007f]/g, ' '))
-        expect(splitWords(words.map(quoteWord).join(' '))).toEqual(plain)
+        expect(splitWords(words.map(quoteArgument).join(' '))).toEqual(plain)
         expect(splitWords(words.map(forceQuotes).join(' '))).toEqual(plain)
       }),
     )

@@ -33,7 +33,7 @@ export function splitWords(line: string): string[] {
 const plainArgument = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
 /** Quotes an argument if it contains special characters. Control characters become spaces. */
-export function quoteWord(word: string): string {
+export function quoteArgument(word: string): string {
   return plainArgument.test(word) ? word : forceQuotes(word)
 }
 

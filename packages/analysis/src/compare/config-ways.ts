@@ -228,7 +228,7 @@ function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
   return levels.flat().flatMap(({ name, args, children }) => {
     if (name !== 'if' || templateCondition.test(args.join(' '))) return []
     const actions = children.filter((child) => ['return', 'rewrite', 'proxy_pass'].includes(child.name))
-    const variable = args.find((word) => word.startsWith('$')) ?? 'a file'
+    const variable = args.find((arg) => arg.startsWith('$')) ?? 'a file'
     return actions.map((action) => ({ variable, text: JSON.stringify([args, action.name, action.args]) }))
   })
 }

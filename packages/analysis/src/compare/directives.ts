@@ -80,7 +80,7 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
   if (name === 'ssl_ciphers' && effectiveDirectives(levels, 'ssl_dhparam').length === 0)
     return [[name, first.replaceAll(/:DHE-[\w-]+/g, '')]]
   if (name !== 'listen') return [[name, printNode(node).slice(name.length + 1)]]
-  const socket = [first, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((word) => rest.includes(word))].join(' ')
+  const socket = [first, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((flag) => rest.includes(flag))].join(' ')
   return [[name, socket], ...(rest.includes('http2') ? [['http2', 'on'] as const] : [])]
 }
 

@@ -42,7 +42,7 @@ export function dnsQuestions(
   const all = [
     ...zones.flatMap(zoneQuestions),
     ...domains.flatMap((domain) => services.map((service) => serviceQuestion(service, domain))),
-    ...blocks.flatMap(({ keys }) => keys.flatMap(({ text }) => wordQuestions(text, [rrType.A]))),
+    ...blocks.flatMap(({ keys }) => keys.flatMap(({ text }) => tokenQuestions(text, [rrType.A]))),
     ...directives.flatMap((directive) => directiveQuestions(directive, files)),
   ]
   const questions = new Map<string, DnsQuestion>()
@@ -77,36 +77,36 @@ function directiveQuestions(
   { name: { text: plugin }, args, block = [] }: Directive,
   files: MountedFiles,
 ): readonly DnsQuestion[] {
-  const words = [...args, ...block.flatMap((line) => [line.name, ...line.args])].map(({ text }) => text)
+  const tokens = [...args, ...block.flatMap((line) => [line.name, ...line.args])].map(({ text }) => text)
   const types = [
     rrType.A,
     rrType.AAAA,
-    ...Object.values(rrType).filter((type) => type !== rrType.ANY && words.includes(typeName(type))),
+    ...Object.values(rrType).filter((type) => type !== rrType.ANY && tokens.includes(typeName(type))),
   ]
   if (plugin === 'hosts') {
-    const inFile = String(files[words[0] ?? ''] ?? '')
+    const inFile = String(files[tokens[0] ?? ''] ?? '')
       .replaceAll(/#.*/g, '')
       .split(/\s+/)
     const entries = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
-    return [...inFile, ...entries.map(({ text }) => text)].flatMap((word) => {
-      const name = reverseNameOf(word)
-      return name ? { name, type: rrType.PTR, isListed: false } : wordQuestions(word.replace(/\.?$/, '.'), types)
+    return [...inFile, ...entries.map(({ text }) => text)].flatMap((token) => {
+      const name = reverseNameOf(token)
+      return name ? { name, type: rrType.PTR, isListed: false } : tokenQuestions(token.replace(/\.?$/, '.'), types)
     })
   }
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
-  return words.flatMap((word) => {
-    const example = /[\\^$(*]/.test(word)
-      ? regexExample(word.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
-      : word
-    return wordQuestions(example, types).flatMap((one) => [
+  return tokens.flatMap((token) => {
+    const example = /[\\^$(*]/.test(token)
+      ? regexExample(token.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
+      : token
+    return tokenQuestions(example, types).flatMap((one) => [
       one,
       { ...one, name: `${absent}.${one.name}`, isWritten: false },
     ])
   })
 }
 
-function wordQuestions(word: string, types: readonly number[]): readonly DnsQuestion[] {
-  const name = nameIn(word)
+function tokenQuestions(token: string, types: readonly number[]): readonly DnsQuestion[] {
+  const name = nameIn(token)
   const isWritten = !name?.endsWith('.arpa.')
   return name === undefined ? [] : types.map((type) => ({ name, type, isListed: false, isWritten }))
 }
@@ -115,8 +115,8 @@ function wordQuestions(word: string, types: readonly number[]): readonly DnsQues
  * Returns the fully qualified domain name in a Corefile token, if it has one. Requires a dot or a port, to distinguish
  * names from keywords.
  */
-function nameIn(word: string): string | undefined {
-  const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(word)?.[1]
+function nameIn(token: string): string | undefined {
+  const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(token)?.[1]
   return name === undefined || name.length + absent.length > 250 ? undefined : `${name.toLowerCase()}.`
 }
 

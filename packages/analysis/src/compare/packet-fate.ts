@@ -15,8 +15,8 @@ export function fateOf(outcomes: readonly Pick<Outcome, 'verdict' | 'packet' | '
   const fate = new Map<string, number>()
   for (const { verdict, packet, probability, rejectsWith } of outcomes) {
     const target = packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
-    const words = verdict === 'accept' ? [target, packet.isSnat && 'masqueraded'] : [verdict, rejectsWith]
-    const end = words.filter(Boolean).join(' ')
+    const parts = verdict === 'accept' ? [target, packet.isSnat && 'masqueraded'] : [verdict, rejectsWith]
+    const end = parts.filter(Boolean).join(' ')
     fate.set(end, (fate.get(end) ?? 0) + probability)
   }
   return fate

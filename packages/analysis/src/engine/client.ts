@@ -104,26 +104,26 @@ export function printDemand({ kind, accepts }: Demand): string {
   return kind === 'basic authentication' ? 'answers 401 without a valid password' : 'requires a client certificate'
 }
 
-const credentialWords = {
+const credentialNames = {
   'basic authentication': 'password',
   'external authentication': 'session',
   'client certificate': 'certificate',
 } as const
-const credentialKinds = Object.keys(credentialWords) as Credential['kind'][]
+const credentialKinds = Object.keys(credentialNames) as Credential['kind'][]
 
 /**
  * Parses the values of `Question.credentials`, such as `['password', 'session=URL']`.
  *
  * @throws ArgumentError if a value is not recognized
  */
-export function parseCredentials(words: readonly string[]): readonly Credential[] {
-  if (words.join() === 'none') return []
-  return words.flatMap((word): readonly Credential[] => {
-    if (word.startsWith('session=')) return [{ kind: 'external authentication', id: word.slice('session='.length) }]
-    const kinds = credentialKinds.filter((kind) => word === 'all' || word === credentialWords[kind])
+export function parseCredentials(values: readonly string[]): readonly Credential[] {
+  if (values.join() === 'none') return []
+  return values.flatMap((value): readonly Credential[] => {
+    if (value.startsWith('session=')) return [{ kind: 'external authentication', id: value.slice('session='.length) }]
+    const kinds = credentialKinds.filter((kind) => value === 'all' || value === credentialNames[kind])
     if (kinds.length > 0) return kinds.map((kind) => ({ kind }))
     throw new ArgumentError(
-      `expected the credentials none, all, or some of password, certificate and session[=URL], found ${quoteFound(words.join())}`,
+      `expected the credentials none, all, or some of password, certificate and session[=URL], found ${quoteFound(values.join())}`,
     )
   })
 }
@@ -135,6 +135,6 @@ export function parseCredentials(words: readonly string[]): readonly Credential[
 export function printCredentials(credentials: readonly Credential[]): readonly string[] {
   if (credentials.length === 0) return ['none']
   return credentials.map(({ kind, id }) =>
-    kind === 'external authentication' && id ? `session=${id}` : credentialWords[kind],
+    kind === 'external authentication' && id ? `session=${id}` : credentialNames[kind],
   )
 }

@@ -2,7 +2,7 @@
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { oncePer } from '../input/knows.ts'
-import { type KnownPod, wordsOf } from '../input/pod-index.ts'
+import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { Scene } from './scene.ts'
 
 const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
@@ -18,7 +18,7 @@ const nginxPods = oncePer((pods: readonly KnownPod[]) =>
     .filter(
       (pod) =>
         /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
-        wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word)),
+        commandArgsOf(pod).some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg)),
     ),
 )
 
@@ -43,8 +43,8 @@ export function controllerPods(
   }
   const controller = snapshot.ingressClasses.get(name)?.spec?.controller
   const flag = (pod: KnownPod, prefix: string): string | undefined =>
-    wordsOf(pod)
-      .find((word) => word.startsWith(prefix))
+    commandArgsOf(pod)
+      .find((arg) => arg.startsWith(prefix))
       ?.slice(prefix.length)
   return nginxPods(pods.all).filter(
     (pod) =>

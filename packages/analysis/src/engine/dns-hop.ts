@@ -139,7 +139,7 @@ function inOtherDomain({ snapshot, options }: Scene, name: string, zone: string)
   if (
     !isKnown ||
     isRouted({ snapshot }, name) ||
-    (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/).some((word) => word.replace(/\.$/, '') === domain)
+    (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/).some((token) => token.replace(/\.$/, '') === domain)
   )
     return undefined
   // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile

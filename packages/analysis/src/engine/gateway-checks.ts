@@ -293,8 +293,8 @@ export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): rea
     .filter(isVendorNetworking)
     .flatMap((policy) => {
       const what = `not evaluated: ${printRef(refOf(policy))}`
-      const mayDeny = [policy.kind, ...Object.keys(policy.spec ?? {})].some((word) =>
-        /security|auth|access(?!log)|jwt|oidc|rbac/i.test(word ?? ''),
+      const mayDeny = [policy.kind, ...Object.keys(policy.spec ?? {})].some((key) =>
+        /security|auth|access(?!log)|jwt|oidc|rbac/i.test(key ?? ''),
       )
       if (mayDeny)
         return [unknown('route', { what, object: refOf(policy), fix: 'check that policy, or try the request' })]

@@ -7,7 +7,7 @@ import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
 import { ingressPrivacy } from '../input/access.ts'
 import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
 import { oncePer } from '../input/knows.ts'
-import { type KnownPod, wordsOf } from '../input/pod-index.ts'
+import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
 import { controllerPods } from './controller-pods.ts'
 import { withField } from './edit.ts'
@@ -95,7 +95,7 @@ function nginxController(
 /** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
 function statusHop(scene: Scene, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
   if (!scene.input.isCluster || pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length) return []
-  const isMentioned = (pod: KnownPod): boolean => [pod.name, ...wordsOf(pod)].some((word) => word.includes(name))
+  const isMentioned = (pod: KnownPod): boolean => [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(name))
   // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
   const isCertain =
     scene.knows('Pod') &&

@@ -161,7 +161,7 @@ function denial(
 }
 
 function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
-  const word = (match: Match): string =>
+  const describeMatch = (match: Match): string =>
     typeof match === 'string' ? `may match (${match})` : match ? 'match' : 'do not match'
   return isolating.map((policy) => {
     const own = rules.filter((result) => result.policy === policy)
@@ -170,7 +170,7 @@ function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
       what: own.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
       steps: own.map(({ rule, peers, ports }) => ({
         where: rule.path,
-        what: `peers ${word(peers)}; ports ${word(ports)}`,
+        what: `peers ${describeMatch(peers)}; ports ${describeMatch(ports)}`,
       })),
     }
   })

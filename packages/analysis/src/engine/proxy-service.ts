@@ -2,7 +2,7 @@
 // at the controller's Pods. An `Entrance` is an Ingress class or Gateway that could take the request.
 
 import { printRef } from '@kubewire/kube-model'
-import { type KnownPod, wordsOf } from '../input/pod-index.ts'
+import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
@@ -97,7 +97,7 @@ function throughController(scene: Scene, pod: KnownPod, request: WebRequest, has
 function throughConfigMap(scene: Scene, pod: KnownPod, request: WebRequest): Plan | undefined {
   const { port, protocol } = request
   const flag = `--${protocol.toLowerCase()}-services-configmap=`
-  const [place = '', name = ''] = (wordsOf(pod).find((word) => word.startsWith(flag)) ?? '')
+  const [place = '', name = ''] = (commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? '')
     .slice(flag.length)
     .replace('$(POD_NAMESPACE)', pod.namespace)
     .split('/')
@@ -127,6 +127,6 @@ function isController(pod: KnownPod): boolean {
       labels['app.kubernetes.io/name'] ?? labels['app'] ?? '',
     ) ||
     Object.keys(labels).some((key) => key.endsWith('gateway-name')) ||
-    wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=/.test(word))
+    commandArgsOf(pod).some((arg) => /^\/nginx-ingress-controller$|^--controller-class=/.test(arg))
   )
 }

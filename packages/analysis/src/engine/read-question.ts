@@ -108,7 +108,7 @@ function malformed(to: string): ArgumentError {
   return new ArgumentError(`expected a URL, HOST:PORT or svc/NAMESPACE/NAME:PORT, found ${quoteFound(to)}`)
 }
 
-const kinds: { readonly [word: string]: string } = {
+const kinds: { readonly [prefix: string]: string } = {
   po: 'Pod',
   deploy: 'Deployment',
   sts: 'StatefulSet',
@@ -131,12 +131,12 @@ export function readClients(
   mostClients = 20,
 ): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
-  const [, word = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
-  const kind = Object.hasOwn(kinds, word)
-    ? kinds[word]
-    : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(word.toLowerCase()))
+  const [, prefix = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
+  const kind = Object.hasOwn(kinds, prefix)
+    ? kinds[prefix]
+    : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(prefix.toLowerCase()))
   if (kind === undefined) {
-    if (word !== 'node' && parseIp(from) === undefined)
+    if (prefix !== 'node' && parseIp(from) === undefined)
       throw new ArgumentError(
         `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
       )
@@ -149,7 +149,7 @@ export function readClients(
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]
   const fallback = preferred || 'default'
   if (written === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
-    throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${word}/NAMESPACE/${name}`)
+    throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
   const namespace = written ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
   const own = named.filter((pod) => pod.namespace === namespace)
   const selector = (

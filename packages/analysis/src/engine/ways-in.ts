@@ -87,7 +87,7 @@ function otherWays({ input, options }: Scene, service: Service, hasRules: boolea
   const mentions = (object: object): boolean =>
     JSON.stringify(object)
       .split(/[^\w.-]+/)
-      .some((word) => word === ref.name || `${word}.`.startsWith(`${ref.name}.${ref.namespace}.`))
+      .some((token) => token === ref.name || `${token}.`.startsWith(`${ref.name}.${ref.namespace}.`))
   const vendors = otherRoutes(input.objects).filter((one) => 'spec' in one && mentions([one.spec]))
   // Annotations such as `default-backend`, `mirror-target` and `auth-url`, and snippets, can also refer to a Service.
   const annotated = [...input.snapshot.ingresses].filter(({ metadata: { namespace, annotations = {} } = {} }) =>

@@ -6,7 +6,7 @@ import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import type { Scene } from '../engine/scene.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import { shellWord } from '../report/escape.ts'
+import { shellArg } from '../report/escape.ts'
 
 /**
  * Returns the assumptions, with the one most likely to be false first. In reports of unreachable Services, most causes
@@ -20,8 +20,8 @@ export function assumptionsOf(
   const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
   const clients = readClients(scene, question)
   const client = 'stage' in clients ? undefined : clients[0]
-  const asClient = (...words: readonly string[]): string =>
-    client?.kind === 'pod' ? inPod(client.pod.ref, ...words) : command(...words)
+  const asClient = (...args: readonly string[]): string =>
+    client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)
   const { workload, port: podPort } = backends[0] ?? {}
   const isRouted = hops.some(({ stage }) => stage === 'route')
   const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
@@ -77,10 +77,10 @@ function readiness(
   }
 }
 
-function inPod({ kind, namespace = 'default', name }: ObjectRef, ...words: readonly string[]): string {
-  return command('kubectl', 'exec', '-n', namespace, `${kind.toLowerCase()}/${name}`, '--', ...words)
+function inPod({ kind, namespace = 'default', name }: ObjectRef, ...args: readonly string[]): string {
+  return command('kubectl', 'exec', '-n', namespace, `${kind.toLowerCase()}/${name}`, '--', ...args)
 }
 
-function command(...words: readonly string[]): string {
-  return words.map(shellWord).join(' ')
+function command(...args: readonly string[]): string {
+  return args.map(shellArg).join(' ')
 }

@@ -59,7 +59,7 @@ export function isAccessPolicy(object: Policy): boolean {
   if (isReadKind(object) || targetsOf(object).length === 0) return false
   const fields = JSON.stringify(object.spec).match(/"[^"]+":/g) ?? []
   const isOnlyCors = Object.keys(object.spec ?? {}).every((field) => /^(?:target|cors$)/.test(field))
-  return !isOnlyCors && [object.kind ?? '', ...fields].some((word) => restrictsAccess.test(word))
+  return !isOnlyCors && [object.kind ?? '', ...fields].some((identifier) => restrictsAccess.test(identifier))
 }
 
 /**

@@ -143,9 +143,9 @@ function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): strin
 
 function argumentsOf(object: KubeObject): readonly IngressOptions[] {
   return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
-    const words = [command, args].flat().map(String)
-    if (!words.some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word))) return []
+    const argv = [command, args].flat().map(String)
+    if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []
     const namespace = object.metadata?.namespace || 'default'
-    return controllerOptionsOfArgs(words.map((word) => word.replaceAll('$(POD_NAMESPACE)', namespace)))
+    return controllerOptionsOfArgs(argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace)))
   })
 }

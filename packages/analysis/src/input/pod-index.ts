@@ -119,7 +119,7 @@ export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): s
 }
 
 /** Returns the `command` and `args` of all of a Pod's containers as one list. */
-export function wordsOf({ spec }: KnownPod): readonly string[] {
+export function commandArgsOf({ spec }: KnownPod): readonly string[] {
   return (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [command, args].flat()).map(String)
 }
 

@@ -21,16 +21,16 @@ import { explainDataPlane, printServing } from './ingress-backend.ts'
  * @throws ArgumentError when the URL lacks a scheme or host, or a header is malformed
  */
 export function requestOf(
-  words: readonly string[],
+  args: readonly string[],
   headers: readonly string[],
   clientAddress: string,
 ): SimulatedRequest {
-  const [first = '', second] = words
+  const [first = '', second] = args
   const [method, text] = second === undefined ? ['GET', first] : [first.toUpperCase(), second]
   const [, scheme, host, path = '/'] = /^(https?):\/\/([^/?#]+)([/?].*)?$/i.exec(text) ?? []
-  if (scheme === undefined || host === undefined || words.length > 2) {
+  if (scheme === undefined || host === undefined || args.length > 2) {
     throw new ArgumentError(
-      `expected [METHOD] URL such as GET https://shop.example.org/, found ${JSON.stringify(words.join(' '))}`,
+      `expected [METHOD] URL such as GET https://shop.example.org/, found ${JSON.stringify(args.join(' '))}`,
     )
   }
   const port = portOf(host)

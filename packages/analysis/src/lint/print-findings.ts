@@ -20,8 +20,8 @@ const printers: {
   junit: printJunit,
 }
 
-export function isFindingsFormat(word: string): word is FindingsFormat {
-  return Object.hasOwn(printers, word)
+export function isFindingsFormat(value: string): value is FindingsFormat {
+  return Object.hasOwn(printers, value)
 }
 
 /**

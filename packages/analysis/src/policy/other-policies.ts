@@ -18,9 +18,9 @@ export const otherPolicyKinds: readonly { group: string; kind: string; plural: s
     'crd.antrea.io': 'NetworkPolicy *ClusterNetworkPolicy',
     'security.istio.io': 'AuthorizationPolicy',
   }).flatMap(([group, kinds]) =>
-    kinds.split(' ').map((word) => {
-      const kind = word.replace('*', '')
-      return { group, kind, plural: kind.toLowerCase().replace(/y$/, 'ies'), isNamespaced: word === kind }
+    kinds.split(' ').map((entry) => {
+      const kind = entry.replace('*', '')
+      return { group, kind, plural: kind.toLowerCase().replace(/y$/, 'ies'), isNamespaced: entry === kind }
     }),
   )
 

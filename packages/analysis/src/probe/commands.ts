@@ -3,7 +3,7 @@
 
 import { escapeLine } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
-import { shellWord } from '../report/escape.ts'
+import { shellArg } from '../report/escape.ts'
 
 /** The timeout of one connection. The scripts enforce it themselves, so they end even if kubectl is killed. */
 export const checkSeconds = 6
@@ -64,15 +64,15 @@ export interface CommandResult {
 
 /** Returns the `kubectl exec` command that runs checks in a Pod. */
 export function execCommand(settings: Settings, pod: KnownPod, checks: readonly Check[], container?: string): Command {
-  const words = [
+  const argv = [
     'sh',
     '-c',
     settings.scripts.sh,
     'kubewire-probe',
-    ...requestWords(settings),
-    ...checks.flatMap(checkWords),
+    ...requestArgs(settings),
+    ...checks.flatMap(checkArgs),
   ]
-  return exec(settings, pod, container, words)
+  return exec(settings, pod, container, argv)
 }
 
 /**
@@ -86,7 +86,7 @@ export function socketsCommand(settings: Settings, pod: KnownPod, container?: st
 
 /** Returns the command that runs a check on this machine. */
 export function localCommand(settings: Settings, check: Check): Command {
-  return { node: () => ['-e', settings.scripts.node, '--', ...requestWords(settings), ...checkWords(check)] }
+  return { node: () => ['-e', settings.scripts.node, '--', ...requestArgs(settings), ...checkArgs(check)] }
 }
 
 /**
@@ -97,8 +97,8 @@ export function forwardCommand(settings: Settings, pod: KnownPod, check: Check):
   return {
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
     node: (port = 'LOCAL_PORT') => [
-      ...['-e', settings.scripts.node, '--', ...requestWords(settings)],
-      ...checkWords({ ...check, address: '127.0.0.1' }).with(2, port),
+      ...['-e', settings.scripts.node, '--', ...requestArgs(settings)],
+      ...checkArgs({ ...check, address: '127.0.0.1' }).with(2, port),
     ],
   }
 }
@@ -130,16 +130,16 @@ const variablesOf = ({ scripts }: ProbeOptions): ReadonlyMap<string, string> =>
 
 /** Prints the shell assignments for the script variables that `printCommand` refers to. */
 export function printScripts(options: ProbeOptions): string {
-  return [...variablesOf(options)].map(([script, name]) => `${name}=${shellWord(script)}\n`).join('')
+  return [...variablesOf(options)].map(([script, name]) => `${name}=${shellArg(script)}\n`).join('')
 }
 
 /** Prints a command as a quoted shell line. */
 export function printCommand(options: ProbeOptions, { kubectl: args, node }: Command): string {
   const variables = variablesOf(options)
-  const quote = (word: string): string =>
-    variables.has(word) ? `"$${variables.get(word)}"` : word.split('\n').map(escapeLine).map(shellWord).join("'\n'")
+  const quote = (arg: string): string =>
+    variables.has(arg) ? `"$${variables.get(arg)}"` : arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
   const programs = [args && ['kubectl', ...args], node && ['node', ...node()]]
-  return programs.flatMap((words) => words?.map(quote).join(' ') ?? []).join(' & ')
+  return programs.flatMap((argv) => argv?.map(quote).join(' ') ?? []).join(' & ')
 }
 
 /** Returns the host of a Host header, without its port or IPv6 brackets. */
@@ -153,12 +153,12 @@ export function hostNameOf(host: string): string {
  */
 export const meshContainers: readonly string[] = ['istio-proxy', 'linkerd-proxy', 'kuma-sidecar', 'consul-dataplane']
 
-function exec(settings: Settings, pod: KnownPod, container: string | undefined, words: readonly string[]): Command {
+function exec(settings: Settings, pod: KnownPod, container: string | undefined, argv: readonly string[]): Command {
   const names = (pod.spec.containers ?? []).map(({ name = '' }) => name)
   const preferred = pod.object.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
   const own = names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
   const place = [`pod/${pod.name}`, `--container=${container ?? own ?? ''}`]
-  return { kubectl: [...kubectl(settings, pod), 'exec', ...place, '--', ...words] }
+  return { kubectl: [...kubectl(settings, pod), 'exec', ...place, '--', ...argv] }
 }
 
 /**
@@ -169,7 +169,7 @@ function kubectl({ kubectlFlags = [] }: Settings, { namespace }: KnownPod): read
   return [...kubectlFlags, `--namespace=${namespace}`]
 }
 
-function requestWords({ method, headers }: Settings): readonly string[] {
+function requestArgs({ method, headers }: Settings): readonly string[] {
   return [method, ['User-Agent: kubewire-probe', ...headers].slice(headers.some(isUserAgent) ? 1 : 0).join('\n')]
 }
 
@@ -181,7 +181,7 @@ function isUserAgent(line: string): boolean {
  * Returns the six script arguments of a check. The host and path may come from an annotation or a redirect, so they are
  * sanitized to prevent request injection.
  */
-function checkWords({ kind, address, port, host, path, serverName }: Check): readonly string[] {
+function checkArgs({ kind, address, port, host, path, serverName }: Check): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
   const isHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)

@@ -133,8 +133,8 @@ function certificateFault(text: string): string | undefined {
 
 /** Parses the output of a lookup check: resolv.conf, followed by the output of `getent ahosts`. */
 export function parseLookup(text: string): Lookup {
-  const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, word = '']) => word)
-  const addresses = [...new Set(all(/^(\S+)\s+STREAM/gm).flatMap((word) => parseIp(word)?.text ?? []))]
+  const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, token = '']) => token)
+  const addresses = [...new Set(all(/^(\S+)\s+STREAM/gm).flatMap((token) => parseIp(token)?.text ?? []))]
   const outcome =
     addresses.length > 0 ? 'found' : /^exit 2$/m.test(text) ? 'missing' : /^timed out$/m.test(text) && 'silent'
   const [unproxied] = all(/^proxy except (.*)/gm)

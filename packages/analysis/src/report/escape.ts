@@ -54,6 +54,6 @@ export function markdownList(title: string, items: readonly string[]): string {
 }
 
 /** Quotes an argument for a POSIX shell, if necessary. */
-export function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+export function shellArg(arg: string): string {
+  return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`
 }

@@ -23,8 +23,8 @@ const printers: { readonly [format in CasesFormat]: (results: readonly CaseResul
   json: (results) => printJson({ files: results, total: countProbes(results) }),
 }
 
-export function isCasesFormat(word: string): word is CasesFormat {
-  return Object.hasOwn(printers, word)
+export function isCasesFormat(value: string): value is CasesFormat {
+  return Object.hasOwn(printers, value)
 }
 
 /** Formats the results of all files as one document. */

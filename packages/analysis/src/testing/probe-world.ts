@@ -76,9 +76,9 @@ function resultOf(
     Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
   const serverName = ([, , , host = '', , name = '']: readonly string[]): readonly string[] =>
     name === hostNameOf(host) ? [] : ['as', name]
-  const outputOf = (place: string, words: readonly string[]): string =>
-    find(outputs, [place, ...words.slice(0, 5), ...serverName(words)].join(' ')) ??
-    { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[words[0] ?? ''] ??
+  const outputOf = (place: string, args: readonly string[]): string =>
+    find(outputs, [place, ...args.slice(0, 5), ...serverName(args)].join(' ')) ??
+    { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[args[0] ?? ''] ??
     answer(200)
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
   if (stderr !== undefined)
@@ -89,10 +89,10 @@ function resultOf(
     return `/proc/net/${table}:   0: ${address} 00000000:0000 ${table.startsWith('tcp') ? '0A' : '07'} 0`
   })
   if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
-  const words = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
-  const place = kubectl.find((word) => word.startsWith('pod/'))?.slice(4) ?? ''
-  const checks = Array.from({ length: words.length / 6 }, (_, index) =>
-    outputOf(place, words.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
+  const args = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
+  const place = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
+  const checks = Array.from({ length: args.length / 6 }, (_, index) =>
+    outputOf(place, args.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
   )
   return { stdout: checks.join('\n'), stderr: '' }
 }

@@ -23,24 +23,24 @@ export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObje
       : manifestObjects(given, controllerOptionsOfArgs((data['flags'] ?? []) as readonly string[]))
   const snapshot = snapshotOf(cluster)
   const { cluster: _, ...rest } = data
-  return { ...(fillWords(rest, snapshot) as CaseFile['data']), cluster }
+  return { ...(fillPlaceholders(rest, snapshot) as CaseFile['data']), cluster }
 }
 
-const endpointsWord = /^\{\{endpoints\/([^/}]+)\/([^/:}]+)(?::([^}]+))?\}\}$/
-const placeWord = /\{\{((?:service|pod|node)\/[^}]+)\}\}/g
+const endpointsPlaceholder = /^\{\{endpoints\/([^/}]+)\/([^/:}]+)(?::([^}]+))?\}\}$/
+const addressPlaceholder = /\{\{((?:service|pod|node)\/[^}]+)\}\}/g
 
-function fillWords(value: unknown, snapshot: ClusterSnapshot): unknown {
+function fillPlaceholders(value: unknown, snapshot: ClusterSnapshot): unknown {
   if (typeof value === 'string')
-    return value.replace(placeWord, (_, place: string) => parsePlace(place, snapshot).ip.text)
+    return value.replace(addressPlaceholder, (_, place: string) => parsePlace(place, snapshot).ip.text)
   if (Array.isArray(value)) return value.flatMap((item) => fillElement(item, snapshot))
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fillWords(inner, snapshot)]))
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fillPlaceholders(inner, snapshot)]))
 }
 
 // Expands one list element. An `{{endpoints/…}}` placeholder becomes one element for each ready endpoint.
 function fillElement(item: unknown, snapshot: ClusterSnapshot): readonly unknown[] {
-  const [, namespace, name = '', port] = (typeof item === 'string' ? endpointsWord.exec(item) : null) ?? []
-  return namespace === undefined ? [fillWords(item, snapshot)] : endpointsOf(snapshot, namespace, name, port)
+  const [, namespace, name = '', port] = (typeof item === 'string' ? endpointsPlaceholder.exec(item) : null) ?? []
+  return namespace === undefined ? [fillPlaceholders(item, snapshot)] : endpointsOf(snapshot, namespace, name, port)
 }
 
 function endpointsOf(snapshot: ClusterSnapshot, namespace: string, service: string, wanted?: string): string[] {

@@ -36,13 +36,13 @@ const equator = 2 ** 31
  * `letters` lists the positive hemisphere and then the negative one.
  */
 function readAngle(
-  reader: { readonly words: readonly string[]; at: number },
+  reader: { readonly tokens: readonly string[]; at: number },
   maxDegrees: number,
   letters: string,
 ): number | undefined {
   const numbers: number[] = []
   for (; numbers.length < 4; reader.at++) {
-    const token = reader.words[reader.at] ?? ''
+    const token = reader.tokens[reader.at] ?? ''
     if (letters.includes(token.toUpperCase()) && token.length === 1) {
       reader.at++
       const [degrees = Number.NaN, minutes = 0, seconds = 0] = numbers

@@ -26,7 +26,7 @@ export type ParsedRecord = { readonly record: DnsRecord } | { readonly error: st
 export function parseRecord(text: string): ParsedRecord {
   const [line] = splitZoneText(text)
   if (line === undefined) return { error: 'no record', place: '1:0' }
-  return parseRecordLine(line.words, line.isIndented, { origin: '.', owner: '.', ttlSeconds: 3600 })
+  return parseRecordLine(line.tokens, line.isIndented, { origin: '.', owner: '.', ttlSeconds: 3600 })
 }
 
 /** Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. TTL and class may come in either order. */

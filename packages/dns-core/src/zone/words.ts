@@ -16,7 +16,7 @@ export interface ZoneToken {
 export interface ZoneLine {
   readonly line: number
   readonly isIndented: boolean
-  readonly words: readonly ZoneToken[]
+  readonly tokens: readonly ZoneToken[]
 }
 
 /**
@@ -48,7 +48,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
   let lineStart = 0
   let isIndented = false
   const finish = (): void => {
-    if (tokens.length > 0) lines.push({ line: start, isIndented, words: tokens })
+    if (tokens.length > 0) lines.push({ line: start, isIndented, tokens: tokens })
     tokens = []
   }
   for (let i = 0; i < text.length; ) {

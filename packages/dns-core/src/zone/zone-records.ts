@@ -50,7 +50,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
   let owner = origin
   const records: DnsRecord[] = []
   for (const line of splitZoneText(text)) {
-    const { words: tokens, isIndented } = line
+    const { tokens: tokens, isIndented } = line
     const second = tokens[1]
     const fail = (what: string, token = second): ZoneRecords => {
       const position = token?.place ?? tokens[tokens.length - 1]?.place ?? `${line.line}:0`
@@ -93,7 +93,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
 }
 
 function includedRecords(
-  { words: tokens }: ZoneLine,
+  { tokens: tokens }: ZoneLine,
   start: ParserState,
   read: ReadZoneFile,
 ): ZoneRecords | { failure: string } {
@@ -111,7 +111,7 @@ function includedRecords(
 }
 
 function generatedRecords(
-  { words: tokens }: ZoneLine,
+  { tokens: tokens }: ZoneLine,
   start: ParserState,
   read: ReadZoneFile,
 ): ZoneRecords | { failure: string } {

@@ -2,7 +2,7 @@
 // such as LOCAL.
 
 import { isLocalAddress, type PacketState, presuming } from '../packet.ts'
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
 
 /** `-m addrtype [!] --src-type TYPE [!] --dst-type TYPE`. */
@@ -19,8 +19,8 @@ export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatc
   modules: ['addrtype'],
   options: { '--src-type': 1, '--dst-type': 1 },
   print: ({ source, destination }) => {
-    const from = source ? `${not(source.negated)}--src-type ${quoteWord(source.type)}` : ''
-    const to = destination ? `${not(destination.negated)}--dst-type ${quoteWord(destination.type)}` : ''
+    const from = source ? `${not(source.negated)}--src-type ${quoteArgument(source.type)}` : ''
+    const to = destination ? `${not(destination.negated)}--dst-type ${quoteArgument(destination.type)}` : ''
     return from !== '' && to !== '' ? `${from} ${to}` : from + to
   },
   parse: (options) => {

@@ -1,6 +1,6 @@
 // Prints and parses the iptables match `-m nfacct`, with which kube-proxy counts packets for its metrics.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
 
 /** `-m nfacct --nfacct-name NAME`, which increments a named counter and matches every packet. */
@@ -15,7 +15,7 @@ export const nfacct: MatchDefinition<NfacctMatch> = defineMatch<NfacctMatch>({
   modules: ['nfacct'],
   options: { '--nfacct-name': 1 },
   // iptables-save 1.8.9 prints two spaces before the name.
-  print: (match, { form }) => `--nfacct-name ${form === 'save' ? ' ' : ''}${quoteWord(match.name)}`,
+  print: (match, { form }) => `--nfacct-name ${form === 'save' ? ' ' : ''}${quoteArgument(match.name)}`,
   parse: ([option]) => (option?.values[0] ? { kind: 'nfacct', name: option.values[0] } : undefined),
   holds: () => true,
   describe: (match) => `counted in ${match.name}`,

@@ -1,7 +1,7 @@
 // The fallback for iptables matches that have no definition of their own. The parser keeps their arguments, so that
 // they can be printed unchanged and shown in traces. foreign.ts evaluates the common ones.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
 import { foreignMatchHolds } from './foreign.ts'
 
@@ -21,7 +21,7 @@ export const opaque: MatchDefinition<OpaqueMatch> = defineMatch<OpaqueMatch>({
   place: 'module',
   modules: [],
   options: {},
-  print: (match) => match.words.map(quoteWord).join(' '),
+  print: (match) => match.words.map(quoteArgument).join(' '),
   parse: () => undefined,
   holds: (match, packet) => foreignMatchHolds(match.module, match.words, packet),
   describe: (match) => `unknown match ${match.module === '' ? '' : `${match.module} `}${match.words.join(' ')}`.trim(),

@@ -1,7 +1,7 @@
 // Prints and parses the iptables match `-m physdev`, which tests bridge ports. The simulator does not model bridges, so
 // the result is always `unknown`.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, not } from './define.ts'
 
 /** `-m physdev` with its options as written. */
@@ -23,7 +23,7 @@ export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>(
   },
   print: (match) =>
     match.options
-      .map(({ name, negated, values }) => `${not(negated)}${[name, ...values].map(quoteWord).join(' ')}`)
+      .map(({ name, negated, values }) => `${not(negated)}${[name, ...values].map(quoteArgument).join(' ')}`)
       .join(' '),
   parse: (options) => ({ kind: 'physdev', options }),
   holds: () => 'unknown',

@@ -1,7 +1,7 @@
 // Prints, parses and simulates the iptables match `-m recent`, which keeps lists of recently seen source addresses.
 // kube-proxy uses it for session affinity.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
 
 /** `-m recent --name NAME (--set | --rcheck --seconds N [--reap])`. */
@@ -30,8 +30,8 @@ export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
   options: { '--name': 1, '--set': 0, '--rcheck': 0, '--seconds': 1, '--reap': 0, '--mask': 1, '--rsource': 0 },
   print: ({ name, action, seconds, reaps }, { form, family }) => {
     const check = `--${action}${seconds === undefined ? '' : ` --seconds ${seconds}`}${reaps ? ' --reap' : ''}`
-    if (form === 'restore') return `--name ${quoteWord(name)} ${check}`
-    return `${check} --name ${quoteWord(name)} --mask ${masks[family] ?? ''} --rsource`
+    if (form === 'restore') return `--name ${quoteArgument(name)} ${check}`
+    return `${check} --name ${quoteArgument(name)} --mask ${masks[family] ?? ''} --rsource`
   },
   parse: (options) => {
     const value = (name: string): string | undefined => options.find((option) => option.name === name)?.values[0]

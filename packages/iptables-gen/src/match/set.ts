@@ -3,7 +3,7 @@
 
 import { contains } from '@kubewire/kube-model'
 import type { PacketState } from '../packet.ts'
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
 
 /** `-m set [!] --match-set NAME DIRECTIONS`. */
@@ -20,7 +20,7 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
   place: 'module',
   modules: ['set'],
   options: { '--match-set': 2 },
-  print: (match) => `${not(match.negated)}--match-set ${quoteWord(match.name)} ${quoteWord(match.directions)}`,
+  print: (match) => `${not(match.negated)}--match-set ${quoteArgument(match.name)} ${quoteArgument(match.directions)}`,
   parse: ([option, ...rest]) => {
     const [name, directions] = option?.values ?? []
     if (option === undefined || name === undefined || directions === undefined || rest.length > 0) return undefined

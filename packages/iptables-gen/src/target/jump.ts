@@ -1,6 +1,6 @@
 // Prints, parses and simulates an iptables jump or goto to another chain.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
 /** `-j CHAIN`, or `-g CHAIN`, which does not return to the current chain. */
@@ -14,7 +14,7 @@ export const jump: TargetDefinition<JumpTarget> = defineTarget<JumpTarget>({
   kind: 'jump',
   names: [],
   options: {},
-  print: (target) => quoteWord(target.chain),
+  print: (target) => quoteArgument(target.chain),
   parse: (options, name) => (options.length === 0 ? { kind: 'jump', chain: name } : undefined),
   act: (target) => ({ kind: 'jump', chain: target.chain, returns: target.isGoto !== true }),
   describe: (target) => `${target.isGoto ? 'goes' : 'jumps'} to ${target.chain}`,

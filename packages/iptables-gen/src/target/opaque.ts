@@ -1,7 +1,7 @@
 // The fallback for iptables targets that have no definition of their own. The parser keeps their arguments, so that
 // they can be printed unchanged and shown in traces. foreign.ts simulates the common ones.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 import { foreignTargets } from './foreign.ts'
 
@@ -17,7 +17,7 @@ export const opaqueTarget: TargetDefinition<OpaqueTarget> = defineTarget<OpaqueT
   kind: 'opaque',
   names: [],
   options: {},
-  print: (target) => [target.name, ...target.words].map(quoteWord).join(' '),
+  print: (target) => [target.name, ...target.words].map(quoteArgument).join(' '),
   parse: () => undefined,
   act: (target, packet) => foreignTargets.get(target.name)?.(target.words, packet) ?? { kind: 'unknown' },
   describe: (target) =>

@@ -1,6 +1,6 @@
 // Prints, parses and simulates the iptables target REJECT, which kube-proxy uses for Services without endpoints.
 
-import { quoteWord } from '../words.ts'
+import { quoteArgument } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
 /** `-j REJECT [--reject-with TYPE]`. */
@@ -21,7 +21,7 @@ export const reject: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>
   options: { '--reject-with': 1 },
   print: (target, { form, family }) => {
     const answer = target.with ?? (form === 'save' ? portUnreachable[family] : undefined)
-    return answer === undefined ? 'REJECT' : `REJECT --reject-with ${quoteWord(answer)}`
+    return answer === undefined ? 'REJECT' : `REJECT --reject-with ${quoteArgument(answer)}`
   },
   parse: ([option]) => {
     const answer = option?.values[0]

@@ -7,7 +7,7 @@ import type { Input } from '../../input/input.ts'
 import type { Answer } from '../answers/answer.ts'
 import { pairAnswer, podPolicies, policyObjects } from '../answers/policy-answers.ts'
 import { classify } from '../judgement/judge.ts'
-import { clientWord, witnessOf } from '../judgement/witness.ts'
+import { clientArg, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import type { Sides } from '../questions/pod-classes.ts'
 import { type PolicyQuestions, policyQuestions } from '../questions/policy-questions.ts'
@@ -75,7 +75,7 @@ export function serviceEntries(
     const sample = {
       client: name,
       request: `${callee.name} of ${callee.subject}`,
-      explain: explainWords(callee, after.clients.get(name)?.ref),
+      explain: explainArgs(callee, after.clients.get(name)?.ref),
     }
     const change = {
       subject: callee.subject,
@@ -109,13 +109,13 @@ function isAssumed(callee: Callee | undefined): boolean {
  * Returns the arguments of `kubewire explain` for this connection, or `undefined` if it has no Service or client
  * workload.
  */
-function explainWords(
+function explainArgs(
   { service, name, protocol }: Callee,
   client: ObjectRef | undefined,
 ): readonly string[] | undefined {
   if (service === undefined || client === undefined) return undefined
   const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
-  return [`svc/${keyOf(service)}:${name.replace(/\D+/, '')}${suffix}`, '--from', clientWord(client)]
+  return [`svc/${keyOf(service)}:${name.replace(/\D+/, '')}${suffix}`, '--from', clientArg(client)]
 }
 
 /**
@@ -145,7 +145,7 @@ function entriesOf(inputs: readonly [Input, Input], sides: Sides, questions: Pol
       ([1, 0] as const).flatMap((at) => policyObjects(sides[at], subject.peers[at], direction))
     const [source, target] = [sides[1].clients.get(client.name), destination.peers[1]]
     const address = target.kind === 'address' && target.ip ? joinHostPort(target.ip.text, ports[1]) : undefined
-    const explain = source && address && [`${address}/${protocol.toLowerCase()}`, '--from', clientWord(source.ref)]
+    const explain = source && address && [`${address}/${protocol.toLowerCase()}`, '--from', clientArg(source.ref)]
     const sample = { client: client.name, request: `${port} of ${destination.name}`, explain: explain || undefined }
     const witness = witnessOf(inputs, sample, old, now, objects)
     const isIsolationLost = section === 'lostProtections' && is.names.length === 0

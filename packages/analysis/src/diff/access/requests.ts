@@ -248,7 +248,7 @@ function requestWitness(
   const hasWrongPassword = client.credentials.some(
     ({ kind }) => kind === 'basic authentication' && [old.barrier, now.barrier].includes(kind),
   )
-  const credentials = printCredentials(client.credentials).flatMap((word) => ['--credentials', word])
+  const credentials = printCredentials(client.credentials).flatMap((value) => ['--credentials', value])
   const isDirect = from !== undefined && request.proxyAddress === undefined
   const canExplain = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], now)
   const explain = canExplain ? [...printed.explain, '--from', from, ...credentials] : undefined

@@ -60,7 +60,7 @@ function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): 
 function significantLines(text = ''): string[] {
   return text
     .split('\n')
-    .map((line) => (line.match(/"(?:\\.|[^"\\])*"|#.*|\S+/g) ?? []).filter((word) => !word.startsWith('#')).join(' '))
+    .map((line) => (line.match(/"(?:\\.|[^"\\])*"|#.*|\S+/g) ?? []).filter((token) => !token.startsWith('#')).join(' '))
     .filter((line) => line !== '')
 }
 

@@ -44,7 +44,7 @@ export function witnessOf(
     before: old.text,
     after: now.text,
     fields: fields.slice(0, mostFields),
-    ...(explain && { command: ['kubewire explain', ...explain.map(shellWord)].join(' ') }),
+    ...(explain && { command: ['kubewire explain', ...explain.map(shellArg)].join(' ') }),
   }
 }
 
@@ -85,12 +85,12 @@ export function addressToExplain({ address, isOnPrivateNetwork }: Client, ways: 
 }
 
 /** Formats a workload as an argument of `--from`, such as `deployment/shop/web`. */
-export function clientWord({ kind, namespace, name }: ObjectRef): string {
+export function clientArg({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase()}/${namespace}/${name}`
 }
 
-const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
-const shellWord = (word: string): string => (/^[\w./:=-]+$/.test(word) ? word : quoted(word))
+const quoted = (arg: string): string => `'${arg.replaceAll("'", "'\\''")}'`
+const shellArg = (arg: string): string => (/^[\w./:=-]+$/.test(arg) ? arg : quoted(arg))
 
 /**
  * Returns the changed fields of the objects, each like `Ingress shop/web spec.tls[0].hosts[0]`. Values are never shown,

@@ -158,9 +158,9 @@ export function serverSamples(model: Model, isWanted: (server: Server) => boolea
 function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
   const { header, headerValue, headerPattern, cookie } = backend?.canary ?? {}
   const value = headerValue ?? (headerPattern && regexExample(headerPattern))
-  return ['always', 'never'].flatMap((word) => [
-    ...(header === undefined ? [] : [{ headers: { [header.toLowerCase()]: value ?? word } }]),
-    ...(cookie === undefined ? [] : [{ headers: { cookie: `${cookie}=${word}` } }]),
+  return ['always', 'never'].flatMap((keyword) => [
+    ...(header === undefined ? [] : [{ headers: { [header.toLowerCase()]: value ?? keyword } }]),
+    ...(cookie === undefined ? [] : [{ headers: { cookie: `${cookie}=${keyword}` } }]),
   ])
 }
 

@@ -66,9 +66,9 @@ function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
     // These fields are not validated when a manifest is read, so they may have any type.
     for (const variable of [env ?? []].flat()) add(`env.${variable?.name}`, variable)
     let flag = ''
-    for (const word of [command ?? [], args ?? []].flat().map(String)) {
-      flag = /^-[\w.-]+/.exec(word)?.[0] ?? flag
-      add(`args.${flag}`, word)
+    for (const arg of [command ?? [], args ?? []].flat().map(String)) {
+      flag = /^-[\w.-]+/.exec(arg)?.[0] ?? flag
+      add(`args.${flag}`, arg)
     }
   }
   return digests

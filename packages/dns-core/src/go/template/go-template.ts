@@ -191,14 +191,14 @@ function entriesOf(value: TemplateValue): [TemplateValue, TemplateValue][] {
 }
 
 interface TokenReader {
-  readonly words: readonly string[]
+  readonly tokens: readonly string[]
   readonly variables: ReadonlySet<string>
   at: number
 }
 
 function compilePipeline(text: string, { variables }: Reader): Expression {
   const tokens = text.match(/"(?:[^"\\]|\\.)*"|`[^`]*`|'(?:[^'\\]|\\.)*'|[()|]|[^\s()|]+/g) ?? []
-  const reader: TokenReader = { words: tokens, variables, at: 0 }
+  const reader: TokenReader = { tokens: tokens, variables, at: 0 }
   const expression = readPipeline(reader)
   if (reader.at < tokens.length) throw new Error(`unexpected ${JSON.stringify(tokens[reader.at])} in action`)
   return expression
@@ -206,7 +206,7 @@ function compilePipeline(text: string, { variables }: Reader): Expression {
 
 function readPipeline(reader: TokenReader): Expression {
   let expression = readCall(reader)
-  while (reader.words[reader.at] === '|') {
+  while (reader.tokens[reader.at] === '|') {
     reader.at++
     const left = expression
     const right = readCall(reader)
@@ -216,16 +216,16 @@ function readPipeline(reader: TokenReader): Expression {
 }
 
 function readCall(reader: TokenReader): Expression {
-  const head = reader.words[reader.at]
+  const head = reader.tokens[reader.at]
   if (head === undefined) throw new Error('missing value for command')
   const known: TemplateFunction | undefined = Object.hasOwn(templateFunctions, head)
     ? templateFunctions[head]
     : undefined
   if (known !== undefined) reader.at++
   const operands: Expression[] = []
-  for (let token = reader.words[reader.at]; token !== undefined && token !== '|' && token !== ')'; ) {
+  for (let token = reader.tokens[reader.at]; token !== undefined && token !== '|' && token !== ')'; ) {
     operands.push(readOperand(reader))
-    token = reader.words[reader.at]
+    token = reader.tokens[reader.at]
   }
   if (known !== undefined) {
     return (currentScope, piped) =>
@@ -241,11 +241,11 @@ function readCall(reader: TokenReader): Expression {
 }
 
 function readOperand(reader: TokenReader): Expression {
-  const token = reader.words[reader.at++] ?? ''
+  const token = reader.tokens[reader.at++] ?? ''
   if (token === '(') {
     const inner = readPipeline(reader)
-    if (reader.words[reader.at++] !== ')') throw new Error('unclosed left paren')
-    const next = reader.words[reader.at] ?? ''
+    if (reader.tokens[reader.at++] !== ')') throw new Error('unclosed left paren')
+    const next = reader.tokens[reader.at] ?? ''
     if (!/^\.\w/.test(next)) return (currentScope) => inner(currentScope)
     // A field of a parenthesized pipeline, as in `(index .List 0).Field`.
     reader.at++

@@ -3,7 +3,7 @@
 
 import { literalStart } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { readAdmission, subjectWord } from '../../read/annotations/admission.ts'
+import { readAdmission, subjectToken } from '../../read/annotations/admission.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
@@ -134,6 +134,6 @@ function lacksCertificate(
 function hasWrongSubject({ clientAuth }: SessionServer, { subject, applied }: RequestSession): boolean {
   const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined
   // If the worker applied this same pattern, nginx has already accepted the subject.
-  if (pattern === undefined || subject === undefined || applied?.includes(subjectWord(pattern))) return false
+  if (pattern === undefined || subject === undefined || applied?.includes(subjectToken(pattern))) return false
   return compileTest(pattern, false)(subject) === false
 }

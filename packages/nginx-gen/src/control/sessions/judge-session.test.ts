@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { rangesToken, subjectWord } from '../../read/annotations/admission.ts'
+import { rangesToken, subjectToken } from '../../read/annotations/admission.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
@@ -264,7 +264,7 @@ describe('an open request of an Ingress', () => {
       'continues under an auth-tls-match-cn that nginx has already applied to it',
       [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
       undefined,
-      { ...asAnn, applied: [subjectWord('CN=bob')] },
+      { ...asAnn, applied: [subjectToken('CN=bob')] },
     ],
     ['ends if its Ingress moves to another host', [site('web', {}, { host: 'new.example.org' })], 'gone'],
     ['ends if its Ingress no longer has a matching path', [site('web', {}, { path: '/x' })], 'gone'],

@@ -12,7 +12,7 @@ import {
   type RangeList,
   rangesToken,
   readAdmission,
-  subjectWord,
+  subjectToken,
 } from '../../read/annotations/admission.ts'
 import { isInSnippets } from '../../read/annotations/as-data.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
@@ -103,7 +103,7 @@ function listApplied(admission: AccessRequirements, context: RenderContext): rea
   if (admission.satisfiesAny) tokens.push('any')
   if (clientAuth?.kind !== 'verify') return tokens
   if (clientAuth.verifyClient === 'on') tokens.push('certificate')
-  if (clientAuth.matchCn !== undefined) tokens.push(subjectWord(clientAuth.matchCn))
+  if (clientAuth.matchCn !== undefined) tokens.push(subjectToken(clientAuth.matchCn))
   return tokens
 }
 

@@ -68,7 +68,7 @@ export function rangesToken(list: RangeList, ranges: readonly string[]): string 
 const hashRanges = oncePerObject((ranges: readonly string[]) => hashText(ranges.join()).slice(0, 16))
 
 /** Returns the token with which an nginx worker reports that it applied an `auth-tls-match-cn` pattern. */
-export function subjectWord(pattern: string): string {
+export function subjectToken(pattern: string): string {
   return `subject:${hashText(pattern).slice(0, 16)}`
 }
 
