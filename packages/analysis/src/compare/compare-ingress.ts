@@ -16,7 +16,7 @@ import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import type { RequestEvaluator } from '../diff/answers/entrances.ts'
 import { judgeHost } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
-import { type HostQuestions, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
+import { type HostRequests, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
 import { outsideAddress } from '../engine/client.ts'
 import { InputError } from '../errors.ts'
 import { type Controller, configMapNamed, controllerConfigMaps, findController } from '../input/find-controller.ts'
@@ -91,9 +91,9 @@ export function compareIngress(
     ...(isPartial ? [] : streamDifferences(running, ours, model)),
   ]
   const verdicts = [
-    ...hosts.flatMap((questions, at) => {
+    ...hosts.flatMap((samples, at) => {
       progress?.(`host ${at + 1} of ${hosts.length}`)
-      return compareHost(questions, simulators, known)
+      return compareHost(samples, simulators, known)
     }),
     ...global.map((one) => directiveVerdict(one, { question: one.name }, known)),
     ...canaryVerdicts(model),
@@ -134,21 +134,21 @@ function withEndpoints(model: Model): LuaPort {
  * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
  * that apply to the request.
  */
-function compareHost(questions: HostQuestions, simulators: Simulators, known: Circumstances): Compared[] {
-  const subject = questions.hostname
-  const questionOf = (request: SimulatedRequest, address = request.clientAddress): string =>
+function compareHost(samples: HostRequests, simulators: Simulators, known: Circumstances): Compared[] {
+  const subject = samples.hostname
+  const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
   const sent = new Map<string, ConfigWay[]>()
   const recording =
     (simulate: Simulators[number]): RequestEvaluator =>
     (request) => {
-      const [key, found] = [questionOf(request), simulate(request)]
+      const [key, found] = [describeRequest(request), simulate(request)]
       sent.set(key, [...(sent.get(key) ?? []), found])
       return new Map([['', [found.way]]])
     }
   const findings = groupBy(
-    judgeHost(questions, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
-    ({ request, client }) => questionOf(request, client.address),
+    judgeHost(samples, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
+    ({ request, client }) => describeRequest(request, client.address),
   )
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()
   return [...sent].flatMap(([question, [theirs, ours]]): Compared | Compared[] => {

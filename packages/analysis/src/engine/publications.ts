@@ -122,7 +122,7 @@ function ofRoutes({ snapshot }: Input): readonly Publication[] {
           owner: rule.route,
           service: { kind, namespace, name },
           port,
-          question: questionFor(rule, assumed.has(keyOf(object))),
+          question: sampleRequestFor(rule, assumed.has(keyOf(object))),
         }),
       ),
     ),
@@ -139,7 +139,7 @@ function assumedListener({ object, routes }: ServedRule['listener']): { protocol
   return { protocol: port === 443 || /https|websecure|tls/.test(object.name) ? 'HTTPS' : 'HTTP', port }
 }
 
-function questionFor({ listener: resolved, hostname, match }: ServedRule, isAssumed: boolean): Question {
+function sampleRequestFor({ listener: resolved, hostname, match }: ServedRule, isAssumed: boolean): Question {
   const listener = isAssumed ? assumedListener(resolved) : resolved.object
   const pairs = (matches: typeof match.headers, separator: string): readonly string[] =>
     matches.map(

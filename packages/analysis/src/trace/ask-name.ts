@@ -9,7 +9,7 @@ import { parsePlace } from '../layers/proxy-place.ts'
 import { searchNames } from '../layers/search-list.ts'
 
 /** The name, record type and client of a lookup. */
-export interface NameQuestion {
+export interface NameLookup {
   readonly name: string
   /** A record type such as `A`, `AAAA` or `SRV`. */
   readonly type: string
@@ -43,7 +43,7 @@ export interface TriedName {
 export async function simulateLookup(
   listener: Listener,
   snapshot: ClusterSnapshot,
-  question: NameQuestion,
+  question: NameLookup,
   objects: Iterable<KubeObject> = snapshot.pods,
 ): Promise<NameAnswer> {
   const type = typeNumber(question.type)

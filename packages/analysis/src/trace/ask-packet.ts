@@ -8,7 +8,7 @@ import { localAddresses, nodeNetworks } from '../input/proxy-input.ts'
 import { parsePlace } from '../layers/proxy-place.ts'
 
 /** The source and destination of a packet, in the syntax of `parsePlace`, such as `pod/shop/tea` or `10.0.0.1:80`. */
-export interface PacketQuestion {
+export interface PacketEnds {
   readonly from: string
   readonly to: string
   /** If empty, the protocol of the Service port, or else `tcp`. */
@@ -22,18 +22,18 @@ export interface PacketQuestion {
  * @throws ArgumentError if the source, destination or protocol is invalid, or the two addresses are of different IP
  * families
  */
-export function packetOf(question: PacketQuestion, snapshot: ClusterSnapshot, node: Node | undefined): Packet {
-  if (question.from.startsWith('service/')) {
+export function packetOf(ends: PacketEnds, snapshot: ClusterSnapshot, node: Node | undefined): Packet {
+  if (ends.from.startsWith('service/')) {
     throw new ArgumentError(
       'expected --from with an address, pod/NAMESPACE/NAME or node/NAME, found a Service, which cannot be a packet source',
     )
   }
-  const protocol = question.protocol.toLowerCase()
+  const protocol = ends.protocol.toLowerCase()
   if (!['', 'tcp', 'udp', 'sctp'].includes(protocol)) {
-    throw new ArgumentError(`expected --protocol tcp, udp or sctp, found ${JSON.stringify(question.protocol)}`)
+    throw new ArgumentError(`expected --protocol tcp, udp or sctp, found ${JSON.stringify(ends.protocol)}`)
   }
-  const from = parsePlace(question.from, snapshot)
-  const to = parsePlace(question.to, snapshot)
+  const from = parsePlace(ends.from, snapshot)
+  const to = parsePlace(ends.to, snapshot)
   if (from.ip.family !== to.ip.family) {
     throw new ArgumentError(`expected two addresses of one family, found ${from.ip.text} and ${to.ip.text}`)
   }
@@ -53,7 +53,7 @@ export function packetOf(question: PacketQuestion, snapshot: ClusterSnapshot, no
  * of preference: a node named as the destination or source, the source Pod's node, or the node that owns the source
  * address.
  */
-export function nodeForPacket({ from, to }: PacketQuestion, snapshot: ClusterSnapshot): string {
+export function nodeForPacket({ from, to }: PacketEnds, snapshot: ClusterSnapshot): string {
   const { nodes, pods } = snapshot
   const [, name = ''] = /^node\/([^:]+)/.exec(to) ?? /^node\/([^:]+)/.exec(from) ?? []
   if (name !== '') return name

@@ -73,6 +73,6 @@ function withoutEncoded(context: ChainContext): ChainContext {
 }
 
 /** Reports whether any of the plugins handles queries. */
-export function answersQuestions(plugins: readonly NamedPlugin[]): boolean {
+export function handlesQueries(plugins: readonly NamedPlugin[]): boolean {
   return plugins.some(({ plugin }) => plugin.handle !== undefined)
 }

@@ -2,11 +2,11 @@
 // opens no sockets: the daemon, `createResolver` or a test passes decoded queries to `Listener.answer`.
 
 import {
-  answersQuestions,
   type Chain,
   type ChainContext,
   type ChainObserver,
   composeChain,
+  handlesQueries,
   type NamedPlugin,
 } from '../chain/chain.ts'
 import type { Context, MetadataLabels, Ports, Repeat, RepeatCondition, ServerFacts } from '../chain/plugin.ts'
@@ -149,7 +149,7 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, 
       zone,
       block,
       chain: composeChain(plugins),
-      answers: answersQuestions(plugins),
+      answers: handlesQueries(plugins),
       views: viewsOf(block),
       facts,
     }

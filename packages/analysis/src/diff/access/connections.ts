@@ -10,7 +10,7 @@ import { classify } from '../judgement/judge.ts'
 import { clientArg, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import type { Sides } from '../questions/pod-classes.ts'
-import { type PolicyQuestions, policyQuestions } from '../questions/policy-questions.ts'
+import { type PolicyChecks, policyChecks } from '../questions/policy-questions.ts'
 import { clientIn, elsewhere, servicePairs } from '../questions/service-pairs.ts'
 import { workloadsOf } from '../questions/workloads.ts'
 import type { Compared, Entry } from './entry.ts'
@@ -124,12 +124,12 @@ function explainArgs(
  */
 export function workloadEntries(inputs: readonly [Input, Input]): readonly PolicyEntry[] {
   const sides = [workloadsOf(inputs[0]), workloadsOf(inputs[1])] as const
-  return policyQuestions(sides).flatMap((questions) => entriesOf(inputs, sides, questions))
+  return policyChecks(sides).flatMap((checks) => entriesOf(inputs, sides, checks))
 }
 
-function entriesOf(inputs: readonly [Input, Input], sides: Sides, questions: PolicyQuestions): readonly PolicyEntry[] {
-  const { subject, direction, connections } = questions
-  const [was, is] = [podPolicies(sides[0], 0, questions), podPolicies(sides[1], 1, questions)]
+function entriesOf(inputs: readonly [Input, Input], sides: Sides, checks: PolicyChecks): readonly PolicyEntry[] {
+  const { subject, direction, connections } = checks
+  const [was, is] = [podPolicies(sides[0], 0, checks), podPolicies(sides[1], 1, checks)]
   const findings = connections.flatMap((connection) => {
     const [old, now] = [was.answer(connection), is.answer(connection)]
     return classify(old, now, { kind: 'policy', isUnwelcome: connection.other.isUnwelcome ?? false })

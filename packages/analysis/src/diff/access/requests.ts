@@ -91,8 +91,8 @@ export function compareRequests(
     // Requests from a TLS-terminating proxy are added only for hosts with routes, because all Ingresses handle the
     // forwarded scheme in the same way.
     const hasRoute = coveringHostnames(direct.hostname).some((name) => routed.has(name))
-    const questions = hasRoute ? withOffloadedRequests(direct, proxies) : direct
-    const host = questions.requests[0]?.host ?? ''
+    const hostRequests = hasRoute ? withOffloadedRequests(direct, proxies) : direct
+    const host = hostRequests.requests[0]?.host ?? ''
     let isClaimed: boolean | undefined
     const mayBeServedUnseen = (): boolean => {
       const { scene } = workloadsOf(now.input)
@@ -102,7 +102,7 @@ export function compareRequests(
       return isClaimed
     }
     return firstOfEach(
-      judgeHost(questions, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
+      judgeHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
       traitsOf,
     )
   })

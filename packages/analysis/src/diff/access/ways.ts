@@ -17,7 +17,7 @@ import type { EffectChange } from '../report/effect.ts'
 import type { Compared, Entry } from './entry.ts'
 
 type Inputs = readonly [Input, Input]
-type Question = SampleDescription & Pick<EffectChange, 'subject' | 'question' | 'url'>
+type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'question' | 'url'>
 
 /**
  * Returns an entry for each published URL, Service port and DNS client whose end-to-end result changes.
@@ -26,8 +26,8 @@ type Question = SampleDescription & Pick<EffectChange, 'subject' | 'question' | 
  */
 export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
   const [before, after] = [sceneOf(inputs[0], options), sceneOf(inputs[1], options)]
-  const { questions, omittedUrls } = wayQuestions(inputs, urlBudget)
-  const followed = questions.flatMap((one) => {
+  const { checks, omittedUrls } = wayQuestions(inputs, urlBudget)
+  const followed = checks.flatMap((one) => {
     const answerIn = (scene: Scene): Answer => hopsAnswer(one.follow({ ...scene, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]
     // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
@@ -43,7 +43,7 @@ export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 
 
 function entriesOf(
   inputs: Inputs,
-  sample: Question,
+  sample: ConnectionSample,
   old: Answer,
   now: Answer,
   suspects?: () => readonly ObjectRef[],

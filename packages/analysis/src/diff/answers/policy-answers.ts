@@ -4,7 +4,7 @@
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { accessOf, type Callee } from '../../engine/connections.ts'
 import { allMatch, type Direction, matchPeers, matchPorts, type Peer, rulesOf } from '../../policy/network-policy.ts'
-import type { Connection, PolicyQuestions } from '../questions/policy-questions.ts'
+import type { Connection, PolicyChecks } from '../questions/policy-questions.ts'
 import type { Workloads } from '../questions/workloads.ts'
 import type { Answer } from './answer.ts'
 
@@ -42,7 +42,7 @@ export interface PodPolicies {
  *
  * @param at - 0 for the old side, 1 for the new one
  */
-export function podPolicies({ scene }: Workloads, at: 0 | 1, { subject, direction }: PolicyQuestions): PodPolicies {
+export function podPolicies({ scene }: Workloads, at: 0 | 1, { subject, direction }: PolicyChecks): PodPolicies {
   const own = subject.peers[at]
   const namespace = own.kind === 'pod' ? own.pod.namespace : ''
   const policies = own.kind === 'pod' ? scene.policies.isolating(own.pod, direction) : []

@@ -6,7 +6,7 @@ import { type Client, outsideAddress } from '../../engine/client.ts'
 import { type Answer, answerFor, filtersOf, type Way } from '../answers/answer.ts'
 import type { Entrances, RequestEvaluator } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
-import type { HostQuestions } from '../questions/sample-requests.ts'
+import type { HostRequests } from '../questions/sample-requests.ts'
 import { type Circumstances, classify, type Finding } from './judge.ts'
 
 /** A finding, with the request, the client and the two answers that produced it. */
@@ -38,7 +38,7 @@ interface Sent {
  * simplest requests and clients come first.
  */
 export function judgeHost(
-  { hostname, sockets, requests }: HostQuestions,
+  { hostname, sockets, requests }: HostRequests,
   [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
   known: Pick<Circumstances, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {

@@ -4,7 +4,7 @@
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { isListed } from '../../engine/client.ts'
 import { addressesAround, firstOfEach } from './clients.ts'
-import type { HostQuestions } from './sample-requests.ts'
+import type { HostRequests } from './sample-requests.ts'
 
 const schemeHeader = 'x-forwarded-proto'
 
@@ -23,17 +23,17 @@ export function trustedProxies(models: readonly Model[]): readonly string[] {
  * Adds a copy of each request as each of the proxies would forward it. A sample that already has `X-Forwarded-Proto`,
  * because a route matches on that header, is sent only through the proxies.
  */
-export function withOffloadedRequests(questions: HostQuestions, proxies: readonly string[]): HostQuestions {
-  if (proxies.length === 0) return questions
-  const direct = questions.requests.filter(({ headers }) => headers?.[schemeHeader] === undefined)
+export function withOffloadedRequests(hostRequests: HostRequests, proxies: readonly string[]): HostRequests {
+  if (proxies.length === 0) return hostRequests
+  const direct = hostRequests.requests.filter(({ headers }) => headers?.[schemeHeader] === undefined)
   const offloaded = proxies.flatMap((proxyAddress) =>
-    questions.requests.map((request) => {
+    hostRequests.requests.map((request) => {
       const scheme = request.headers?.[schemeHeader] ?? 'https'
       const forwarded = { [schemeHeader]: scheme, 'x-forwarded-port': scheme === 'https' ? '443' : '80' }
       return { ...request, headers: { ...forwarded, ...request.headers }, proxyAddress }
     }),
   )
-  return { ...questions, requests: [...direct, ...firstOfEach(offloaded, (request) => request)] }
+  return { ...hostRequests, requests: [...direct, ...firstOfEach(offloaded, (request) => request)] }
 }
 
 /** Reports whether the request comes through a proxy to which the client connected with HTTPS. */

@@ -12,7 +12,7 @@ import { labelSets, madeUpParty, type Party, podClasses, type Sides, workloadPar
 import { policyProfile } from './service-pairs.ts'
 
 /** The connections to check for one Pod in one direction. */
-export interface PolicyQuestions {
+export interface PolicyChecks {
   readonly subject: Party
   readonly direction: Direction
   readonly connections: readonly Connection[]
@@ -32,7 +32,7 @@ const directions = ['ingress', 'egress'] as const
  * Returns the connections to check for each workload whose policies or labels differ, and for the Pods that a changed
  * policy selects but the input lacks.
  */
-export function policyQuestions(sides: Sides): readonly PolicyQuestions[] {
+export function policyChecks(sides: Sides): readonly PolicyChecks[] {
   const [old, now] = sides
   if (old.scene.policies.all.length + now.scene.policies.all.length === 0) return []
   const ofWorkloads = [...now.clients].flatMap(([name, pod]) => {

@@ -28,7 +28,7 @@ export interface Socket {
 type Conditions = Pick<SimulatedRequest, 'method' | 'headers'> & { readonly query?: string }
 
 /** The sample requests for one hostname. Each request is sent to each socket. */
-export interface HostQuestions {
+export interface HostRequests {
   readonly hostname: string
   readonly sockets: readonly Socket[]
   /** For each rule, the simplest request comes first. */
@@ -46,7 +46,7 @@ export const secure: Socket = { scheme: 'https', port: 443 }
 export function sampleRequests(
   all: readonly Sample[],
   isWanted: (hostname: string) => boolean = () => true,
-): readonly HostQuestions[] {
+): readonly HostRequests[] {
   const samples = groupBy(all, ({ hostname }) => hostname)
   return [...samples.keys()]
     .filter(isWanted)

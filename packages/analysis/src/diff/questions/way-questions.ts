@@ -36,9 +36,9 @@ export interface WayQuestion {
 export function wayQuestions(
   inputs: readonly [Input, Input],
   urlBudget: number,
-): { readonly questions: readonly WayQuestion[]; readonly omittedUrls: number } {
+): { readonly checks: readonly WayQuestion[]; readonly omittedUrls: number } {
   const changed = differingObjects(inputs)
-  if (changed.size === 0) return { questions: [], omittedUrls: 0 }
+  if (changed.size === 0) return { checks: [], omittedUrls: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
   const known = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
   const ranked = publicationsOf(inputs[1])
@@ -63,7 +63,7 @@ export function wayQuestions(
     }
   })
   return {
-    questions: [...urls, ...servicePorts(inputs, namespaces), ...lookups(inputs)],
+    checks: [...urls, ...servicePorts(inputs, namespaces), ...lookups(inputs)],
     omittedUrls: distinct.slice(urlBudget).filter(({ distance }) => distance < 2).length,
   }
 }
