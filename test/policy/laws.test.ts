@@ -1,6 +1,6 @@
 // What must hold for every input, on seeded clusters with policies, TLS and broken annotations.
 import { diff, readManifests } from '@kubewire/analysis'
-import { explainAnyWay, explainVerdict } from '@kubewire/analysis/internal'
+import { explainAnyPath, explainVerdict } from '@kubewire/analysis/internal'
 import { expect, it } from 'vitest'
 import { forSeeds } from './for-seeds.ts'
 import { object, policy, seededAttempt, seededCluster } from './referee-cluster.ts'
@@ -153,7 +153,7 @@ it('no Service that a connection reaches is isolated', { timeout }, () =>
       const { summary, backends } = await explainVerdict(input, question, options)
       for (const { service } of backends.slice(0, 1))
         expect(
-          explainAnyWay(input, { from: question.from, to: `svc/${service.namespace}/${service.name}` }, options)
+          explainAnyPath(input, { from: question.from, to: `svc/${service.namespace}/${service.name}` }, options)
             .verdict,
           summary,
         ).not.toBe('fails')

@@ -1,7 +1,7 @@
 // The matchers over `explain`. Only a certain verdict counts: `unknown` throws, with and without `.not`.
 
 import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
-import { explainAnyWay, explainLogin } from '@kubewire/analysis/internal'
+import { explainAnyPath, explainLogin } from '@kubewire/analysis/internal'
 import { printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { ClusterUnderTest } from './load-cluster.ts'
@@ -58,7 +58,7 @@ export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): 
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (typeof from !== 'string' || typeof to !== 'string')
     throw new Error(`expected a client and a Service or workload, found ${quoteFound([from, to])}`)
-  const diagnosis = explainAnyWay(cluster.input, { from, to }, cluster.explainOptions)
+  const diagnosis = explainAnyPath(cluster.input, { from, to }, cluster.explainOptions)
   const message = (): string => printDiagnosis({ ...diagnosis, notes: [] }).trimEnd()
   if (diagnosis.verdict === 'unknown') throw new Error(`expected a certain verdict, found ${message()}`)
   return { pass: diagnosis.verdict === 'fails', message }

@@ -52,7 +52,7 @@ export function createFrontend(
   const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
     ...services,
-    ways: socketOptions,
+    socketOptions: socketOptions,
     inFlight,
     count: createRequestCounter(metrics),
   })

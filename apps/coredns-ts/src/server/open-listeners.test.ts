@@ -57,7 +57,7 @@ function serverOf(text) {
 async function listen(text, limits = {}, backend = 'auto') {
   const metrics = createMetricStore(metricDefinitions)
   const listeners = createOpenListeners({
-    ways: { backend: chooseUdpBackend(backend), checksPorts: true },
+    socketOptions: { backend: chooseUdpBackend(backend), checksPorts: true },
     metrics,
     count: createRequestCounter(metrics),
     boundary: createErrorBoundary(plainPorts()),

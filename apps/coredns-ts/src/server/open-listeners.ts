@@ -40,7 +40,7 @@ export interface OpenListeners {
 /** The process-wide services that all listeners share. */
 interface ListenerServices {
   /** The UDP backend, and whether to check that a port is unused. */
-  readonly ways: ListenSocketOptions
+  readonly socketOptions: ListenSocketOptions
   readonly count: CountRequest
   readonly metrics: MetricStore
   readonly log: Log
@@ -69,7 +69,7 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
       ([, a], [, b]) => conflictingEndpoints(a).length - conflictingEndpoints(b).length,
     )) {
       const listen = () =>
-        endpoint.network === 'udp' ? listenUdp(shared.ways, endpoint) : listenStreams(endpoint, shared)
+        endpoint.network === 'udp' ? listenUdp(shared.socketOptions, endpoint) : listenStreams(endpoint, shared)
       // With SO_REUSEPORT, a specific address and the wildcard can share a port. Close the old socket only if the bind
       // fails.
       const opened = await listen().catch(async (error: NodeJS.ErrnoException) => {
@@ -170,7 +170,7 @@ function siteOf(
 /** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
 async function listenStreams(
   first: ListenEndpoint,
-  { metrics, log, boundary, ways: socketOptions }: ListenerServices,
+  { metrics, log, boundary, socketOptions: socketOptions }: ListenerServices,
 ): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)

@@ -73,7 +73,7 @@ class ClientConnection implements ReplyTarget {
   private readonly options: StreamOptions
   private readonly arrival: Arrival
   /** The transport and IP family, which select the time series that queries are counted in. */
-  private readonly way: QueryTransport
+  private readonly queryTransport: QueryTransport
   /** Processes the buffered input. If that throws, the exception is reported and the connection is destroyed. */
   private readonly advance: () => void
   private readonly waitingWriters: (() => void)[] = []
@@ -95,7 +95,7 @@ class ClientConnection implements ReplyTarget {
     this.socket = socket
     this.options = options
     this.arrival = { transport, client, local }
-    this.way = queryTransportOf(transport, client.address.includes(':') ? 6 : 4)
+    this.queryTransport = queryTransportOf(transport, client.address.includes(':') ? 6 : 4)
     this.queriesLeft = options.timeouts.maxQueries ?? Number.POSITIVE_INFINITY
     this.advance = options.answering.boundary.guard(
       `${transport} ${local.address}`,
@@ -227,7 +227,7 @@ class ClientConnection implements ReplyTarget {
     let written = 0
     if (length <= queryBuffer.length) {
       copyBytes(this.input, at, length, queryBuffer, 0)
-      written = answerHot(answering, queryBuffer, length, this.way, reply, isFollowing, this)
+      written = answerHot(answering, queryBuffer, length, this.queryTransport, reply, isFollowing, this)
     }
     if (written > 0) {
       this.gather(reply, written)

@@ -1,7 +1,7 @@
 // Scenarios of `connections`: the questions of `kubewire explain`, each with the verdict that it must have.
 
 import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
-import { explainAnyWay, explainLogin, routedServices } from '@kubewire/analysis/internal'
+import { explainAnyPath, explainLogin, routedServices } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
@@ -57,7 +57,7 @@ export async function runConnections(
     )
   }
   for (const [at, question] of isolated.map(questionOf).entries()) {
-    const diagnosis = explainAnyWay(source, question, options)
+    const diagnosis = explainAnyPath(source, question, options)
     record(`isolated[${at}]`, question, diagnosis.verdict === 'fails', 'no way', diagnosis)
   }
   return results

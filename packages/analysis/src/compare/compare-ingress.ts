@@ -25,7 +25,7 @@ import type { Input } from '../input/input.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
 import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
 import { type Compared, type Comparison, comparisonOf, type Dump, same } from './comparison.ts'
-import { type ConfigWay, configSimulator, listenPort } from './config-ways.ts'
+import { type ConfigResult, configSimulator, listenPort } from './config-ways.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
 import { type Circumstances, canaryVerdicts, directiveVerdict, requestVerdict } from './ingress-causes.ts'
@@ -52,8 +52,8 @@ const limits = [
 ]
 
 type Simulators = readonly [
-  running: (request: SimulatedRequest) => ConfigWay,
-  ours: (request: SimulatedRequest) => ConfigWay,
+  running: (request: SimulatedRequest) => ConfigResult,
+  ours: (request: SimulatedRequest) => ConfigResult,
 ]
 
 /**
@@ -138,7 +138,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Circu
   const subject = samples.hostname
   const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
-  const sent = new Map<string, ConfigWay[]>()
+  const sent = new Map<string, ConfigResult[]>()
   const recording =
     (simulate: Simulators[number]): RequestEvaluator =>
     (request) => {

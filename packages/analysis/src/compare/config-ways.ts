@@ -13,7 +13,7 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import { type Answer, notServed, type Way } from '../diff/answers/answer.ts'
+import { type AccessPath, type Answer, notServed } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
 import { ownAnswer } from '../diff/answers/simulated-ways.ts'
 import type { Demand } from '../engine/client.ts'
@@ -21,8 +21,8 @@ import { type Directives, directivesAt, type Levels } from './directives.ts'
 import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 
 /** How one nginx configuration handles one request. */
-export interface ConfigWay {
-  readonly way: Way
+export interface ConfigResult {
+  readonly way: AccessPath
   readonly outcome: Trace['outcome']
   /** Why the simulation may be wrong, such as custom Lua code. Undefined if the result is reliable. */
   readonly doubt: string | undefined
@@ -62,7 +62,7 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
 export function configSimulator(
   written: readonly SourceNode[],
   lua: LuaPort,
-): (request: SimulatedRequest) => ConfigWay {
+): (request: SimulatedRequest) => ConfigResult {
   const http = httpLevel(written).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
   const nodes = effectiveDirectives([written], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }

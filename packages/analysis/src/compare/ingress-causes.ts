@@ -12,7 +12,7 @@ import type { Controller } from '../input/find-controller.ts'
 import type { Input } from '../input/input.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { type Compared, knownAs, type Witness } from './comparison.ts'
-import type { ConfigWay } from './config-ways.ts'
+import type { ConfigResult } from './config-ways.ts'
 import type { DirectiveDifference } from './directives.ts'
 
 /** Kubewire's view of the input, and the changes since the running version, each with the Ingresses that it affects. */
@@ -27,8 +27,8 @@ const improvements = 'docs/compat/ingress-nginx.md#improvements'
 /** Determines why the two controllers handle a request differently. */
 export function requestVerdict(
   judged: RequestFinding,
-  theirs: ConfigWay,
-  ours: ConfigWay,
+  theirs: ConfigResult,
+  ours: ConfigResult,
   known: Circumstances,
 ): Compared {
   const { owner } = theirs
@@ -66,7 +66,7 @@ export function requestVerdict(
   }
 }
 
-function authUrlOf({ way }: ConfigWay): string | undefined {
+function authUrlOf({ way }: ConfigResult): string | undefined {
   return way.demands?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
 }
 
@@ -74,12 +74,12 @@ function onlyAddsRootPath(theirs: string | undefined, ours: string | undefined):
   return theirs !== undefined && /:\/\/[^/]+$/.test(theirs) && ours === `${theirs}/`
 }
 
-function differInRedirectPort({ outcome: theirs }: ConfigWay, { outcome: ours }: ConfigWay): boolean {
+function differInRedirectPort({ outcome: theirs }: ConfigResult, { outcome: ours }: ConfigResult): boolean {
   if (theirs.kind !== 'answer' || ours.kind !== 'answer' || theirs.status !== ours.status) return false
   return theirs.location === ours.location?.replace(/:\d+/, '')
 }
 
-function upstreamOf({ outcome }: ConfigWay): string | undefined {
+function upstreamOf({ outcome }: ConfigResult): string | undefined {
   return outcome.kind === 'proxy' ? outcome.upstream : undefined
 }
 
@@ -92,7 +92,7 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Contr
  * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
  * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
  */
-function isImprovement(name: string, { owner, way, directives }: ConfigWay, known: Controller): boolean {
+function isImprovement(name: string, { owner, way, directives }: ConfigResult, known: Controller): boolean {
   if (name.startsWith('error_page')) return Boolean(way.answer.details?.['sign-in page']) && !directives().has(name)
   const isGlobalHeader = known.translation.value.global.requestHeaders.some(
     ([header]) => name === `proxy_set_header ${header.toLowerCase()}`,
@@ -145,8 +145,8 @@ function refusalVerdict(problem: Problem, plain: Witness, { input, changes }: Ci
 
 function causeOf(
   { old, now, finding: { section, protection, isDetail } }: RequestFinding,
-  theirs: ConfigWay,
-  ours: ConfigWay,
+  theirs: ConfigResult,
+  ours: ConfigResult,
 ): string {
   if (protection !== undefined)
     return `${protection}: ${section === 'lostProtections' ? 'ingress-nginx' : 'ingress-ts'} is stricter`
@@ -175,7 +175,7 @@ export function directiveVerdict(
   { name, ...values }: DirectiveDifference,
   sample: Pick<Witness, 'subject' | 'question'>,
   known: Circumstances,
-  theirs?: ConfigWay,
+  theirs?: ConfigResult,
 ): Compared {
   const witness = { ...sample, ...values }
   if (theirs && isImprovement(name, theirs, known))

@@ -11,7 +11,7 @@ import { connectionEntries } from './access/connections.ts'
 import { type Entry, inSection } from './access/entry.ts'
 import { portEntries } from './access/ports.ts'
 import { compareRequests, requestEntries } from './access/requests.ts'
-import { wayEntries } from './access/ways.ts'
+import { brokenConnectionEntries } from './access/ways.ts'
 import { completeSides } from './answers/sides.ts'
 import { diffDns, diffProxy, ingressResult, policiesNotCompared } from './diff.ts'
 import { environmentPairs } from './environment-pairs.ts'
@@ -87,8 +87,8 @@ function compare(
   const unrendered = onlyUnrendered(after, before)
   const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
-  const ways = wayEntries(inputs, options)
-  const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(ways.entries, fromOutside)]
+  const endToEnd = brokenConnectionEntries(inputs, options)
+  const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, fromOutside)]
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', unrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
   const doubts = [...unsimulated.differing]
@@ -120,7 +120,7 @@ function compare(
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
   // If a protection is lost, a changed value may be the cause, so no value is suggested for `diff.harmlessValues`.
   const values = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
-  const gaps = [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...ways.notCompared]
+  const gaps = [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...endToEnd.notCompared]
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,

@@ -129,10 +129,10 @@ export function addressHop(scene: Scene, leg: Legs['address']): Plan {
   const flow = { from, to, port, protocol }
   const headless = named && scene.snapshot.services.get(named.name, named.namespace)
   if (headless === undefined) return toEndpoint(flow)
-  const way = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
+  const plan = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
   const entry = portOf(headless, port, protocol)
   const { targetPort = port } = entry ?? {}
-  if (entry === undefined || targetPort === port) return way
+  if (entry === undefined || targetPort === port) return plan
   const unmapped = fails('backend', {
     what: `a headless Service does not map ports, so the connection goes to ${joinHostPort(to.kind === 'pod' ? to.pod.name : ip.text, port)}, not to ${targetPort}`,
     object: named,
@@ -140,7 +140,7 @@ export function addressHop(scene: Scene, leg: Legs['address']): Plan {
     fix: `connect to the Pod's port (${targetPort})`,
   })
   const isDoubted = ({ stage, verdict }: Hop): boolean => stage === 'backend' && verdict === 'unknown'
-  return [after(way, (hops) => hops.map((hop) => (isDoubted(hop) ? unmapped : hop)))]
+  return [after(plan, (hops) => hops.map((hop) => (isDoubted(hop) ? unmapped : hop)))]
 }
 
 /**
@@ -155,10 +155,10 @@ function throughPortMapping(scene: Scene, { from, target }: Legs['address']): Pl
   })
   const exposed = atNodePort(scene, request)
   const entrances = entrancesFor(scene, request).filter(({ rank }) => rank < noClaim)
-  const way = exposed
+  const plan = exposed
     ? toService(scene, target, { from, ...exposed })
     : [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
-  return [doubt, oneOf([way, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
+  return [doubt, oneOf([plan, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
 }
 
 /** Finds the Service port whose node port is the request's port. */
@@ -221,12 +221,12 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
     ]
   if (entrances.length > 0) {
     assume(scene, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
-    const way = [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
+    const plan = [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
     // If another product's routing object also names the host, public DNS may point at that product instead.
     const vendor = addressed.length === 0 ? vendorHop(scene, request.host, otherRoutes(scene.input.objects)) : undefined
-    if (vendor) return [after(way, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
+    if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
     const closer = entrances.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(scene, request.host)
-    return closer ? [closer] : way
+    return closer ? [closer] : plan
   }
   if (published !== undefined)
     return toService(scene, target, { from, service: published, port, protocol, via: 'loadBalancer' })

@@ -13,7 +13,7 @@ import { requestTo } from './proxy-service.ts'
 import { followPublished } from './publications.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
 import { isOutsider, type Scene } from './scene.ts'
-import { mostOpen, publishedWays } from './ways-in.ts'
+import { mostOpen, publishedPaths } from './ways-in.ts'
 
 /**
  * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed
@@ -45,11 +45,11 @@ export async function followQuestion(
       : {}
   if (service === undefined) return hops
   // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
-  const way = mostOpen(publishedWays(scene, service, target.port, (one) => followPublished(scene, first, one)))
-  if (way === undefined || verdictOf(way.hops) === 'fails') return hops
-  scene.notes.add(`from outside, the way to the Service is ${way.name}`)
-  scene.arrivals.push(...way.arrivals)
-  return way.hops
+  const published = mostOpen(publishedPaths(scene, service, target.port, (one) => followPublished(scene, first, one)))
+  if (published === undefined || verdictOf(published.hops) === 'fails') return hops
+  scene.notes.add(`from outside, the way to the Service is ${published.name}`)
+  scene.arrivals.push(...published.arrivals)
+  return published.hops
 }
 
 /**

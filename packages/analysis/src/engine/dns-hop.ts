@@ -55,7 +55,7 @@ export function nameHop(scene: Scene, leg: Legs['name']): Plan {
     return meant
       ? [withoutClusterDns(pod)]
       : [passes('dns', `${name} is left to resolvers outside the cluster`), outside]
-  return [...wayToDns(scene, pod), after([], () => answered(scene, leg, meant))]
+  return [...pathToDns(scene, pod), after([], () => answered(scene, leg, meant))]
 }
 
 /**
@@ -304,7 +304,7 @@ export function withoutClusterDns(pod: KnownPod): Hop {
 }
 
 /** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */
-function wayToDns(scene: Scene, pod: KnownPod): Plan {
+function pathToDns(scene: Scene, pod: KnownPod): Plan {
   const from = peerOf(pod)
   const service = scene.snapshot.services.get('kube-dns', 'kube-system')
   const isKnown =

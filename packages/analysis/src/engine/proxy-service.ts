@@ -43,11 +43,13 @@ export function toService(scene: Scene, target: Target, call: ServiceCall): Plan
     gatewayOfService(service) &&
     entrancesOf(scene, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
   if (entrance === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
-  const way = [next('service', entrance.carries ? { ...call, purpose: { kind: 'entrance', entrance, request } } : call)]
-  if (portOf(service, port, protocol)) return way
+  const plan = [
+    next('service', entrance.carries ? { ...call, purpose: { kind: 'entrance', entrance, request } } : call),
+  ]
+  if (portOf(service, port, protocol)) return plan
   // The Service lacks the port. The controller derives its ports from the listeners, so report the Gateway's failure if
   // there is one.
-  return [after([toRoutes(entrance, entrance.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : way))]
+  return [after([toRoutes(entrance, entrance.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : plan))]
 }
 
 /** Returns the plan that continues from an endpoint, or undefined if the endpoint is the final destination. */

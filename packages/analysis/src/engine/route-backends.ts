@@ -63,11 +63,11 @@ export function toRouteBackends(
       }
       const service = { kind: 'Service', namespace, name }
       const protocol = ref.kind === 'UDPRoute' ? 'UDP' : 'TCP'
-      const way = [next('backend', { from, reference: { owner: ref, field: place.field, service, port, protocol } })]
-      if (failure === undefined) return way
+      const plan = [next('backend', { from, reference: { owner: ref, field: place.field, service, port, protocol } })]
+      if (failure === undefined) return plan
       // Run the `backend` step anyway, because it gives a more precise cause for a missing Service or port.
       return [
-        after(way, (hops) =>
+        after(plan, (hops) =>
           hops[0]?.verdict === 'reaches'
             ? [fails('route', { ...place, what: failure, fix: 'correct the rule' })]
             : hops,

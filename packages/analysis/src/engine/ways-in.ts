@@ -11,20 +11,20 @@ import type { Question } from './read-question.ts'
 import type { Scene } from './scene.ts'
 
 /** One network path that a client could try, with its result. */
-export interface Way extends Followed {
+export interface NetworkPath extends Followed {
   /** A label for messages, such as the URL. */
   readonly name: string
 }
 
 /** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
-export function mostOpen<T extends Followed>(ways: readonly T[]): T | undefined {
+export function mostOpen<T extends Followed>(paths: readonly T[]): T | undefined {
   return (['reaches', 'partly', 'unknown', 'fails'] as const)
-    .map((verdict) => ways.find(({ hops }) => verdictOf(hops) === verdict))
+    .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
     .find(Boolean)
 }
 
 /** Creates a path with the verdict `unknown`, for a route that is not evaluated. */
-export function doubtfulWay(what: string, object?: ObjectRef): Way {
+export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
   return {
     name: object ? printRef(object) : 'another way',
     hops: [unknown('route', { what, object, fix: 'check it, or try the connection' })],
@@ -38,32 +38,32 @@ export function doubtfulWay(what: string, object?: ObjectRef): Way {
  *
  * @param port - The name or number of one Service port, or an empty string for all ports.
  */
-export function publishedWays(
+export function publishedPaths(
   scene: Scene,
   service: Service,
   port: string,
   send: (question: Question) => Followed,
-): readonly Way[] {
+): readonly NetworkPath[] {
   const name = printRef(refOf(service, 'Service'))
   const entry = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
   const rules = publicationsOf(scene.input).filter((one) => printRef(one.service) === name)
-  const ways = rules
+  const paths = rules
     .filter(
       (one) => port === '' || (entry !== undefined && [entry.port, entry.name, entry.targetPort].includes(one.port)),
     )
     .map((one) => conclusivePath(one, send(one.question)))
-  return port === '' || entry !== undefined ? [...ways, ...otherWays(scene, service, rules.length > 0)] : ways
+  return port === '' || entry !== undefined ? [...paths, ...otherPaths(scene, service, rules.length > 0)] : paths
 }
 
 /**
  * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
  * request might reach the Service.
  */
-function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: Followed): Way {
+function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: Followed): NetworkPath {
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
-  const way = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
+  const path = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
-  if (way.arrivals.length > 0 || verdict === 'unknown') return way
+  if (path.arrivals.length > 0 || verdict === 'unknown') return path
   const endsEarly = !hops.some((hop) => hop.stage === 'route')
   const endsBehind = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
   // A failure applies to every request if a specific field causes it. An unmatched path or a snippet may depend on the
@@ -72,14 +72,14 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
     cause?.object !== undefined &&
     !['', 'spec.rules'].includes(cause.field) &&
     (printRef(cause.object) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(cause.object.kind))
-  if (verdict === 'fails' && (endsEarly || endsBehind || isBarred)) return way
-  return doubtfulWay(
+  if (verdict === 'fails' && (endsEarly || endsBehind || isBarred)) return path
+  return unknownPath(
     `${printRef(owner)} names ${printRef(service)}; ${question.to} does not get there, but another request may`,
     owner,
   )
 }
 
-function otherWays({ input, options }: Scene, service: Service, hasRules: boolean): readonly Way[] {
+function otherPaths({ input, options }: Scene, service: Service, hasRules: boolean): readonly NetworkPath[] {
   const ref = refOf(service, 'Service')
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)
@@ -102,13 +102,13 @@ function otherWays({ input, options }: Scene, service: Service, hasRules: boolea
   const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))
   return [
     ...annotated.map((one) =>
-      doubtfulWay(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),
+      unknownPath(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),
     ),
-    ...vendors.map((one) => doubtfulWay(`${printRef(refOf(one))} names ${ref.name} and is not evaluated`, refOf(one))),
-    ...(isStream ? [doubtfulWay(`the controller's tcp-services or udp-services name ${keyOf(service)}`, ref)] : []),
+    ...vendors.map((one) => unknownPath(`${printRef(refOf(one))} names ${ref.name} and is not evaluated`, refOf(one))),
+    ...(isStream ? [unknownPath(`the controller's tcp-services or udp-services name ${keyOf(service)}`, ref)] : []),
     ...(isBackend
       ? [
-          doubtfulWay(
+          unknownPath(
             `the controller uses ${keyOf(service)} as a default backend, mirror or authentication service`,
             ref,
           ),

@@ -42,11 +42,11 @@ export function entrancesFor(scene: Scene, request: WebRequest): readonly Entran
  * Continues through the entry points with the best (lowest) rank. If several tie, each is followed as an alternative,
  * because the input does not show which one DNS points to.
  */
-export function throughBest(entrances: readonly Entrance[], way: (entrance: Entrance) => Leg): Fork {
+export function throughBest(entrances: readonly Entrance[], stepFor: (entrance: Entrance) => Leg): Fork {
   const rank = Math.min(...entrances.map((one) => one.rank))
   const best = entrances.filter((one) => one.rank === rank)
   return oneOf(
-    best.map((entrance) => [way(entrance)]),
+    best.map((entrance) => [stepFor(entrance)]),
     `${best.map(({ name }) => name).join(' and ')} both claim the host`,
     "ask for the address of one, with -H 'Host: …'",
   )

@@ -16,7 +16,7 @@ import {
   to,
 } from '../testing/objects.ts'
 import { explain } from './explain.ts'
-import { explainAnyWay } from './isolation.ts'
+import { explainAnyPath } from './isolation.ts'
 
 const base = [...app('db'), ...app('web'), deployment('c')]
 const site = (annotations, path = '/admin Prefix db') => ingress('x', [path], annotations)
@@ -98,15 +98,15 @@ it.each([
   ['a controller that it may not call', 'deploy/c', [fromEdge, ...edge, site(), sends()], 'fails'],
 ])('%s, from "%s"', (_, from, objects, verdict) => {
   for (const name of ['svc/db', 'deploy/db']) {
-    const found = explainAnyWay([...base, ...objects], { from, to: name })
+    const found = explainAnyPath([...base, ...objects], { from, to: name })
     expect(found.verdict, found.summary).toBe(verdict)
   }
 })
 
 it('does not trust what is not rendered, or Pods that it has not seen', () => {
   const input = { ...toInput(base), skipped: [{ name: 'r', reason: 'release', digest: '1' }] }
-  expect(explainAnyWay(input, { to: 'svc/db' }).verdict).toBe('unknown')
-  expect(explainAnyWay([...base, service('x'), policy('p', '')], { from: 'deploy/c', to: 'svc/x' }).verdict).toBe(
+  expect(explainAnyPath(input, { to: 'svc/db' }).verdict).toBe('unknown')
+  expect(explainAnyPath([...base, service('x'), policy('p', '')], { from: 'deploy/c', to: 'svc/x' }).verdict).toBe(
     'unknown',
   )
 })
@@ -118,7 +118,7 @@ it.each([
   ['', 'svc/db:80'],
   ['', 'db.default'],
 ])('rejects "%s" to %s', (from, name) => {
-  expect(() => explainAnyWay(base, { from, to: name }, { isComplete: true })).toThrow(/not in the input|expected svc/)
+  expect(() => explainAnyPath(base, { from, to: name }, { isComplete: true })).toThrow(/not in the input|expected svc/)
 })
 
 it.each([

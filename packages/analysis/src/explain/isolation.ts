@@ -11,7 +11,7 @@ import { type Followed, followPublished } from '../engine/publications.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import { type ExplainOptions, isOutsider, nameOf, peerOf, type Scene, sceneOf } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
-import { doubtfulWay, mostOpen, publishedWays, type Way } from '../engine/ways-in.ts'
+import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/ways-in.ts'
 import { entrancesFor, toRoutes } from '../engine/web-hops.ts'
 import { ArgumentError } from '../errors.ts'
 import { repeatedNames } from '../input/environments.ts'
@@ -26,7 +26,7 @@ import { type Peer, rulesOf } from '../policy/network-policy.ts'
  *
  * @throws ArgumentError when either end is malformed or not in the input
  */
-export function explainAnyWay(
+export function explainAnyPath(
   source: Source,
   { from = '', to }: Pick<Question, 'from' | 'to'>,
   options: ExplainOptions = {},
@@ -36,14 +36,14 @@ export function explainAnyWay(
     throw new ArgumentError(
       `expected svc/NAMESPACE/NAME or a workload such as deploy/NAMESPACE/NAME, without a port, found ${quoteFound(to)}`,
     )
-  const ways = peersNamed(scene, from).flatMap((client) => {
+  const paths = peersNamed(scene, from).flatMap((client) => {
     const { ends, services } = destinationOf(scene, client, to)
     return [
-      ...ends.flatMap((end) => directWays(scene, client, end)),
-      ...services.flatMap((service) => serviceWays(scene, client, service)),
+      ...ends.flatMap((end) => directPaths(scene, client, end)),
+      ...services.flatMap((service) => servicePaths(scene, client, service)),
     ]
   })
-  const open = mostOpen([...ways, ...unreadWays(scene)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
+  const open = mostOpen([...paths, ...unreadPaths(scene)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
   const description = `${from || 'a client outside'} → ${to}`
   if (open !== undefined)
     return diagnosisOf({ ...scene, arrivals: [...open.arrivals] }, `${description} by ${open.name}`, open.hops)
@@ -99,12 +99,12 @@ function followed(scene: Scene, plan: Plan): Followed {
 }
 
 /** Returns the paths directly to a Pod's address or, with `hostNetwork` or host ports, to its node. */
-function directWays(scene: Scene, from: Peer, to: Peer): readonly Way[] {
+function directPaths(scene: Scene, from: Peer, to: Peer): readonly NetworkPath[] {
   const pod = to.kind === 'pod' ? to.pod : undefined
   const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
   if (isOutsider(scene, from) && !isOnNode) return []
   if (pod === undefined && to.kind === 'unseen')
-    return [doubtfulWay(`the input lacks ${to.name}, so the policies that apply are not known`)]
+    return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
   const isSelf = from.kind === 'pod' && from.pod === pod
   return openPorts(scene, from, to, isSelf)
 }
@@ -113,7 +113,7 @@ function directWays(scene: Scene, from: Peer, to: Peer): readonly Way[] {
  * Returns a path for each port worth testing. Each end's policies allow a union of port ranges, and two ranges that
  * overlap do so at the start of one, so the listed start ports, the declared ports and port 80 are enough.
  */
-function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly Way[] {
+function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly NetworkPath[] {
   const listed = (
     [
       [from, 'egress'],
@@ -141,7 +141,7 @@ function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly
   )
 }
 
-function serviceWays(scene: Scene, from: Peer, service: Service): readonly Way[] {
+function servicePaths(scene: Scene, from: Peer, service: Service): readonly NetworkPath[] {
   const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
   const addresses = [
     ...(type === 'LoadBalancer' ? [{ name: 'the load balancer', via: 'loadBalancer' } as const] : []),
@@ -160,13 +160,13 @@ function serviceWays(scene: Scene, from: Peer, service: Service): readonly Way[]
     })),
   )
   const published = [followPublished, ...(isOutsider(scene, from) ? [] : [throughControllerPods])].flatMap((send) =>
-    publishedWays(scene, service, '', (question) => send(scene, from, question)),
+    publishedPaths(scene, service, '', (question) => send(scene, from, question)),
   )
-  return [...exposed, ...published].map((way) => {
-    const hop = decidingHop(way.hops)
+  return [...exposed, ...published].map((path) => {
+    const hop = decidingHop(path.hops)
     return hop?.verdict === 'fails' && hop.stage === 'backend'
-      ? doubtfulWay(`${way.name} is closed only while ${hop.what}`, hop.cause?.object)
-      : way
+      ? unknownPath(`${path.name} is closed only while ${hop.what}`, hop.cause?.object)
+      : path
   })
 }
 
@@ -178,7 +178,7 @@ function throughControllerPods(scene: Scene, from: Peer, question: Question): Fo
   const request = requestTo(from, readTarget(question))
   const entrances = entrancesFor(scene, request)
   const rank = Math.min(...entrances.map((one) => one.rank))
-  const ways = entrances
+  const paths = entrances
     .filter((one) => one.rank === rank)
     .flatMap((entrance) =>
       (entrance.pods.length > 0 ? entrance.pods : [undefined]).map((pod) => {
@@ -187,14 +187,14 @@ function throughControllerPods(scene: Scene, from: Peer, question: Question): Fo
         return followed(scene, [...hops, toRoutes(entrance, pod, request)])
       }),
     )
-  return mostOpen(ways) ?? followPublished(scene, from, question)
+  return mostOpen(paths) ?? followPublished(scene, from, question)
 }
 
 /**
  * Returns a path with the verdict `unknown` if part of the input is unrendered or overridden by another definition.
  * That part may contain a route or policy that allows more.
  */
-function unreadWays({ input, options }: Scene): readonly Way[] {
+function unreadPaths({ input, options }: Scene): readonly NetworkPath[] {
   const unread = options.isComplete
     ? undefined
     : input.skipped?.find(
@@ -204,11 +204,11 @@ function unreadWays({ input, options }: Scene): readonly Way[] {
   return [
     ...(unread
       ? [
-          doubtfulWay(
+          unknownPath(
             `${unread.name} is not rendered, and may open a way; if it does not, say that the files are complete`,
           ),
         ]
       : []),
-    ...(repeated ? [doubtfulWay(`${repeated} has several definitions; name one environment`)] : []),
+    ...(repeated ? [unknownPath(`${repeated} has several definitions; name one environment`)] : []),
   ]
 }

@@ -7,7 +7,7 @@ import type { ResponseLimits } from '../engine/plan.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import { type Check, checkSeconds } from './commands.ts'
 import type { BackendSeen } from './observe.ts'
-import { type Backend, portField, type Way } from './plan-probe.ts'
+import { type Backend, type ClientPath, portField } from './plan-probe.ts'
 import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
 import { diagnoseReadiness } from './readiness.ts'
 
@@ -37,7 +37,7 @@ export interface Responder {
  * @param direct - The result of connecting to the backend's address from the Pod that calls it.
  */
 export function diagnoseBackend(
-  way: Way,
+  clientPath: ClientPath,
   backend: Backend,
   direct: Reply | undefined,
   seen: BackendSeen,
@@ -53,7 +53,7 @@ export function diagnoseBackend(
   const unbound = sockets && !isAccepted ? socketFault(name, backend, sockets, direct) : undefined
   if (unbound !== undefined) return unbound
   if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, seen.readiness)
-  if (direct !== undefined && !isConnected(direct)) return blocked(name, way, backend, direct, seen, suspects)
+  if (direct !== undefined && !isConnected(direct)) return blocked(name, clientPath, backend, direct, seen, suspects)
   if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
   const candidates = [direct, forwarded].filter(isConnected)
@@ -74,8 +74,8 @@ export function diagnoseBackend(
     stage: 'backend',
     name,
     object: (reply.status === 403 && suspects.policy) || pod?.ref,
-    route: way.front && suspects.route,
-    askedPath: (way.front?.check ?? way.destination)?.path,
+    route: clientPath.front && suspects.route,
+    askedPath: (clientPath.front?.check ?? clientPath.destination)?.path,
     limits: backend.limits,
   } as const
   const what = reply.status ? `answers ${reply.status} for ${check.path}` : `accepts connections on port ${check.port}`
@@ -268,7 +268,7 @@ function notListening(name: string, backend: Backend, sockets: readonly Socket[]
 /** Explains why the calling Pod could not connect to the backend. */
 function blocked(
   name: string,
-  way: Way,
+  clientPath: ClientPath,
   backend: Backend,
   direct: Reply,
   seen: BackendSeen,
@@ -296,7 +296,7 @@ function blocked(
     : sockets || isConnected(forwarded)
       ? `${name} listens, but `
       : ''
-  const from = way.caller ? printRef(way.caller.ref) : 'the client'
+  const from = clientPath.caller ? printRef(clientPath.caller.ref) : 'the client'
   const what = `${state}packets from ${from} to ${joinHostPort(check.address, check.port)} are ${direct.outcome === 'dropped' ? 'dropped' : 'rejected'}`
   if (policy !== undefined)
     return fails('ingress', {
@@ -304,7 +304,7 @@ function blocked(
       object: policy,
       fix: 'allow the connection in that policy',
     })
-  const nodes = [...new Set([way.caller?.nodeName, pod?.nodeName].filter(Boolean))]
+  const nodes = [...new Set([clientPath.caller?.nodeName, pod?.nodeName].filter(Boolean))]
   return fails('ingress', {
     what: `${what}; no object explains it`,
     object: pod?.ref ?? portField(backend).object,

@@ -3,13 +3,13 @@
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
 import type { Scene } from '../engine/scene.ts'
-import type { WaySeen } from './observe.ts'
+import type { PathObservations } from './observe.ts'
 import { isConnected, isGood } from './read-output.ts'
 
 /** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
-export function diagnoseName(scene: Scene, seen: WaySeen): Hop | undefined {
-  const { way, lookup, exchanges, clusterIp } = seen
-  const name = way.lookup?.address
+export function diagnoseName(scene: Scene, seen: PathObservations): Hop | undefined {
+  const { clientPath, lookup, exchanges, clusterIp } = seen
+  const name = clientPath.lookup?.address
   if (name === undefined) return undefined
   const reply = exchanges[0]?.reply
   if (lookup?.outcome === 'found') return diagnoseAddresses(name, lookup.addresses, seen)
@@ -18,13 +18,13 @@ export function diagnoseName(scene: Scene, seen: WaySeen): Hop | undefined {
   // must have timed out.
   const isSilent = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
   if (!isSilent && lookup?.outcome !== 'missing' && reply?.outcome !== 'unresolved') return undefined
-  if (way.client === 'here')
+  if (clientPath.client === 'here')
     return fails('dns', {
       what: `${name} does not resolve on this machine`,
-      fix: `add a DNS record${way.front?.addresses[0] ? ` for ${way.front.addresses[0]}` : ''}, or pass --resolve ${name}:${way.lookup?.port}:ADDRESS`,
+      fix: `add a DNS record${clientPath.front?.addresses[0] ? ` for ${clientPath.front.addresses[0]}` : ''}, or pass --resolve ${name}:${clientPath.lookup?.port}:ADDRESS`,
     })
   const { nameservers = [], search = [] } = lookup ?? {}
-  const object = way.client?.ref
+  const object = clientPath.client?.ref
   const servers = `nameserver ${nameservers.join(', ') || 'unknown'}`
   const what = isSilent
     ? `the lookup of ${name} gets no answer from ${servers}`
@@ -32,14 +32,19 @@ export function diagnoseName(scene: Scene, seen: WaySeen): Hop | undefined {
   const dnsIp = scene.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
   // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
   const isForeign = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
-  if (dnsIp !== undefined && isForeign && way.addresses.length > 0)
+  if (dnsIp !== undefined && isForeign && clientPath.addresses.length > 0)
     return fails('dns', {
       what: `${what}; the cluster's DNS is ${dnsIp}`,
       object,
       field: 'spec.dnsPolicy',
       fix: "correct the Pod's dnsPolicy and dnsConfig, or the kubelet's clusterDNS",
     })
-  if (!isSilent && way.addresses.length > 0 && !name.includes('.svc.') && !search.some((one) => one.startsWith('svc.')))
+  if (
+    !isSilent &&
+    clientPath.addresses.length > 0 &&
+    !name.includes('.svc.') &&
+    !search.some((one) => one.startsWith('svc.'))
+  )
     return fails('dns', {
       what: `${what}, since the search list (${search.join(' ') || 'empty'}) lacks the cluster's domains`,
       object,
@@ -50,35 +55,39 @@ export function diagnoseName(scene: Scene, seen: WaySeen): Hop | undefined {
     what: `${what}${isConnected(clusterIp) ? ", although the Service's address accepts connections" : ''}`,
     object: { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' },
     fix:
-      way.addresses.length > 0 || isSilent
+      clientPath.addresses.length > 0 || isSilent
         ? `the cause is beyond what was seen: check the logs of the DNS Pods, and that port 53 is open from ${object ? printRef(object) : 'the client'}`
         : "check the name, and the resolvers to which the cluster's DNS forwards",
   })
 }
 
 /** Reports whether a public name resolves to none of the addresses that its controller publishes. */
-export function leadsElsewhere({ way, lookup }: WaySeen): boolean {
-  const published = way.front?.addresses ?? []
-  const isComparable = way.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))
+export function leadsElsewhere({ clientPath, lookup }: PathObservations): boolean {
+  const published = clientPath.front?.addresses ?? []
+  const isComparable =
+    clientPath.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))
   return isComparable && lookup?.outcome === 'found' && !lookup.addresses.some((one) => published.includes(one))
 }
 
-function diagnoseAddresses(name: string, found: readonly string[], seen: WaySeen): Hop {
-  const { way, exchanges } = seen
+function diagnoseAddresses(name: string, found: readonly string[], seen: PathObservations): Hop {
+  const { clientPath, exchanges } = seen
   const what = `${name} resolves to ${found.slice(0, 3).join(', ')}`
   const reply = exchanges.at(-1)?.reply
   const isAmong = (expected: readonly string[]): boolean => found.some((one) => expected.includes(one))
-  if (way.addresses.length > 0 && !isAmong([...way.addresses, ...(way.service?.spec?.clusterIPs ?? [])]))
+  if (
+    clientPath.addresses.length > 0 &&
+    !isAmong([...clientPath.addresses, ...(clientPath.service?.spec?.clusterIPs ?? [])])
+  )
     return (reply === undefined || isGood(reply) ? unknown : fails)('dns', {
-      what: `${what}, not to ${way.addresses[0]}`,
-      object: way.client === 'here' ? undefined : way.client?.ref,
+      what: `${what}, not to ${clientPath.addresses[0]}`,
+      object: clientPath.client === 'here' ? undefined : clientPath.client?.ref,
       fix: "check the client's /etc/hosts and search list, and the cluster's DNS",
     })
   // A CDN or NAT may be in front of the controller, so a different address is a failure only if the connection to it
   // fails.
   if (leadsElsewhere(seen) && reply !== undefined && !isConnected(reply))
     return fails('dns', {
-      what: `${what}, where nothing answers; ${way.front?.name} has ${way.front?.addresses.join(', ')}`,
+      what: `${what}, where nothing answers; ${clientPath.front?.name} has ${clientPath.front?.addresses.join(', ')}`,
       fix: 'point the name at the controller',
     })
   return passes('dns', what)

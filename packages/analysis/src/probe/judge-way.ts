@@ -10,7 +10,7 @@ import { diagnoseBackend, diagnoseReply, type Suspects } from './judge-backend.t
 import { diagnoseLimits, type OwnAnswer } from './judge-limits.ts'
 import { diagnoseName, leadsElsewhere } from './judge-name.ts'
 import { diagnoseCertificate, diagnoseServerName } from './judge-tls.ts'
-import type { Exchange, Seen, WaySeen } from './observe.ts'
+import type { Exchange, PathObservations, Seen } from './observe.ts'
 import { isMeshed, type ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
@@ -26,15 +26,15 @@ export interface PathDiagnosis {
 /** Returns the hops in path order: the DNS lookup, the connection to the destination, and the backends. */
 export function diagnosePath(
   plan: ProbePlan,
-  seen: WaySeen,
+  seen: PathObservations,
   backends: Seen['backends'],
   suspects: Suspects,
 ): PathDiagnosis {
-  const { way, exchanges, direct } = seen
+  const { clientPath, exchanges, direct } = seen
   const last = exchanges.at(-1)
   const works = last !== undefined && isGood(last.reply) && isEndToEnd(seen, last)
-  const each = way.backends.flatMap((backend) => {
-    const hop = diagnoseBackend(way, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
+  const each = clientPath.backends.flatMap((backend) => {
+    const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
     if (hop === undefined) return []
     const isInDoubt =
       hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
@@ -46,12 +46,12 @@ export function diagnosePath(
       (forwarded === 'refused' ? !isGood(last.reply) : isSilent && last.reply.status === 504)
     return { ...hop, verdict: isInDoubt ? 'unknown' : isBorneOut ? 'fails' : hop.verdict }
   })
-  const isAllBad = each.length === way.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
+  const isAllBad = each.length === clientPath.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
   // If the real request worked, ignore failures of checks that only imitate its last part. A direct check from the
   // client itself is no imitation, and still counts.
-  const isImitation = way.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
+  const isImitation = clientPath.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
   const isOverruled = works && isAllBad && isImitation
-  const unseen: Hop[][] = works ? Array.from({ length: way.backendCount - each.length }, () => []) : []
+  const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - each.length }, () => []) : []
   const behind = (isOverruled ? [] : shared([...each.map((hop) => [hop]), ...unseen], 'endpoints')).map(
     (hop): Hop =>
       works && hop.verdict === 'fails'
@@ -60,7 +60,7 @@ export function diagnosePath(
   )
   // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
   // intended route.
-  const proxy = way.service === undefined && way.backendCount === 0 ? diagnoseProxy(seen) : undefined
+  const proxy = clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
   const name = diagnoseName(plan.scene, seen)
   const connection = diagnoseConnection(plan, seen, name, behind, backends, suspects)
@@ -89,8 +89,8 @@ export function printCheck({ kind, address, port, host, path }: Check): string {
  * Reports whether a successful reply came from the final destination. A proxy can accept a connection or send a
  * redirect regardless of its backends.
  */
-function isEndToEnd(seen: WaySeen, { check, reply }: Exchange): boolean {
-  const { client, front, backendCount } = seen.way
+function isEndToEnd(seen: PathObservations, { check, reply }: Exchange): boolean {
+  const { client, front, backendCount } = seen.clientPath
   if (leadsElsewhere(seen)) return false
   if (reply.location !== undefined) return !front && redirectOf(check, reply.location).kind === 'away'
   if (reply.outcome !== 'open') return true
@@ -100,13 +100,13 @@ function isEndToEnd(seen: WaySeen, { check, reply }: Exchange): boolean {
 
 function diagnoseConnection(
   { scene, settings }: ProbePlan,
-  seen: WaySeen,
+  seen: PathObservations,
   name: Hop | undefined,
   behind: readonly Hop[],
   backends: Seen['backends'],
   suspects: Suspects,
 ): readonly Hop[] {
-  const { way, exchanges } = seen
+  const { clientPath, exchanges } = seen
   const last = exchanges.at(-1)
   const own = [...seen.direct].map(([backend, reply]) => ({
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
@@ -122,16 +122,16 @@ function diagnoseConnection(
     // client.
     return certificate && verdictOf([...hops, ...behind]) === 'reaches' ? [certificate] : hops
   }
-  const byAddress = way.clusterIp && seen.clusterIp && { check: way.clusterIp, reply: seen.clusterIp }
+  const byAddress = clientPath.clusterIp && seen.clusterIp && { check: clientPath.clusterIp, reply: seen.clusterIp }
   const attempt = name?.verdict === 'fails' ? byAddress : last
-  const { check, name: controller, pod } = way.front ?? {}
+  const { check, name: controller, pod } = clientPath.front ?? {}
   const unconnected =
     attempt && !isConnected(attempt.reply) ? diagnoseUnconnected(scene, seen, attempt, behind, suspects) : undefined
   if (seen.front?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {
         what: `${controller} refuses connections to its port ${check?.port}`,
-        object: way.service ? refOf(way.service, 'Service') : pod?.ref,
+        object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
         fix: "connect to a port of the controller, or correct its Service's targetPort",
       }),
     ]
@@ -144,24 +144,25 @@ function diagnoseConnection(
  */
 function diagnoseUnconnected(
   scene: Scene,
-  { way, direct, front, exchanges }: WaySeen,
+  { clientPath, direct, front, exchanges }: PathObservations,
   { check, reply }: Exchange,
   behind: readonly Hop[],
   { policy }: Suspects,
 ): Hop | undefined {
-  const { client, service } = way
+  const { client, service } = clientPath
   const what = `${printCheck(check)} ${printReply(reply)}`
   const object = service && refOf(service, 'Service')
-  const replies = way.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
+  const replies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
   const isFaultBehind = ['fails', 'partly'].includes(verdictOf(behind))
-  const isExplained = replies.length > 0 ? !replies.every(isConnected) : !way.front && reply.outcome === 'refused'
+  const isExplained =
+    replies.length > 0 ? !replies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
   if (isFaultBehind && isExplained) return undefined
-  if (replies.length > 0 && replies.length === way.backendCount && client !== 'here' && client && service) {
+  if (replies.length > 0 && replies.length === clientPath.backendCount && client !== 'here' && client && service) {
     const proxy = scene.pods.all.find(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
     )
     const state = proxy && !proxy.isReady ? `; ${printRef(proxy.ref)} is not ready: ${stateOf(proxy.object)}` : ''
-    if (state === '' && way.backends.some(({ pod }) => pod === client))
+    if (state === '' && clientPath.backends.some(({ pod }) => pod === client))
       return fails('service', {
         what: `${what}, although the endpoints accept connections; the client is one of them, and reaches itself through a Service only with hairpin NAT`,
         object: { kind: 'Node', name: client.nodeName ?? '' },
@@ -173,7 +174,9 @@ function diagnoseUnconnected(
       fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
     })
   }
-  const beyond = front?.status ? `, although ${way.front?.name} answers ${front.status} through a port-forward` : ''
+  const beyond = front?.status
+    ? `, although ${clientPath.front?.name} answers ${front.status} through a port-forward`
+    : ''
   return fails('service', {
     what: `${what}${beyond}${policy ? `; ${printRef(policy)} may apply` : ''}`,
     object: policy ?? object,
@@ -186,16 +189,16 @@ function diagnoseUnconnected(
  * requests.
  */
 function diagnoseAnswer(
-  { way }: WaySeen,
+  { clientPath }: PathObservations,
   { check, reply }: Exchange,
   behind: readonly Hop[],
   own: readonly OwnAnswer[],
   { route, policy }: Suspects,
 ): Hop | undefined {
   if (isGood(reply)) return undefined
-  const { front, service } = way
+  const { front, service } = clientPath
   const { status } = reply
-  const isRedirected = check.path !== (way.destination ?? check).path
+  const isRedirected = check.path !== (clientPath.destination ?? check).path
   const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(behind))
   const limit = mayBeLimit && own.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
   const certain = limit || (verdictOf(behind) === 'reaches' && diagnoseServerName({ check, reply }))
@@ -242,8 +245,8 @@ function diagnoseRedirect(exchanges: readonly Exchange[], { route }: Suspects): 
  * Returns an `unknown` hop if the application may use an HTTP proxy for this destination, because the probe bypasses
  * that proxy.
  */
-function diagnoseProxy({ way, lookup }: WaySeen): Hop | undefined {
-  const { client, destination } = way
+function diagnoseProxy({ clientPath, lookup }: PathObservations): Hop | undefined {
+  const { client, destination } = clientPath
   if (lookup?.unproxied === undefined || client === 'here' || destination === undefined || destination.kind === 'tcp')
     return undefined
   const name = destination.address
@@ -252,7 +255,7 @@ function diagnoseProxy({ way, lookup }: WaySeen): Hop | undefined {
   return unknown('client', {
     what: `the container has HTTP_PROXY or HTTPS_PROXY, and NO_PROXY lacks ${name}; the probe did not use the proxy`,
     object: client?.ref,
-    fix: way.service
+    fix: clientPath.service
       ? `if the application honours the proxy, add ${name} to NO_PROXY`
       : 'try the request through the proxy',
   })

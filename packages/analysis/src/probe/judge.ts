@@ -51,7 +51,7 @@ export function diagnoseProbe(
   session: Pick<Session, 'gaps' | 'changes'>,
 ): Probed {
   const suspects = suspectsOf(predicted)
-  const diagnoses = seen.ways.map((way) => diagnosePath(plan, way, seen.backends, suspects))
+  const diagnoses = seen.clientPaths.map((clientPath) => diagnosePath(plan, clientPath, seen.backends, suspects))
   const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
   const observed = shared(
     diagnoses.map(({ hops }) => hops),
@@ -64,13 +64,13 @@ export function diagnoseProbe(
   const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
-  const connections = seen.ways.flatMap(({ way: { client }, exchanges }) =>
+  const connections = seen.clientPaths.flatMap(({ clientPath: { client }, exchanges }) =>
     exchanges.map(({ check, reply }) => {
       const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
       return `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificate ? ', if the certificate is not verified' : ''}`
     }),
   )
-  const { check, reply } = seen.ways[0]?.exchanges.at(-1) ?? {}
+  const { check, reply } = seen.clientPaths[0]?.exchanges.at(-1) ?? {}
   const arrival = check && reply && `${printCheck(check)} ${printReply(reply)}`
   const { cause, fix } = deciding ?? {}
   return {
@@ -140,7 +140,7 @@ function merge(
   const has = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const blamed = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFaultSeen = verdictOf(observed) !== 'reaches'
-  const lasts = seen.ways.map(({ exchanges }) => exchanges.at(-1)?.reply)
+  const lasts = seen.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
     const isPassed = works || wasPassed(stage, observed, seen)
@@ -175,13 +175,13 @@ function merge(
 }
 
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
-function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { ways }: Seen): boolean {
+function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Seen): boolean {
   if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
   if (stage !== 'egress' && stage !== 'ingress') return false
   return (
-    ways.length > 0 &&
-    ways.every(({ way, direct, exchanges }) => {
-      const replies = [...direct.values(), ...(way.front ? [exchanges[0]?.reply] : [])]
+    clientPaths.length > 0 &&
+    clientPaths.every(({ clientPath, direct, exchanges }) => {
+      const replies = [...direct.values(), ...(clientPath.front ? [exchanges[0]?.reply] : [])]
       return direct.size > 0 && replies.every(isConnected)
     })
   )

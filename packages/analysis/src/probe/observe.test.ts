@@ -121,7 +121,7 @@ it.each([
 
 it('does not blame a Pod for a runtime that cannot forward ports', async () => {
   const { plan } = await probeIn({})
-  const [{ pod, check }] = plan.ways[0].backends
+  const [{ pod, check }] = plan.clientPaths[0].backends
   const session = sessionOf(plan, async () => ({
     stdout: 'Connected\n',
     stderr: 'error forwarding port 8080: socat not found',

@@ -13,7 +13,7 @@ import {
   printScripts,
   socketsCommand,
 } from './commands.ts'
-import type { Backend, ProbePlan, Way } from './plan-probe.ts'
+import type { Backend, ClientPath, ProbePlan } from './plan-probe.ts'
 import { isGood, type Lookup, parseLookup, parseReply, type Reply, type Socket } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
 import { isRestricted, type Session } from './session.ts'
@@ -25,8 +25,8 @@ export interface Exchange {
 }
 
 /** The observations along one client's path. */
-export interface WaySeen {
-  readonly way: Way
+export interface PathObservations {
+  readonly clientPath: ClientPath
   readonly lookup: Lookup | undefined
   /** The request to the destination, followed by one for each redirect. */
   readonly exchanges: readonly Exchange[]
@@ -51,53 +51,53 @@ export interface BackendSeen {
 
 /** All observations of one probe. */
 export interface Seen {
-  readonly ways: readonly WaySeen[]
+  readonly clientPaths: readonly PathObservations[]
   readonly backends: ReadonlyMap<Backend, BackendSeen>
 }
 
 const mostRedirects = 4
 
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
-export async function observe({ ways }: ProbePlan, session: Session): Promise<Seen> {
-  const batches = batchesOf(ways)
+export async function observe({ clientPaths }: ProbePlan, session: Session): Promise<Seen> {
+  const batches = batchesOf(clientPaths)
   const running = new Map([...batches].map(([place, checks]) => [place, session.check(place, checks)]))
-  const output = async (place: Way['client'], check: Check | undefined): Promise<string> =>
+  const output = async (place: ClientPath['client'], check: Check | undefined): Promise<string> =>
     (place && check && (await running.get(place))?.[batches.get(place)?.indexOf(check) ?? -1]) ?? ''
-  const reply = async (place: Way['client'], check: Check | undefined): Promise<Reply | undefined> =>
+  const reply = async (place: ClientPath['client'], check: Check | undefined): Promise<Reply | undefined> =>
     parseReply(await output(place, check), check?.kind ?? '')
 
-  const observeWay = async (way: Way): Promise<WaySeen> => {
-    const { client, caller, front } = way
-    const first = await reply(client, way.destination)
-    const lookup = await output(client, way.lookup)
+  const observePath = async (clientPath: ClientPath): Promise<PathObservations> => {
+    const { client, caller, front } = clientPath
+    const first = await reply(client, clientPath.destination)
+    const lookup = await output(client, clientPath.lookup)
     const direct = new Map<Backend, Reply | undefined>()
-    for (const backend of way.backends) direct.set(backend, await reply(caller, backend.check))
+    for (const backend of clientPath.backends) direct.set(backend, await reply(caller, backend.check))
     return {
-      way,
+      clientPath,
       lookup: lookup === '' ? undefined : parseLookup(lookup),
-      exchanges: await followRedirects(session, way, first),
-      clusterIp: await reply(client, way.clusterIp),
+      exchanges: await followRedirects(session, clientPath, first),
+      clusterIp: await reply(client, clientPath.clusterIp),
       direct,
       front: !first?.status && front?.pod && front.check ? await session.forward(front.pod, front.check) : undefined,
     }
   }
   const observeOne = async (backend: Backend): Promise<readonly [Backend, BackendSeen]> => {
-    const callers = ways.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
+    const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
     const direct = Promise.all(callers.map((caller) => reply(caller, backend.check)))
     return [backend, await observeBackend(session, backend, direct)]
   }
   const [seen, backends] = await Promise.all([
-    Promise.all(ways.map(observeWay)),
-    Promise.all(backendsOf(ways).map(observeOne)),
+    Promise.all(clientPaths.map(observePath)),
+    Promise.all(backendsOf(clientPaths).map(observeOne)),
   ])
-  return { ways: seen, backends: new Map(backends) }
+  return { clientPaths: seen, backends: new Map(backends) }
 }
 
 /** Prints the commands of a plan as a shell script, for `--dry-run`. */
 export function printProbe(plan: ProbePlan): string {
-  const { settings, ways } = plan
-  const batches = [...batchesOf(ways)]
-  const backends = backendsOf(ways).flatMap(({ pod, ...rest }) => (pod ? [{ ...rest, pod }] : []))
+  const { settings, clientPaths } = plan
+  const batches = [...batchesOf(clientPaths)]
+  const backends = backendsOf(clientPaths).flatMap(({ pod, ...rest }) => (pod ? [{ ...rest, pod }] : []))
   const pods = new Set([
     ...batches.flatMap(([place]) => (place === 'here' ? [] : place)),
     ...backends.map(({ pod }) => pod),
@@ -121,7 +121,7 @@ export function printProbe(plan: ProbePlan): string {
       backends.map(({ pod }) => socketsCommand(settings, pod)),
     ),
     conditional('Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.', [
-      ...ways.flatMap(({ front }) =>
+      ...clientPaths.flatMap(({ front }) =>
         front?.pod && front.check ? forwardCommand(settings, front.pod, front.check) : [],
       ),
       ...backends.flatMap(({ pod, readiness }) =>
@@ -149,13 +149,13 @@ export function printProbe(plan: ProbePlan): string {
  * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The destination comes first, because
  * the script may start Node.js only for the first check.
  */
-function batchesOf(ways: readonly Way[]): ReadonlyMap<KnownPod | 'here', readonly Check[]> {
+function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly Check[]> {
   const batches = new Map<KnownPod | 'here', readonly Check[]>()
-  const add = (place: Way['client'], checks: readonly (Check | undefined)[]): void => {
+  const add = (place: ClientPath['client'], checks: readonly (Check | undefined)[]): void => {
     const all = new Set([...((place && batches.get(place)) ?? []), ...checks.flatMap((check) => check ?? [])])
     if (place !== undefined && all.size > 0) batches.set(place, [...all])
   }
-  for (const { client, destination, lookup, clusterIp, caller, backends } of ways) {
+  for (const { client, destination, lookup, clusterIp, caller, backends } of clientPaths) {
     add(client, [destination, lookup, clusterIp])
     add(
       caller,
@@ -165,12 +165,16 @@ function batchesOf(ways: readonly Way[]): ReadonlyMap<KnownPod | 'here', readonl
   return batches
 }
 
-function backendsOf(ways: readonly Way[]): readonly Backend[] {
-  return [...new Set(ways.flatMap(({ backends }) => backends))]
+function backendsOf(clientPaths: readonly ClientPath[]): readonly Backend[] {
+  return [...new Set(clientPaths.flatMap(({ backends }) => backends))]
 }
 
-async function followRedirects(session: Session, way: Way, first: Reply | undefined): Promise<readonly Exchange[]> {
-  const { client, destination } = way
+async function followRedirects(
+  session: Session,
+  clientPath: ClientPath,
+  first: Reply | undefined,
+): Promise<readonly Exchange[]> {
+  const { client, destination } = clientPath
   if (client === undefined || destination === undefined || first === undefined) return []
   let last = { check: destination, reply: first }
   const exchanges = [last]

@@ -47,7 +47,7 @@ export interface Front {
 }
 
 /** The checks planned for one client's path. */
-export interface Way {
+export interface ClientPath {
   /** Where the checks run: a Pod, or `here` for this machine. Undefined if no command can be run on the client. */
   readonly client: KnownPod | 'here' | undefined
   readonly lookup: Check | undefined
@@ -74,7 +74,7 @@ export interface ProbePlan {
   readonly scene: Scene
   readonly asked: string
   readonly settings: Settings
-  readonly ways: readonly Way[]
+  readonly clientPaths: readonly ClientPath[]
   /** What cannot be observed, regardless of the user's permissions. */
   readonly gaps: readonly string[]
 }
@@ -118,20 +118,20 @@ export async function planProbe(
   const clients = byClient(legs)
   const gaps = new Set<string>()
   const known = new Map<string, Backend>()
-  const ways = [...clients].slice(0, mostClients).map(([from, own]) => {
-    const way = wayOf(scene, target, from, own)
+  const clientPaths = [...clients].slice(0, mostClients).map(([from, own]) => {
+    const clientPath = clientPathOf(scene, target, from, own)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
-    const backends = way.backends.flatMap((backend) => {
+    const backends = clientPath.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
       if (!known.has(key) && known.size < mostBackends) known.set(key, backend)
       return known.get(key) ?? []
     })
-    if (backends.length < way.backendCount)
-      gaps.add(`only ${backends.length} of ${way.backendCount} endpoints are probed`)
-    if (way.client === undefined)
+    if (backends.length < clientPath.backendCount)
+      gaps.add(`only ${backends.length} of ${clientPath.backendCount} endpoints are probed`)
+    if (clientPath.client === undefined)
       gaps.add('nothing can be run on the client; name a running Pod, or omit --from to connect from this machine')
-    if (way.backends.some(({ protocol }) => protocol !== 'TCP')) gaps.add('only TCP connections are tried')
-    return { ...way, backends }
+    if (clientPath.backends.some(({ protocol }) => protocol !== 'TCP')) gaps.add('only TCP connections are tried')
+    return { ...clientPath, backends }
   })
   if (clients.size > mostClients) gaps.add(`only ${mostClients} of ${clients.size} client Pods are probed`)
   const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
@@ -139,7 +139,7 @@ export async function planProbe(
     scene,
     asked: `${question.from || 'this machine'} → ${question.to}`,
     settings: { ...options, method: (question.method ?? 'GET').toUpperCase(), headers },
-    ways,
+    clientPaths,
     gaps: [...gaps],
   }
 }
@@ -178,7 +178,7 @@ function byClient(legs: readonly AnyLeg[]): ReadonlyMap<Peer, readonly AnyLeg[]>
   return clients
 }
 
-function wayOf(scene: Scene, target: Target, from: Peer, legs: readonly AnyLeg[]): Way {
+function clientPathOf(scene: Scene, target: Target, from: Peer, legs: readonly AnyLeg[]): ClientPath {
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
   const routeAt = legs.findIndex(({ hop }) => hop === 'route')
   const before = routeAt < 0 ? legs : legs.slice(0, routeAt)

@@ -6,7 +6,7 @@ import { isPrivateAddress, printClient } from '../../engine/client.ts'
 import { publicationsOf } from '../../engine/publications.ts'
 import { type Answer, answerFor, mayGetIn } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
-import { type PortWay, portWays } from '../answers/port-ways.ts'
+import { type PortPath, portPaths } from '../answers/port-ways.ts'
 import type { Side } from '../answers/sides.ts'
 import { classify } from '../judgement/judge.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
@@ -20,8 +20,8 @@ const closed: Answer = { outcome: 'out', text: 'is not open' }
 /** Returns one entry for each port that is newly exposed or cut, and one for each protection that a port loses. */
 export function portEntries([before, after]: readonly [Side, Side]): readonly Entry[] {
   const inputs = [before.input, after.input] as const
-  const byPort = (side: Side): ReadonlyMap<string, readonly PortWay[]> =>
-    groupBy(portWays(side), ({ subject, what }) => `${subject} ${what}`)
+  const byPort = (side: Side): ReadonlyMap<string, readonly PortPath[]> =>
+    groupBy(portPaths(side), ({ subject, what }) => `${subject} ${what}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
   const circumstances = {
     kind: 'entry',
@@ -30,17 +30,17 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
   } as const
   // For a `svc/…` target, `explain` follows any path to the Service, including its cluster IP if the client has a
   // private address. If there is such a path, the command would not demonstrate this change, so none is suggested.
-  const hasOtherWay = (subject: string, what: string, target: string, address: string): boolean =>
+  const hasOtherPath = (subject: string, what: string, target: string, address: string): boolean =>
     target.startsWith('svc/') &&
     (isPrivateAddress(address) ||
       inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject) ||
-      [...oldPorts.values(), ...newPorts.values()].flat().some((way) => way.target === target && way.what !== what))
+      [...oldPorts.values(), ...newPorts.values()].flat().some((path) => path.target === target && path.what !== what))
   return [...new Set([...newPorts.keys(), ...oldPorts.keys()])].flatMap((key) => {
     const [was = [], is = []] = [oldPorts.get(key), newPorts.get(key)]
-    const ways = [...is, ...was]
-    const { subject = '', what = '', target } = ways[0] ?? {}
-    const findings = addressesFor(ways)
-      .flatMap((address) => clientsAt(address, ways))
+    const paths = [...is, ...was]
+    const { subject = '', what = '', target } = paths[0] ?? {}
+    const findings = addressesFor(paths)
+      .flatMap((address) => clientsAt(address, paths))
       .flatMap((client) => {
         const [old, now] = [answerFor(was, client, closed), answerFor(is, client, closed)]
         return classify(old, now, circumstances).map((finding) => ({ client, old, now, finding }))
@@ -51,9 +51,9 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
         const { section, protection } = finding
         const isPlace = protection === undefined && old.rule?.how !== now.rule?.how
         const [from, to] = isPlace ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
-        const address = addressToExplain(client, ways)
+        const address = addressToExplain(client, paths)
         const canExplain =
-          target && address && !(section === 'cut' && mayGetIn(now)) && !hasOtherWay(subject, what, target, address)
+          target && address && !(section === 'cut' && mayGetIn(now)) && !hasOtherPath(subject, what, target, address)
         const explain = canExplain ? [target, '--from', address] : undefined
         const change = {
           subject,

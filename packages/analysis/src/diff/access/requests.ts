@@ -81,7 +81,8 @@ export function compareRequests(
     (evaluate: RequestEvaluator): RequestEvaluator =>
     (request) => {
       const entrances = evaluate(request)
-      for (const ways of entrances.values()) for (const { answer } of ways) reachedRules.add(answer.rule?.source ?? '')
+      for (const paths of entrances.values())
+        for (const { answer } of paths) reachedRules.add(answer.rule?.source ?? '')
       return entrances
     }
   const evaluators = [recording(createEvaluator(old, now, scope)), recording(createEvaluator(now, old, scope))] as const
@@ -240,10 +241,10 @@ const ingressesByHostname = oncePer(({ snapshot }: Input) =>
  */
 function requestWitness(
   inputs: readonly [Input, Input],
-  { hostname, request, client, old, now, finding, ways, isAtOneAddress }: RequestFinding,
+  { hostname, request, client, old, now, finding, paths, isAtOneAddress }: RequestFinding,
 ): Witness {
   const printed = printRequest(request)
-  const from = addressToExplain(client, ways)
+  const from = addressToExplain(client, paths)
   // `explain` treats a password as valid for every realm, so it cannot reproduce a rejected password.
   const hasWrongPassword = client.credentials.some(
     ({ kind }) => kind === 'basic authentication' && [old.barrier, now.barrier].includes(kind),

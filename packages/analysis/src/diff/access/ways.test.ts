@@ -3,7 +3,7 @@ import { toInput } from '../../input/to-input.ts'
 import { app, deployment, ingress, object } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 import { printDiff } from '../report/print-diff.ts'
-import { wayEntries } from './ways.ts'
+import { brokenConnectionEntries } from './ways.ts'
 
 const base = [...app('web'), deployment('c')]
 const site = (annotations, ...paths) => ingress('x', paths.length > 0 ? paths : ['/ Prefix web'], annotations)
@@ -57,7 +57,7 @@ it.each([
 
 it('spends its budget on the changed Ingress, and says what is left', () => {
   const side = (port) => toInput([...base, ingress('a', ['/a Prefix web']), site({}, `/x Prefix web ${port}`)])
-  expect(wayEntries([side(80), side(81)], {}, 1)).toMatchObject({
+  expect(brokenConnectionEntries([side(80), side(81)], {}, 1)).toMatchObject({
     entries: [{ section: 'cut' }],
     notCompared: [expect.stringContaining('1 more')],
   })

@@ -11,7 +11,7 @@ import type { Answer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
 import { classify } from '../judgement/judge.ts'
 import { type SampleDescription, witnessOf } from '../judgement/witness.ts'
-import { wayQuestions } from '../questions/way-questions.ts'
+import { connectionChecks } from '../questions/way-questions.ts'
 import { workloadsOf } from '../questions/workloads.ts'
 import type { EffectChange } from '../report/effect.ts'
 import type { Compared, Entry } from './entry.ts'
@@ -24,9 +24,9 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
  *
  * @param urlBudget - the maximum number of URLs to follow
  */
-export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
+export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
   const [before, after] = [sceneOf(inputs[0], options), sceneOf(inputs[1], options)]
-  const { checks, omittedUrls } = wayQuestions(inputs, urlBudget)
+  const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
   const followed = checks.flatMap((one) => {
     const answerIn = (scene: Scene): Answer => hopsAnswer(one.follow({ ...scene, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]

@@ -106,7 +106,7 @@ export interface Guard {
 }
 
 /** One network path that a request or connection may take, with the conditions that a client must meet to use it. */
-export interface Way extends Login {
+export interface AccessPath extends Login {
   /** The result for a client that meets all the conditions. */
   readonly answer: Answer
   /** The fraction of requests that take this path. Default: 1. */
@@ -126,12 +126,12 @@ export interface AddressFilter {
 }
 
 /** Returns all address filters of a path, including the one that the simulation has already applied. */
-export function filtersOf({ filters = [], simulatedFilter }: Way): readonly AddressFilter[] {
+export function filtersOf({ filters = [], simulatedFilter }: AccessPath): readonly AddressFilter[] {
   return simulatedFilter === undefined ? filters : [...filters, simulatedFilter]
 }
 
-function printRanges(way: Way): string {
-  const filters = filtersOf(way)
+function printRanges(accessPath: AccessPath): string {
+  const filters = filtersOf(accessPath)
   const lists = filters.map(({ allowed }) => allowed.join(', ')).filter(Boolean)
   const excepted = filters.flatMap(({ denied = [] }) => denied).join(', ')
   return `${lists.join(' within ') || 'any client'}${excepted && ` except ${excepted}`}`
@@ -151,11 +151,11 @@ export function mayGetIn({ outcome }: Answer): boolean {
  *
  * @param otherwise - the answer if there is no path
  */
-export function answerFor(ways: readonly Way[], client: Client, otherwise: Answer = notServed): Answer {
-  const answers = ways.map((way) => ({
-    ...answerOn(way, client),
-    ranges: printRanges(way),
-    probability: way.probability ?? 1,
+export function answerFor(paths: readonly AccessPath[], client: Client, otherwise: Answer = notServed): Answer {
+  const answers = paths.map((accessPath) => ({
+    ...answerOn(accessPath, client),
+    ranges: printRanges(accessPath),
+    probability: accessPath.probability ?? 1,
   }))
   const open = answers.filter(mayGetIn)
   const [first = otherwise] = [...open, ...answers.filter(({ barrier }) => barrier !== undefined), ...answers]
@@ -187,7 +187,10 @@ function weakestOnAll(guard: Guard, answers: readonly Answer[]): Guard | undefin
 }
 
 /** Applies the network, source range and authentication conditions of one path to a client. */
-function answerOn({ answer, isInternal, filters = [], demands = [], satisfiesAny }: Way, client: Client): Answer {
+function answerOn(
+  { answer, isInternal, filters = [], demands = [], satisfiesAny }: AccessPath,
+  client: Client,
+): Answer {
   const refused = (text: string, barrier?: string): Answer => ({
     outcome: 'out',
     text,

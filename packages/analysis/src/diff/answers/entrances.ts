@@ -14,13 +14,13 @@ import type { Controller } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
-import type { Way } from './answer.ts'
+import type { AccessPath } from './answer.ts'
 import type { Side } from './sides.ts'
-import { simulatedWays } from './simulated-ways.ts'
-import { ingressPlace, ingressWays, routeWay } from './specified-ways.ts'
+import { simulatedPaths } from './simulated-ways.ts'
+import { ingressPaths, ingressPlace, routePath } from './specified-ways.ts'
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
-export type Entrances = ReadonlyMap<string, readonly Way[]>
+export type Entrances = ReadonlyMap<string, readonly AccessPath[]>
 
 /**
  * Evaluates a request against one side, which may be a set of manifests or the configuration of a running controller.
@@ -42,7 +42,7 @@ interface Entrance {
    * host. Public DNS is assumed to point at the most specific one.
    */
   readonly rank: number
-  readonly ways: readonly Way[]
+  readonly paths: readonly AccessPath[]
 }
 
 /**
@@ -56,7 +56,7 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
   const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerResult): Entrance => {
     const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntrance(model)
     const simulation = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
-    return { name, rank: simulatedRank(answer, request.host), ways: simulatedWays(simulation, answer) }
+    return { name, rank: simulatedRank(answer, request.host), paths: simulatedPaths(simulation, answer) }
   }
   const usualEntrance = (request: SimulatedRequest): Entrance => {
     const answer = simulate(side.foreignModel, request)
@@ -64,7 +64,7 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
     if (isForeign || side.foreignModel === side.model) return entranceOf(side.foreignModel, request, answer)
     return entranceOf(side.model, request, simulate(side.model, request))
   }
-  if (!hasAllControllers) return (request) => new Map([['', usualEntrance(withPassword(request)).ways]])
+  if (!hasAllControllers) return (request) => new Map([['', usualEntrance(withPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
@@ -87,13 +87,14 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
     const model = isOurs ? side.model : side.foreignModel
     const answer = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
     const own = answer?.gateway && entranceOf(model, request, answer)
-    const ways = listenersFor(gateway, request).flatMap((one) => routeWay(side.input, gateway, one, request) ?? [])
+    const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
     const rank = routeRank(gateway, request.host)
     const isAmong = (names: ReadonlySet<string>): boolean =>
-      names.has(name) || ways.some(({ route }) => names.has(printRef(route)))
-    if (isOurs) return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, ways } : []].flat()
+      names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
+    if (isOurs)
+      return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, ways: paths } : []].flat()
     const hasFailed = answer?.branches.some(({ target }) => target?.failure !== undefined)
-    return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, ways }]
+    return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, paths }]
   }
 
   return (given) => {
@@ -105,14 +106,16 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
       ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
     ].flatMap((gateway) => gatewayEntrances(gateway, request))
     const usual = usualEntrance(request)
-    const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(({ ways }) => ways.length > 0)
+    const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
+      ({ paths }) => paths.length > 0,
+    )
     const best = Math.min(...all.map(({ rank }) => rank))
-    const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
+    const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
     // a route matches it more specifically, and the routes serve the hosts that no Ingress has.
     const mayShare = ourGateways.some((name) => entrances.has(name)) && !side.foreign.has(usual.name)
     const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
-    if (mayShare && isOfIngresses) entrances.set(classEntrance(side.model), usual.ways)
+    if (mayShare && isOfIngresses) entrances.set(classEntrance(side.model), usual.paths)
     return entrances
   }
 }
@@ -195,7 +198,7 @@ function createClassEvaluator(
     return [...groupBy(rules, entranceName)].map(([name, own]) => ({
       name,
       rank: hostRank(own[0]?.host ?? '', request.host) ?? unclaimed,
-      ways: ingressWays(side.input, own, request),
+      ways: ingressPaths(side.input, own, request),
     }))
   }
 }

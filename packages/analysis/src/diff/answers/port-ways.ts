@@ -11,13 +11,13 @@ import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { objectsByName } from '../questions/workloads.ts'
-import type { Answer, Way } from './answer.ts'
+import type { AccessPath, Answer } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import type { Side } from './sides.ts'
 import { annotatedProtections, gatewayPlace } from './specified-ways.ts'
 
 /** A network path to an exposed port. `subject` and `what` together identify the port on both sides. */
-export interface PortWay extends Way {
+export interface PortPath extends AccessPath {
   readonly subject: string
   /** Describes the port, such as `port 80/TCP on a node port`. */
   readonly what: string
@@ -29,13 +29,13 @@ export interface PortWay extends Way {
  * Returns the paths to all exposed ports. TCP/UDP listeners come first, because they bypass all HTTP authentication and
  * filters.
  */
-export function portWays(side: Side): readonly PortWay[] {
+export function portPaths(side: Side): readonly PortPath[] {
   const { input } = side
   return [
     ...routeStreams(input),
     ...configMapStreams(side),
-    ...[...input.snapshot.services].flatMap((service) => serviceWays(input, service)),
-    ...hostWays(input),
+    ...[...input.snapshot.services].flatMap((service) => servicePaths(input, service)),
+    ...hostPortPaths(input),
   ]
 }
 
@@ -44,12 +44,12 @@ function open(how: string, more: Pick<Answer, 'backends' | 'guards' | 'objects' 
   return { outcome: 'in', text, rule: { path: '', how }, ...more }
 }
 
-function serviceWays(input: Input, service: Service): readonly PortWay[] {
+function servicePaths(input: Input, service: Service): readonly PortPath[] {
   const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
   const ref = refOf(service, 'Service')
   const subject = printRef(ref)
-  const ways: PortWay[] = []
-  if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return ways
+  const paths: PortPath[] = []
+  if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return paths
   const isInternal = isInternalBalancer(service)
   const { guards } = annotatedProtections(service)
   // Reads the Service as written, because the snapshot has an inferred node port wherever the manifest sets none.
@@ -60,7 +60,7 @@ function serviceWays(input: Input, service: Service): readonly PortWay[] {
     const target = `svc/${keyOf(service)}:${port}${suffix}`
     const behind = { backends: [backendAt(input, ref, port, protocol)], objects: [ref] }
     if (type === 'LoadBalancer')
-      ways.push({
+      paths.push({
         subject,
         what: `${name} on a load balancer`,
         target,
@@ -69,21 +69,21 @@ function serviceWays(input: Input, service: Service): readonly PortWay[] {
         answer: open(isInternal ? 'an internal load balancer' : 'a public load balancer', { ...behind, guards }),
       })
     if (type === 'NodePort' || (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)))
-      ways.push({
+      paths.push({
         subject,
         what: `${name} on a node port`,
         target: type === 'NodePort' ? target : undefined,
         answer: open('every node', { ...behind, nodePort: portOf(written, port, protocol)?.nodePort || undefined }),
       })
     for (const ip of externalIPs)
-      ways.push({
+      paths.push({
         subject,
         what: `${name} on ${ip}`,
         target: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
         answer: open('an external IP', behind),
       })
   }
-  return ways
+  return paths
 }
 
 const allOfIPv4 = '0.0.0.0/0'
@@ -107,7 +107,7 @@ function balancerRanges(service: Service): readonly string[] {
   return isDualStack ? [...written, ...unlisted] : written
 }
 
-function hostWays({ objects }: Input): readonly PortWay[] {
+function hostPortPaths({ objects }: Input): readonly PortPath[] {
   return podIndex(objects).all.flatMap(({ ref, spec }) =>
     (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((what) => ({
       subject: printRef(ref),
@@ -117,7 +117,7 @@ function hostWays({ objects }: Input): readonly PortWay[] {
   )
 }
 
-function routeStreams(input: Input): readonly PortWay[] {
+function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
@@ -142,7 +142,7 @@ function routeStreams(input: Input): readonly PortWay[] {
 }
 
 /** Returns a path for each entry of the controllers' `tcp-services` and `udp-services` ConfigMaps. */
-function configMapStreams({ input, model, otherControllers }: Side): readonly PortWay[] {
+function configMapStreams({ input, model, otherControllers }: Side): readonly PortPath[] {
   return [model, ...otherControllers.map(({ translation }) => translation.value)].flatMap(({ stream, options }) =>
     stream.map(({ port, protocol, service, servicePort }) => {
       const [namespace = '', name = ''] = (

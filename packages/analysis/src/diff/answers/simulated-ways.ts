@@ -21,7 +21,7 @@ import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isOffloaded } from '../questions/offloaded-requests.ts'
 import { flattenValue } from '../report/flatten-value.ts'
-import { type Answer, type AnsweringRule, type Guard, notServed, type Way } from './answer.ts'
+import { type AccessPath, type Answer, type AnsweringRule, type Guard, notServed } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
@@ -51,13 +51,13 @@ interface Taken extends Place {
  * Returns one path for each backend that may receive the request, or one for the response that the controller sends
  * itself.
  */
-export function simulatedWays(simulation: Simulation, { gateway, branches }: ControllerResult): readonly Way[] {
+export function simulatedPaths(simulation: Simulation, { gateway, branches }: ControllerResult): readonly AccessPath[] {
   const { input, snapshot, model, request } = simulation
   const taken = gateway === undefined ? byIngress(simulation, branches[0]) : byRoute(simulation, gateway)
   const { rule, filters } = taken
   const front = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
   const isInternal = taken.isInternal || (front.length > 0 && front.every(isInternalBalancer))
-  return branches.flatMap((branch): readonly Way[] => {
+  return branches.flatMap((branch): readonly AccessPath[] => {
     const { probability, trace, decision, features = model.plain, target } = branch
     const { protections, certificateMode, ...login } = accessOf(model, request, branch, gateway)
     const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough

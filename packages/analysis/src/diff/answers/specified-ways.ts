@@ -22,13 +22,13 @@ import { weighted, writtenRoute } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isProtection, vendorAnnotations } from '../../input/vendor-objects.ts'
-import type { Answer, Backend, Guard, Way } from './answer.ts'
+import type { AccessPath, Answer, Backend, Guard } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 
 /** Which clients can reach the load balancer of an Ingress or Gateway, and the objects that determine this. */
 export interface Place {
   readonly isInternal: boolean
-  readonly filters: NonNullable<Way['filters']>
+  readonly filters: NonNullable<AccessPath['filters']>
   readonly objects: readonly ObjectRef[]
 }
 
@@ -87,7 +87,7 @@ export function gatewayPlace({ snapshot }: Input, ref: ObjectRef): Place & Retur
  * Returns a path for each Ingress rule that matches the request best. If several match equally well, the controller may
  * choose any of them.
  */
-export function ingressWays(input: Input, rules: readonly Rule[], request: SimulatedRequest): readonly Way[] {
+export function ingressPaths(input: Input, rules: readonly Rule[], request: SimulatedRequest): readonly AccessPath[] {
   const [path = '/'] = (request.path ?? '/').split('?')
   const matching = matchingRules(rules, request.host, path)
   const matchOf = (rule: Rule | undefined): string => `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
@@ -123,12 +123,12 @@ export function ingressWays(input: Input, rules: readonly Rule[], request: Simul
 const tls: Guard = { name: 'TLS', text: 'configured' }
 
 /** Returns the path of a request through the given listeners of a Gateway, or `undefined` if no route rule matches. */
-export function routeWay(
+export function routePath(
   input: Input,
   gateway: ResolvedGateway & { readonly isAssumed: boolean },
   listeners: readonly ResolvedListener[],
   request: SimulatedRequest,
-): (Way & { readonly route: ObjectRef }) | undefined {
+): (AccessPath & { readonly route: ObjectRef }) | undefined {
   const { scheme = 'http', port = 80, path = '/' } = request
   const webRequest = { ...request, scheme, port, path, protocol: 'TCP', isOpaque: false, clientIp: undefined }
   const winner = chooseRule(listeners, webRequest, undefined, gateway.ref)

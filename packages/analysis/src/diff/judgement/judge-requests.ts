@@ -3,7 +3,7 @@
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
-import { type Answer, answerFor, filtersOf, type Way } from '../answers/answer.ts'
+import { type AccessPath, type Answer, answerFor, filtersOf } from '../answers/answer.ts'
 import type { Entrances, RequestEvaluator } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostRequests } from '../questions/sample-requests.ts'
@@ -23,7 +23,7 @@ export interface RequestFinding {
    */
   readonly isAtOneAddress: boolean
   /** The network paths that were compared, from both sides. */
-  readonly ways: readonly Way[]
+  readonly paths: readonly AccessPath[]
 }
 
 /** One request to one scheme and port, with the entry points that receive it on each side. */
@@ -53,14 +53,14 @@ export function judgeHost(
         }
       })
     const first = send(outsideAddress)
-    return addressesFor(first.flatMap(waysOfBoth)).map((address) => ({
+    return addressesFor(first.flatMap(pathsOfBoth)).map((address) => ({
       address,
       sent: address === outsideAddress ? first : send(address),
     }))
   })
   const past: Circumstances = { kind: 'entry', ...known }
   return rounds.flatMap(({ address, sent }) =>
-    clientsAt(address, sent.flatMap(waysOfBoth)).flatMap((client) =>
+    clientsAt(address, sent.flatMap(pathsOfBoth)).flatMap((client) =>
       sent.flatMap((one) =>
         compareRequest(one, sent, client, past).map((compared) => ({ hostname, client, ...compared })),
       ),
@@ -69,24 +69,24 @@ export function judgeHost(
 }
 
 /** Returns one client address for each group of addresses that the source ranges of these paths treat alike. */
-export function addressesFor(ways: readonly Way[]): readonly string[] {
-  return addressesAround(ways.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied]))
+export function addressesFor(paths: readonly AccessPath[]): readonly string[] {
+  return addressesAround(paths.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied]))
 }
 
 /**
  * Returns the clients at one address that these paths distinguish, by network and credentials. Within a network, those
  * with the fewest credentials come first.
  */
-export function clientsAt(address: string, ways: readonly Way[]): readonly Client[] {
-  const networks = ways.some(({ isInternal }) => isInternal) ? [false, true] : [false]
-  const sets = credentialSets(ways.flatMap(({ demands = [] }) => demands))
+export function clientsAt(address: string, paths: readonly AccessPath[]): readonly Client[] {
+  const networks = paths.some(({ isInternal }) => isInternal) ? [false, true] : [false]
+  const sets = credentialSets(paths.flatMap(({ demands = [] }) => demands))
   return networks.flatMap((isOnPrivateNetwork) =>
     sets.map((credentials) => ({ address, isOnPrivateNetwork, credentials })),
   )
 }
 
-const waysOf = (entrances: Entrances): readonly Way[] => [...new Set(entrances.values())].flat()
-const waysOfBoth = ({ old, now }: Sent): readonly Way[] => [...waysOf(old), ...waysOf(now)]
+const pathsOf = (entrances: Entrances): readonly AccessPath[] => [...new Set(entrances.values())].flat()
+const pathsOfBoth = ({ old, now }: Sent): readonly AccessPath[] => [...pathsOf(old), ...pathsOf(now)]
 
 function compareRequest(
   { request, old, now }: Sent,
@@ -97,7 +97,7 @@ function compareRequest(
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
   const otherAnswer = (side: 'old' | 'now'): Answer =>
     answerFor(
-      ofOtherScheme.flatMap((one) => waysOf(one[side])),
+      ofOtherScheme.flatMap((one) => pathsOf(one[side])),
       client,
     )
   const schemes = { isSecure: request.scheme === 'https', oldOther: otherAnswer('old'), newOther: otherAnswer('now') }
@@ -105,28 +105,29 @@ function compareRequest(
   // another.
   const kept = [...old.keys()].filter((name) => now.has(name))
   const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
-  if (kept.length < old.size || kept.length < now.size) pairs.push([waysOf(old), waysOf(now)])
+  if (kept.length < old.size || kept.length < now.size) pairs.push([pathsOf(old), pathsOf(now)])
   const compared = (
-    was: readonly Way[],
-    is: readonly Way[],
+    was: readonly AccessPath[],
+    is: readonly AccessPath[],
     isEntranceGone = false,
   ): ReturnType<typeof compareRequest> => {
     const answers = { old: answerFor(was, client), now: answerFor(is, client) }
     const findings = classify(answers.old, answers.now, { ...past, schemes, isEntranceGone })
     if (findings.length === 0) return []
-    const ways = [...was, ...is]
-    const sources = new Set(ways.map(({ answer }) => answer.rule?.source))
-    const isAtOneAddress = waysOfBoth({ request, old, now }).some(
+    const paths = [...was, ...is]
+    const sources = new Set(paths.map(({ answer }) => answer.rule?.source))
+    const isAtOneAddress = pathsOfBoth({ request, old, now }).some(
       ({ answer: { rule } }) => rule && !sources.has(rule.source),
     )
-    return findings.map((finding) => ({ request, ...answers, finding, ways, isAtOneAddress }))
+    return findings.map((finding) => ({ request, ...answers, finding, ways: paths, isAtOneAddress }))
   }
   const gone = [...old].filter(
-    ([name, ways]) => kept.length === now.size && !now.has(name) && !waysOf(now).some((way) => takesOver(way, ways)),
+    ([name, paths]) =>
+      kept.length === now.size && !now.has(name) && !pathsOf(now).some((path) => takesOver(path, paths)),
   )
   return [
     ...pairs.flatMap(([was = [], is = []]) => compared(was, is)),
-    ...gone.flatMap(([, was]) => compared(was, waysOf(now), true)),
+    ...gone.flatMap(([, was]) => compared(was, pathsOf(now), true)),
   ]
 }
 
@@ -135,7 +136,7 @@ function compareRequest(
  * so it counts only if it looks like a migration: a route or a rule with the same path, which leads to the same
  * Service.
  */
-function takesOver({ answer }: Way, deleted: readonly Way[]): boolean {
+function takesOver({ answer }: AccessPath, deleted: readonly AccessPath[]): boolean {
   return deleted.some(({ answer: { rule, backends } }) => {
     const hasService = backends?.some(({ service }) => answer.backends?.some((one) => one.service === service) ?? true)
     return (answer.rule?.isRoute || answer.rule?.path === rule?.path) && hasService !== false

@@ -8,7 +8,7 @@ import { type Client, isListed, isPrivateAddress, privateAddresses } from '../..
 import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-objects.ts'
-import { type Answer, filtersOf, type Way } from '../answers/answer.ts'
+import { type AccessPath, type Answer, filtersOf } from '../answers/answer.ts'
 import { differingObjects, objectsByName } from '../questions/workloads.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
@@ -74,9 +74,12 @@ export function printRequest(request: SimulatedRequest): {
  * `explain` infers from the address whether a client is on the private network, so the address must agree with
  * `isOnPrivateNetwork` as well as with the source ranges.
  */
-export function addressToExplain({ address, isOnPrivateNetwork }: Client, ways: readonly Way[]): string | undefined {
-  if (!ways.some(({ isInternal }) => isInternal)) return address
-  const lists = ways.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied])
+export function addressToExplain(
+  { address, isOnPrivateNetwork }: Client,
+  paths: readonly AccessPath[],
+): string | undefined {
+  if (!paths.some(({ isInternal }) => isInternal)) return address
+  const lists = paths.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied])
   return [address, ...privateAddresses].find(
     (one) =>
       isPrivateAddress(one) === isOnPrivateNetwork &&

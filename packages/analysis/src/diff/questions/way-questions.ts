@@ -16,7 +16,7 @@ import { firstOfEach } from './clients.ts'
 import { differingObjects, workloadsOf } from './workloads.ts'
 
 /** A connection that exists on both sides, with a function that follows it on one side. */
-export interface WayQuestion {
+export interface ConnectionCheck {
   readonly subject: string
   readonly question: string
   readonly client: string
@@ -33,10 +33,10 @@ export interface WayQuestion {
  * @param urlBudget - the maximum number of URLs, since each costs a pass over all Ingresses. Those closest to a changed
  * object are preferred.
  */
-export function wayQuestions(
+export function connectionChecks(
   inputs: readonly [Input, Input],
   urlBudget: number,
-): { readonly checks: readonly WayQuestion[]; readonly omittedUrls: number } {
+): { readonly checks: readonly ConnectionCheck[]; readonly omittedUrls: number } {
   const changed = differingObjects(inputs)
   if (changed.size === 0) return { checks: [], omittedUrls: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
@@ -50,7 +50,7 @@ export function wayQuestions(
     })
     .sort((a, b) => a.distance - b.distance)
   const distinct = firstOfEach(ranked, ({ question }) => question)
-  const urls = distinct.slice(0, urlBudget).map(({ question }): WayQuestion => {
+  const urls = distinct.slice(0, urlBudget).map(({ question }): ConnectionCheck => {
     const { to, method, headers = [] } = question
     return {
       subject: `host ${readTarget(question).host}`,
@@ -69,7 +69,7 @@ export function wayQuestions(
 }
 
 /** Returns a connection to the endpoints of each Service port in `namespaces` that has endpoints on both sides. */
-function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<string>): readonly WayQuestion[] {
+function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<string>): readonly ConnectionCheck[] {
   const from = { kind: 'unseen', name: 'a Pod' } as const
   return [...inputs[1].snapshot.services]
     .filter(({ metadata }) => namespaces.has(metadata?.namespace ?? ''))
@@ -97,7 +97,7 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
     )
 }
 
-function lookups([before, after]: readonly [Input, Input]): readonly WayQuestion[] {
+function lookups([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
   return [...workloadsOf(after).clients].flatMap(([subject, is]) => {
     const was = workloadsOf(before).clients.get(subject)
     if (was === undefined) return []

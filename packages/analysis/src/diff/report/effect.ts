@@ -113,9 +113,9 @@ function foldFamilies(groups: readonly Group[]): readonly Group[] {
   for (const group of groups) {
     const { change, places, family } = group
     const isSwitched = family !== undefined && (change.before === undefined || change.after === undefined)
-    const way = change.before === undefined ? 'on' : 'off'
+    const direction = change.before === undefined ? 'on' : 'off'
     const key = isSwitched
-      ? JSON.stringify([change.subject, places, family, way, change.because])
+      ? JSON.stringify([change.subject, places, family, direction, change.because])
       : JSON.stringify(change)
     folded.set(key, [...(folded.get(key) ?? []), group])
   }

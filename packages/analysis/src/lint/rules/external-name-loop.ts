@@ -30,8 +30,8 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
           finding(service, 'spec.externalName', `"${target}" is an IP address and does not resolve as a CNAME target`),
         ]
       }
-      const way = wayFrom(snapshot, service)
-      return way === undefined ? [] : [finding(service, 'spec.externalName', `CNAME loop: ${way.join(' → ')}`)]
+      const chain = loopFrom(snapshot, service)
+      return chain === undefined ? [] : [finding(service, 'spec.externalName', `CNAME loop: ${chain.join(' → ')}`)]
     }),
 }
 
@@ -39,13 +39,13 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
  * Follows ExternalName targets from `start`. Returns the chain of Services if it leads back to `start`, and otherwise
  * `undefined`.
  */
-function wayFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
+function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
   const first = keyOf(start)
-  const way = [first]
+  const chain = [first]
   for (let next = followed(snapshot, start); next !== undefined; next = followed(snapshot, next)) {
-    way.push(keyOf(next))
-    if (keyOf(next) === first) return way
-    if (way.length > 20 || way.indexOf(keyOf(next)) < way.length - 1) return undefined
+    chain.push(keyOf(next))
+    if (keyOf(next) === first) return chain
+    if (chain.length > 20 || chain.indexOf(keyOf(next)) < chain.length - 1) return undefined
   }
   return undefined
 }

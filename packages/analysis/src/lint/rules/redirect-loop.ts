@@ -35,8 +35,8 @@ spec:
     const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
     return suspects.flatMap((ingress) => {
       const found = startsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
-        const way = circleFrom(request, simulate)
-        return way === undefined ? [] : [finding(ingress, path, `redirect loop: ${way.join(' → ')}`)]
+        const urls = circleFrom(request, simulate)
+        return urls === undefined ? [] : [finding(ingress, path, `redirect loop: ${urls.join(' → ')}`)]
       })
       return found.slice(0, 1)
     })
@@ -72,8 +72,8 @@ function circleFrom(
   start: SimulatedRequest,
   simulate: (request: SimulatedRequest) => RequestOutcome,
 ): readonly string[] | undefined {
-  const way = [urlOf(start)]
-  for (let request = start; way.length < 10; ) {
+  const urls = [urlOf(start)]
+  for (let request = start; urls.length < 10; ) {
     const outcome = simulate(request)
     if (outcome.kind !== 'answer' || outcome.location === undefined) return undefined
     const target = URL.canParse(outcome.location, urlOf(request))
@@ -82,9 +82,9 @@ function circleFrom(
     if (target === undefined || !/^https?:$/.test(target.protocol)) return undefined
     const scheme = target.protocol === 'https:' ? 'https' : 'http'
     request = { scheme, host: target.host, path: `${target.pathname}${target.search}` }
-    const from = way.indexOf(urlOf(request))
-    way.push(urlOf(request))
-    if (from >= 0) return way.slice(from)
+    const from = urls.indexOf(urlOf(request))
+    urls.push(urlOf(request))
+    if (from >= 0) return urls.slice(from)
   }
   return undefined
 }
