@@ -34,7 +34,7 @@ export function kindNamed(state: ServerState, name: string): ApiKind {
  * Returns the namespace and name under which an object is stored. The namespace defaults to `default`, and is empty for
  * cluster-scoped kinds.
  */
-export function placeOf(
+export function storedNameOf(
   kind: ApiKind,
   { metadata }: KubeObject,
 ): { readonly namespace: string; readonly name: string } {
@@ -55,7 +55,7 @@ export function applyDirectly(state: ServerState, given: KubeObject): void {
   delete metadata['resourceVersion']
   delete metadata['uid']
   delete metadata['managedFields']
-  const { namespace, name } = placeOf(kind, given)
+  const { namespace, name } = storedNameOf(kind, given)
   const request: WriteRequest = {
     namespace,
     name,

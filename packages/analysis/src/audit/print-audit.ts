@@ -69,8 +69,8 @@ function rowOf(group: readonly AuditEntry[]): string {
   const [first] = group
   if (first === undefined) throw new Error('a group has a member')
   const values = [...new Set(group.map(({ value }) => value).filter((value) => value !== undefined))]
-  const places = group.map(({ object }) => printRef(object))
-  const shown = places.length > 5 ? `${places.slice(0, 5).join(', ')} and ${places.length - 5} more` : places.join(', ')
+  const users = group.map(({ object }) => printRef(object))
+  const shown = users.length > 5 ? `${users.slice(0, 5).join(', ')} and ${users.length - 5} more` : users.join(', ')
   const name = values.length === 1 ? `${first.name}: ${quoteFound(values[0])}` : first.name
   const cells = [name, first.here, first.risk ?? '', first.detail, first.elsewhere, shown]
   return markdownRow(cells)

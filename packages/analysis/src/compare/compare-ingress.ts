@@ -159,11 +159,11 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Circu
     if (cause !== undefined) return { verdict: 'not compared', cause, witness }
     const [first] = findings.get(question) ?? []
     if (first !== undefined) return requestVerdict(first, theirs, ours, known)
-    const places = theirs.place + ours.place
+    const contextKey = theirs.contextKey + ours.contextKey
     const differences =
-      differencesAt.get(places) ??
+      differencesAt.get(contextKey) ??
       differingDirectives(theirs.directives(), ours.directives()).filter((one) => counts(one, known))
-    differencesAt.set(places, differences)
+    differencesAt.set(contextKey, differences)
     if (differences.length > 0) return differences.map((one) => directiveVerdict(one, witness, known, theirs))
     // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))

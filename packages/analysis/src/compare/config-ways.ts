@@ -29,7 +29,7 @@ export interface ConfigResult {
   /** The Ingress that the matched location belongs to. */
   readonly owner: ObjectRef | undefined
   /** A cache key: requests with the same key have the same `directives`. */
-  readonly place: string
+  readonly contextKey: string
   readonly directives: () => Directives
   /**
    * The `if` blocks from snippets in the matched server and locations that can end or divert a request, whether or not
@@ -91,7 +91,7 @@ export function configSimulator(
       outcome: trace.outcome,
       doubt: doubtOf(trace, levels),
       owner,
-      place: JSON.stringify([
+      contextKey: JSON.stringify([
         argumentOf(levels, 'server_name'),
         trace.location.map(({ args }) => args),
         trace.outcome.kind,

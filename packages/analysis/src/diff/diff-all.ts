@@ -133,9 +133,9 @@ function compare(
 
 /** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway. */
 function withoutReportedUrls(entries: readonly Entry[], reported: readonly Entry[]): readonly Entry[] {
-  const placeOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
-  const places = new Set(inSection(reported, 'cut').flatMap((change) => placeOf(change) ?? []))
-  return entries.filter(({ change }) => !places.has(placeOf(change) ?? ''))
+  const urlKeyOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
+  const cutUrls = new Set(inSection(reported, 'cut').flatMap((change) => urlKeyOf(change) ?? []))
+  return entries.filter(({ change }) => !cutUrls.has(urlKeyOf(change) ?? ''))
 }
 
 /**

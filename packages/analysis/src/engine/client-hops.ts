@@ -14,7 +14,9 @@ import { fails, type Hop, type Trouble, unknown } from './hop.ts'
 import type { Scene } from './scene.ts'
 
 /** Returns the object and field that configure an access control. */
-export type PlaceOf = (protection: Credential['kind'] | 'allow list' | 'deny list') => Pick<Trouble, 'object' | 'field'>
+export type FieldLocator = (
+  protection: Credential['kind'] | 'allow list' | 'deny list',
+) => Pick<Trouble, 'object' | 'field'>
 
 const withEveryBackend = oncePer((model: Model) =>
   forSimulation(
@@ -34,32 +36,37 @@ export function simulationOf(model: Model, request: WebRequest): readonly [Model
 }
 
 /** Returns a hop for the source ranges and one for authentication, each only if it denies the client or might. */
-export function clientHops(access: Access, decision: Decision, request: WebRequest, placeOf: PlaceOf): readonly Hop[] {
+export function clientHops(
+  access: Access,
+  decision: Decision,
+  request: WebRequest,
+  fieldOf: FieldLocator,
+): readonly Hop[] {
   const { clientIp, credentials } = request
   const { allowed, denied } = access.protections
   const hasAllowList = allowed.length > 0 && !admitsAll(allowed, clientIp)
   const ranges = hasAllowList ? allowed : denied
-  const place = { ...placeOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
-  const login = loginHops(access, request, placeOf)
+  const origin = { ...fieldOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
+  const login = loginHops(access, request, fieldOf)
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
-    const doubt = unknown('route', { ...place, what, fix: 'pass it with --from ADDRESS' })
+    const doubt = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
     const missing = credentials && unmetDemand(access, credentials)
     const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
     return mayBeExempt && credentials ? [{ ...doubt, needsLogin: true }] : [doubt, ...login]
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return login
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
-  return [fails('route', { ...place, what, fix: "allow the client's range" }), ...login]
+  return [fails('route', { ...origin, what, fix: "allow the client's range" }), ...login]
 }
 
 /** Returns a failing hop if the client is known to lack a required credential. */
-export function loginHops(login: Login, { credentials }: WebRequest, placeOf: PlaceOf): readonly Hop[] {
+export function loginHops(login: Login, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
   const missing = credentials && unmetDemand(login, credentials)
   if (missing === undefined) return []
   const what = `the URL needs a login: it ${printDemand(missing)}`
   return [
-    fails('route', { ...placeOf(missing.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
+    fails('route', { ...fieldOf(missing.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
   ]
 }
 

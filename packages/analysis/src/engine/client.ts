@@ -65,9 +65,9 @@ export function meets({ kind, id }: Credential, demand: Demand): boolean {
 
 /** Describes a client, for example `192.0.2.99 with a password`. */
 export function printClient({ address, isOnPrivateNetwork, credentials }: Client): string {
-  const place = isOnPrivateNetwork ? `${address} on the private network` : address
-  if (credentials.length === 0) return `${place} without credentials`
-  return `${place} with ${credentials.map(printCredential).join(' and ')}`
+  const origin = isOnPrivateNetwork ? `${address} on the private network` : address
+  if (credentials.length === 0) return `${origin} without credentials`
+  return `${origin} with ${credentials.map(printCredential).join(' and ')}`
 }
 
 function printCredential({ kind, id }: Credential): string {

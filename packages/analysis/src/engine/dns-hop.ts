@@ -254,7 +254,11 @@ function serviceMeant(scene: Scene, name: string, namespace: string, zone: strin
   const suffix = [`.svc.${zone.slice(0, -1)}`, '.svc'].find((one) => bare.endsWith(one))
   const labels = bare.slice(0, bare.length - (suffix?.length ?? 0)).split('.')
   const [last = '', before] = labels.toReversed()
-  const ref = (service: string, place: string): ObjectRef => ({ kind: 'Service', namespace: place, name: service })
+  const ref = (service: string, serviceNamespace: string): ObjectRef => ({
+    kind: 'Service',
+    namespace: serviceNamespace,
+    name: service,
+  })
   if (before === undefined) return ref(last, namespace)
   if (
     suffix !== undefined ||

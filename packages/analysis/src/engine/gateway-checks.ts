@@ -161,19 +161,19 @@ export function sourceRangeHops(
       return { ...list, isDeny, isCertain: !mayBeExempt }
     }),
   ]
-  return lists.flatMap(({ ranges, isDeny, isCertain, ...place }) => {
+  return lists.flatMap(({ ranges, isDeny, isCertain, ...origin }) => {
     if (ranges.length === 0 || (!isDeny && admitsAll(ranges, clientIp))) return []
     const rule = `${isDeny ? '' : 'only '}${ranges.join(', ')} may ${isDeny ? 'not ' : ''}connect`
     if (clientIp === undefined)
       return unknown('route', {
-        ...place,
+        ...origin,
         ranges,
         what: `${rule}, and the client's address is not known`,
         fix: 'pass it with --from ADDRESS',
       })
     return isListed(ranges, clientIp.text) === isDeny
       ? (isCertain ? fails : unknown)('route', {
-          ...place,
+          ...origin,
           ranges,
           what: `${rule}, and the client is ${clientIp.text}`,
           fix: "allow the client's range",
@@ -187,10 +187,10 @@ export function sourceRangeHops(
  */
 export function authenticationHops({ snapshot }: Scene, { gateway, model }: Parent): readonly Hop[] {
   if (model === undefined) return []
-  const doubt = (setting: string, place: Pick<Trouble, 'object' | 'field'>): Hop =>
+  const doubt = (setting: string, origin: Pick<Trouble, 'object' | 'field'>): Hop =>
     unknown('route', {
       what: `not evaluated: ${setting}, which decides whether the request passes`,
-      ...place,
+      ...origin,
       fix: 'try the request with credentials',
     })
   return [

@@ -130,12 +130,12 @@ function admissionHops(
   scene: Scene,
   { gateway, model }: Parent,
   request: WebRequest,
-  place: { readonly object: ObjectRef; readonly field: string },
+  origin: { readonly object: ObjectRef; readonly field: string },
   written: RouteRule,
 ): readonly Hop[] | undefined {
   if (model === undefined) {
-    const demands = (written.filters ?? []).flatMap((filter) => demandOf(filter, place.object))
-    const hops = loginHops({ demands }, request, () => place)
+    const demands = (written.filters ?? []).flatMap((filter) => demandOf(filter, origin.object))
+    const hops = loginHops({ demands }, request, () => origin)
     return request.credentials && (hops.length > 0 || vendorFilters(written).length === demands.length)
       ? hops
       : undefined
@@ -144,7 +144,7 @@ function admissionHops(
   const paths = answer.branches.map((branch) => {
     const access = accessOf(model, request, branch, answer.gateway)
     noteReplacedAddress(scene, model, access, gateway.ref)
-    const hops = clientHops(access, branch.decision, request, () => place)
+    const hops = clientHops(access, branch.decision, request, () => origin)
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })
   return request.credentials && paths.every((hops) => hops !== undefined) ? shared(paths, 'backends') : undefined

@@ -64,18 +64,23 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly Rule[] {
 export function toBackend(from: Peer, { ingress, field, backend, pathType }: Rule, servicePort?: number): Plan {
   const owner = refOf(ingress, 'Ingress')
   const { name, port } = backend?.service ?? {}
-  const place = pathType === 'default' ? field : `${field}.backend`
+  const backendField = pathType === 'default' ? field : `${field}.backend`
   if (name === undefined || port?.name === 'use-annotation')
     return [
       unknown('route', {
         what: 'the backend is defined by the controller, not by a Service',
         object: owner,
-        field: place,
+        field: backendField,
         fix: "see the controller's documentation",
       }),
     ]
   const service = { ...owner, kind: 'Service', name }
-  const reference = { owner, field: `${place}.service`, service, port: servicePort ?? (port?.name || port?.number) }
+  const reference = {
+    owner,
+    field: `${backendField}.service`,
+    service,
+    port: servicePort ?? (port?.name || port?.number),
+  }
   return [next('backend', { from, reference })]
 }
 

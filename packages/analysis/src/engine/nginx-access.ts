@@ -5,7 +5,7 @@ import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import type { Branch, Decision } from '@kubewire/nginx-gen/internal'
 import { authServiceHop } from './auth-service-hop.ts'
-import { clientHops, noteReplacedAddress, type PlaceOf } from './client-hops.ts'
+import { clientHops, type FieldLocator, noteReplacedAddress } from './client-hops.ts'
 import { accessOf } from './demands.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
 import { decidingHop, fails, type Hop, unknown } from './hop.ts'
@@ -33,7 +33,7 @@ export function accessHops(
   noteReplacedAddress(scene, model, access)
   // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
-  const placeOf = placesIn(model, ingress)
+  const placeOf = fieldLocatorFor(model, ingress)
   const hops = isUncertain ? [] : clientHops(access, decision, request, placeOf)
   const url = placeOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
@@ -55,7 +55,7 @@ function decisionHop(model: Model, ingress: Ingress, decision: Decision): Hop | 
       return undefined
     case 'needs-credentials':
       return unknown('route', {
-        ...placesIn(model, ingress)(credentialKinds[decision.by]),
+        ...fieldLocatorFor(model, ingress)(credentialKinds[decision.by]),
         what: "the client's credentials decide",
         fix: 'ask with --credentials none or --credentials all',
         needsLogin: true,
@@ -127,7 +127,7 @@ function settingsFor({ path, needsSetting }: Problem): string {
   return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
 }
 
-function placesIn(model: Model, ingress: Ingress): PlaceOf {
+function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
   return (protection) => {
     const name = sources[protection].names.find((one) => ingress.metadata?.annotations?.[nginx + one] !== undefined)
     if (name !== undefined) return { object: refOf(ingress), field: annotationField(name) }

@@ -33,6 +33,6 @@ export function printDiagnosis(
 }
 
 function subjectOf({ object, field, position }: Partial<Cause> = {}): string {
-  const place = position === undefined ? '' : ` (${position.file}:${position.line})`
-  return object === undefined ? '' : `${[printRef(object), field].join(' ').trim()}${place}`
+  const location = position === undefined ? '' : ` (${position.file}:${position.line})`
+  return object === undefined ? '' : `${[printRef(object), field].join(' ').trim()}${location}`
 }

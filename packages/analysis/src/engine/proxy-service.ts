@@ -99,14 +99,14 @@ function throughController(scene: Scene, pod: KnownPod, request: WebRequest, has
 function throughConfigMap(scene: Scene, pod: KnownPod, request: WebRequest): Plan | undefined {
   const { port, protocol } = request
   const flag = `--${protocol.toLowerCase()}-services-configmap=`
-  const [place = '', name = ''] = (commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? '')
+  const [configMapNamespace = '', name = ''] = (commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? '')
     .slice(flag.length)
     .replace('$(POD_NAMESPACE)', pod.namespace)
     .split('/')
-  const entry = scene.snapshot.configMaps.get(name, place)?.data?.[port]
+  const entry = scene.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
   const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
   if (namespace === undefined || isHttp({ ...request, isOpaque: true })) return undefined
-  const owner = { kind: 'ConfigMap', namespace: place, name }
+  const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }
   return [
     passes('route', `${printRef(owner)} leads port ${port} to Service ${namespace}/${backend}`, [owner]),
     next('backend', {

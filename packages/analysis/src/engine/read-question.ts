@@ -81,11 +81,11 @@ export function readTarget({ to, method = 'GET', headers = [], resolve = '', cre
   }
   if (credentials) throw new ArgumentError(`a question about credentials needs a URL, found ${quoteFound(to)}`)
   if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
-  const [, place = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
-  const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(place) ?? []
+  const [, destination = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
+  const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(destination) ?? []
   if (service !== undefined)
     return { host: service, ip: undefined, port: name, protocol: protocol?.toUpperCase(), isService: true, hostHeader }
-  const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(place) ?? []
+  const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(destination) ?? []
   if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
   return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
 }

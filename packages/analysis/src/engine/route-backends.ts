@@ -30,13 +30,13 @@ export function toRouteBackends(
 ): Plan {
   const branches = rules.flatMap(({ index, targets }) =>
     weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, at }, share): Plan => {
-      const place = { object: ref, field: `spec.rules[${index}].backendRefs[${at}]` }
+      const origin = { object: ref, field: `spec.rules[${index}].backendRefs[${at}]` }
       const { kind = 'Service', name, namespace = ref.namespace ?? '', port } = reference
       const target = targets[share] ?? targets[0]
       const failure = target?.failure
       if (kind !== 'Service' && model === undefined)
         return [
-          unknown('backend', { ...place, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
+          unknown('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
         ]
       if (failure !== undefined && target?.lacksGrant) {
         const isCertain =
@@ -54,7 +54,7 @@ export function toRouteBackends(
         }
         return [
           (isCertain ? fails : unknown)('route', {
-            ...place,
+            ...origin,
             what: failure,
             fix,
             edits: [{ text: fix, object: grant }],
@@ -63,13 +63,13 @@ export function toRouteBackends(
       }
       const service = { kind: 'Service', namespace, name }
       const protocol = ref.kind === 'UDPRoute' ? 'UDP' : 'TCP'
-      const plan = [next('backend', { from, reference: { owner: ref, field: place.field, service, port, protocol } })]
+      const plan = [next('backend', { from, reference: { owner: ref, field: origin.field, service, port, protocol } })]
       if (failure === undefined) return plan
       // Run the `backend` step anyway, because it gives a more precise cause for a missing Service or port.
       return [
         after(plan, (hops) =>
           hops[0]?.verdict === 'reaches'
-            ? [fails('route', { ...place, what: failure, fix: 'correct the rule' })]
+            ? [fails('route', { ...origin, what: failure, fix: 'correct the rule' })]
             : hops,
         ),
       ]

@@ -54,21 +54,28 @@ function declaredPaths(ingress: Ingress): readonly ServedPath[] {
 
 function pathsInModel({ snapshot, translation: { value: model } }: Controller): PathsOf {
   const backends = backendsByName(model)
-  const places = model.servers.flatMap(({ host, aliases, locations }) =>
+  const pathLocations = model.servers.flatMap(({ host, aliases, locations }) =>
     locations
       .filter(({ route }) => route.backend !== defaultBackendName)
       .map(({ route, field }) => ({ host: host === '_' ? '' : host, aliases, route, field })),
   )
-  const byIngress = groupBy(places, ({ route }) => route.ingress && printRef(route.ingress))
+  const byIngress = groupBy(pathLocations, ({ route }) => route.ingress && printRef(route.ingress))
   // nginx only ever uses the first canary of a backend.
-  const byCanary = groupBy(places, ({ route }) => backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''))
+  const byCanary = groupBy(pathLocations, ({ route }) =>
+    backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''),
+  )
   return (ingress) => {
     const rules = rulesIn([ingress])
     const own = byIngress.get(printRef(refOf(ingress, 'Ingress'))) ?? []
     const isCanary = own.length === 0 && ingressFeatures(ingress, snapshot, model)['canary'] !== undefined
     const found = isCanary
-      ? rules.flatMap((rule) => (byCanary.get(upstreamOf(rule)) ?? []).map((place) => ({ ...place, rule })))
-      : own.map((place) => ({ ...place, rule: rules.find((rule) => isRuleOf(rule, place.host, place.route)) }))
+      ? rules.flatMap((rule) =>
+          (byCanary.get(upstreamOf(rule)) ?? []).map((pathLocation) => ({ ...pathLocation, rule })),
+        )
+      : own.map((pathLocation) => ({
+          ...pathLocation,
+          rule: rules.find((rule) => isRuleOf(rule, pathLocation.host, pathLocation.route)),
+        }))
     const paths = found.flatMap(({ host, aliases, route, field, rule }) =>
       [host, ...aliases].map((name) => ({
         ingress,

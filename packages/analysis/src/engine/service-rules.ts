@@ -47,12 +47,12 @@ export function throughRules(
   const first = call.node ?? (via === 'nodePort' && addressed ? keyOf(addressed) : ofClient)
   const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && first === undefined
   const node = isBalanced ? backends[0]?.nodeName : first
-  const isPlaced =
+  const isNodeKnown =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
-  const trace = traceService(scene, call, port, slices, isPlaced ? node : undefined)
+  const trace = traceService(scene, call, port, slices, isNodeKnown ? node : undefined)
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const others =
-    isBalanced && isPlaced && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
+    isBalanced && isNodeKnown && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
   const traces = [trace, ...[...others].slice(1, mostNodes).map((one) => traceService(scene, call, port, slices, one))]
   const steps = explainPacket(trace).steps ?? []
   const accepted = traces
@@ -99,7 +99,7 @@ export function throughRules(
     const fix = 'set it to Cluster, or run a Pod on every node'
     const edits = [{ text: fix, object: withField(service, `spec.${field}`, 'Cluster') }]
     const trouble = { object, field: `spec.${field}`, steps, fix, edits }
-    if (reached.length === 0 && isPlaced)
+    if (reached.length === 0 && isNodeKnown)
       return result(
         fails('service', {
           ...trouble,
@@ -107,7 +107,7 @@ export function throughRules(
         }),
       )
     const isEverywhere = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
-    if (!isPlaced && !isEverywhere && via !== 'loadBalancer')
+    if (!isNodeKnown && !isEverywhere && via !== 'loadBalancer')
       return result(
         unknown('service', {
           ...trouble,

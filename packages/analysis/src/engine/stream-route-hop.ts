@@ -75,10 +75,10 @@ function throughRoute(
 ): Plan {
   const object = parent.gateway.ref
   const backends = printBackendRefs(route.object.spec?.rules?.flatMap(({ backendRefs = [] }) => backendRefs))
-  const place = parent.isAssumed ? printRef(object) : `listener ${listener.object.name} of ${printRef(object)}`
+  const parentName = parent.isAssumed ? printRef(object) : `listener ${listener.object.name} of ${printRef(object)}`
   return andThen(
     [
-      passes('route', `${printRef(route.ref)} on ${place} leads to ${backends}`, [object, route.ref]),
+      passes('route', `${printRef(route.ref)} on ${parentName} leads to ${backends}`, [object, route.ref]),
       ...reportedFault(writtenRoute(scene.snapshot, route.ref), object),
       ...vendorPolicies(scene, [route.ref, object]),
     ],

@@ -160,7 +160,7 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
 function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly ReadObject[] = []): Input {
   const read = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
-  const places = new Map([...others, ...read].map((one) => [nameOf(one), one]))
+  const byName = new Map([...others, ...read].map((one) => [nameOf(one), one]))
   const repeated = [...groupBy(read, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...read].map(({ object }) => object))
   const directoryAt = ({ directory }: ReadObject): string => directory
@@ -191,8 +191,8 @@ function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly Read
       ...repeated.flatMap(duplicateProblems),
       ...inferred.problems,
     ],
-    positions: new Map([...places].map(([name, { position }]) => [name, position])),
-    positionOf: (ref, path) => places.get(ref)?.positionOf(parseFieldPath(path)),
+    positions: new Map([...byName].map(([name, { position }]) => [name, position])),
+    positionOf: (ref, path) => byName.get(ref)?.positionOf(parseFieldPath(path)),
     skipped,
     ...(hasVariants ? { directories } : {}),
   }

@@ -46,8 +46,8 @@ export function selectInputs(inputs: readonly Input[], selection: Selection): re
     ...snapshot.ingresses,
     ...routesOf(snapshot),
   ])
-  const isPlaced = selection.selector === '' && inputs.some(({ objects }) => objects.some(isSelected))
-  if (!isPlaced && !subjects.some(isSelected)) throw nothingSelected(selection, subjects)
+  const hasNamespaceObjects = selection.selector === '' && inputs.some(({ objects }) => objects.some(isSelected))
+  if (!hasNamespaceObjects && !subjects.some(isSelected)) throw nothingSelected(selection, subjects)
   return inputs.map((input) => narrowed(input, selection, isSelected))
 }
 

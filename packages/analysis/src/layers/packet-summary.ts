@@ -12,9 +12,9 @@ export function summarizeOutcomes(outcomes: readonly Outcome[]): string {
   const parts = outcomes.map(({ verdict, rejectsWith, packet, probability }) => {
     if (verdict !== 'accept') return [verdict, rejectsWith].filter(Boolean).join(' ')
     if (!packet.isDnat) return 'untouched'
-    const place = joinHostPort(packet.destination.text, packet.destinationPort ?? 0)
+    const endpoint = joinHostPort(packet.destination.text, packet.destinationPort ?? 0)
     const chance = outcomes.length === 1 ? '' : ` ${Math.round(probability * 1000) / 10}%`
-    return `${place}${chance}${packet.isSnat ? ' masqueraded' : ''}`
+    return `${endpoint}${chance}${packet.isSnat ? ' masqueraded' : ''}`
   })
   return [...new Set(parts)].sort().join(', ')
 }

@@ -16,7 +16,7 @@ interface Known {
  * Returns the node's local addresses, and the packet with its interfaces and entry point. The packet counts as locally
  * generated if its source is a local address and no input interface is given.
  */
-export function placeOnNode(
+export function packetOnNode(
   given: Packet,
   node: Node | undefined,
   { nodeAddresses = [], inInterface, outInterface }: Known,

@@ -37,8 +37,8 @@ function isShown({ suppression }: RuleFinding): boolean {
 }
 
 function textLine({ severity, object, path, message, rule, position }: RuleFinding): string {
-  const place = position === undefined ? '' : `${position.file}:${position.line}: `
-  const line = `${place}${severity}: ${printRef(object)}${path === '' ? '' : ` ${path}`}: ${message} (${rule})`
+  const location = position === undefined ? '' : `${position.file}:${position.line}: `
+  const line = `${location}${severity}: ${printRef(object)}${path === '' ? '' : ` ${path}`}: ${message} (${rule})`
   return `${escapeLine(line)}\n`
 }
 
@@ -48,6 +48,6 @@ function githubLine({ severity, object, path, message, rule, position }: RuleFin
   const text = `${printRef(object)}${path === '' ? '' : ` ${path}`}: ${message}`
   const escaped = text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')
   const file = position?.file.replaceAll('%', '%25').replaceAll(':', '%3A').replaceAll(',', '%2C')
-  const place = file === undefined ? '' : `file=${file},line=${position?.line},`
-  return `::${severity === 'note' ? 'notice' : severity} ${escapeLine(place)}title=${rule}::${escapeLine(escaped)}\n`
+  const location = file === undefined ? '' : `file=${file},line=${position?.line},`
+  return `::${severity === 'note' ? 'notice' : severity} ${escapeLine(location)}title=${rule}::${escapeLine(escaped)}\n`
 }

@@ -28,6 +28,6 @@ function caseOf(name: string, findings: readonly RuleFinding[]): JunitCase {
 }
 
 function lineOf({ object, path, message, position }: RuleFinding): string {
-  const place = position === undefined ? '' : `${position.file}:${position.line}: `
-  return escapeLine(`${place}${printRef(object)}${path === '' ? '' : ` ${path}`}: ${message}`)
+  const location = position === undefined ? '' : `${position.file}:${position.line}: `
+  return escapeLine(`${location}${printRef(object)}${path === '' ? '' : ` ${path}`}: ${message}`)
 }

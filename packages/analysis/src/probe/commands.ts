@@ -157,8 +157,8 @@ function exec(settings: Settings, pod: KnownPod, container: string | undefined, 
   const names = (pod.spec.containers ?? []).map(({ name = '' }) => name)
   const preferred = pod.object.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
   const own = names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
-  const place = [`pod/${pod.name}`, `--container=${container ?? own ?? ''}`]
-  return { kubectl: [...kubectl(settings, pod), 'exec', ...place, '--', ...argv] }
+  const targetArgs = [`pod/${pod.name}`, `--container=${container ?? own ?? ''}`]
+  return { kubectl: [...kubectl(settings, pod), 'exec', ...targetArgs, '--', ...argv] }
 }
 
 /**

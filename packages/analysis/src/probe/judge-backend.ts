@@ -216,10 +216,10 @@ function socketFault(
   // A socket on `::` may accept IPv4 too; /proc/net does not show IPV6_V6ONLY.
   const mayBeDual = own.some((one) => isAny(one, 6))
   if (mayBeDual && direct?.outcome !== 'refused') return undefined
-  const places = [...new Set(own.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
+  const listenAddresses = [...new Set(own.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
   const hint = mayBeDual ? ', and refuses IPv4' : own.every((one) => isLoopback(one.ip)) ? '' : `, not on ${ip.text}`
   return fails('backend', {
-    what: `${name} listens on ${places} only${hint}`,
+    what: `${name} listens on ${listenAddresses} only${hint}`,
     object: pod?.ref,
     fix: `make it listen on ${ip.family === 4 ? '0.0.0.0' : '::'}`,
   })
@@ -228,13 +228,13 @@ function socketFault(
 function notListening(name: string, backend: Backend, sockets: readonly Socket[] | undefined): Hop {
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
-  const place = portField(backend)
+  const origin = portField(backend)
   const twin = sockets?.find(({ port }) => port === check.port)
   if (twin !== undefined)
     return fails('backend', {
       what: `${what}, but on ${twin.protocol} port ${check.port}`,
-      object: place.object,
-      field: place.field.replace('targetPort', 'protocol'),
+      object: origin.object,
+      field: origin.field.replace('targetPort', 'protocol'),
       fix: `use the protocol ${twin.protocol}`,
     })
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
@@ -257,7 +257,7 @@ function notListening(name: string, backend: Backend, sockets: readonly Socket[]
     })
   return fails('backend', {
     what: sockets ? `${what}, only on ${all}` : `${what}${declared && `; it declares ${declared}`}`,
-    ...place,
+    ...origin,
     fix:
       call?.service.spec?.clusterIP === 'None' && call.port === check.port
         ? `a headless Service does not map ports: connect to ${wanted}`

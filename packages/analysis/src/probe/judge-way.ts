@@ -79,10 +79,10 @@ export function diagnosePath(
 
 /** Describes a check for a message, such as `a connection to 10.0.0.1:80`. */
 export function printCheck({ kind, address, port, host, path }: Check): string {
-  const place = joinHostPort(address, port)
-  if (kind === 'tcp') return `a connection to ${place}`
-  const isNamed = host === place || (host === address && port === (kind === 'https' ? 443 : 80))
-  return `a request for ${kind}://${host}${path}${isNamed ? '' : ` to ${place}`}`
+  const hostPort = joinHostPort(address, port)
+  if (kind === 'tcp') return `a connection to ${hostPort}`
+  const isNamed = host === hostPort || (host === address && port === (kind === 'https' ? 443 : 80))
+  return `a request for ${kind}://${host}${path}${isNamed ? '' : ` to ${hostPort}`}`
 }
 
 /**

@@ -60,11 +60,11 @@ const mostRedirects = 4
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
 export async function observe({ clientPaths }: ProbePlan, session: Session): Promise<Seen> {
   const batches = batchesOf(clientPaths)
-  const running = new Map([...batches].map(([place, checks]) => [place, session.check(place, checks)]))
-  const output = async (place: ClientPath['client'], check: Check | undefined): Promise<string> =>
-    (place && check && (await running.get(place))?.[batches.get(place)?.indexOf(check) ?? -1]) ?? ''
-  const reply = async (place: ClientPath['client'], check: Check | undefined): Promise<Reply | undefined> =>
-    parseReply(await output(place, check), check?.kind ?? '')
+  const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
+  const output = async (origin: ClientPath['client'], check: Check | undefined): Promise<string> =>
+    (origin && check && (await running.get(origin))?.[batches.get(origin)?.indexOf(check) ?? -1]) ?? ''
+  const reply = async (origin: ClientPath['client'], check: Check | undefined): Promise<Reply | undefined> =>
+    parseReply(await output(origin, check), check?.kind ?? '')
 
   const observePath = async (clientPath: ClientPath): Promise<PathObservations> => {
     const { client, caller, front } = clientPath
@@ -99,7 +99,7 @@ export function printProbe(plan: ProbePlan): string {
   const batches = [...batchesOf(clientPaths)]
   const backends = backendsOf(clientPaths).flatMap(({ pod, ...rest }) => (pod ? [{ ...rest, pod }] : []))
   const pods = new Set([
-    ...batches.flatMap(([place]) => (place === 'here' ? [] : place)),
+    ...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)),
     ...backends.map(({ pod }) => pod),
   ])
   const section = (title: string, commands: readonly Command[]): string =>
@@ -112,8 +112,10 @@ export function printProbe(plan: ProbePlan): string {
     printScripts(settings),
     section(
       `The name and the connections. At most ${mostRedirects} redirects within the host are followed in the same way.`,
-      batches.flatMap(([place, checks]) =>
-        place === 'here' ? checks.map((check) => localCommand(settings, check)) : execCommand(settings, place, checks),
+      batches.flatMap(([origin, checks]) =>
+        origin === 'here'
+          ? checks.map((check) => localCommand(settings, check))
+          : execCommand(settings, origin, checks),
       ),
     ),
     section(
@@ -151,9 +153,9 @@ export function printProbe(plan: ProbePlan): string {
  */
 function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly Check[]> {
   const batches = new Map<KnownPod | 'here', readonly Check[]>()
-  const add = (place: ClientPath['client'], checks: readonly (Check | undefined)[]): void => {
-    const all = new Set([...((place && batches.get(place)) ?? []), ...checks.flatMap((check) => check ?? [])])
-    if (place !== undefined && all.size > 0) batches.set(place, [...all])
+  const add = (origin: ClientPath['client'], checks: readonly (Check | undefined)[]): void => {
+    const all = new Set([...((origin && batches.get(origin)) ?? []), ...checks.flatMap((check) => check ?? [])])
+    if (origin !== undefined && all.size > 0) batches.set(origin, [...all])
   }
   for (const { client, destination, lookup, clusterIp, caller, backends } of clientPaths) {
     add(client, [destination, lookup, clusterIp])

@@ -196,7 +196,7 @@ function clientPathOf(scene: Scene, target: Target, from: Peer, legs: readonly A
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
   const inner = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
-  const place = !target.isService ? {} : client === 'here' && call ? outerAddress(scene, call) : inner
+  const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(scene, call) : inner
   const backends = backendsOf(scene, request, legs)
   const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
   const resolved = before.flatMap((leg) => (leg.hop === 'address' ? leg.given.ip.text : []))
@@ -204,7 +204,7 @@ function clientPathOf(scene: Scene, target: Target, from: Peer, legs: readonly A
     client,
     lookup: isName ? { ...request, kind: 'resolve' } : undefined,
     addresses: resolved,
-    destination: isTcp && place ? { ...request, ...place } : undefined,
+    destination: isTcp && hostPort ? { ...request, ...hostPort } : undefined,
     service: call?.service,
     clusterIp: isTcp && isName && inner ? { ...request, ...inner, kind: 'tcp' } : undefined,
     front: route && frontOf(scene, route, request, before),
@@ -218,15 +218,15 @@ function runningPod(peer: Peer): KnownPod | undefined {
   return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
 }
 
-type Place = Pick<Check, 'address' | 'port'>
+type HostPort = Pick<Check, 'address' | 'port'>
 
-function serviceAddress({ service, port }: ServiceCall): Place | undefined {
+function serviceAddress({ service, port }: ServiceCall): HostPort | undefined {
   const ip = parseIp(service.spec?.clusterIP ?? '')
   return ip && { address: ip.text, port }
 }
 
 /** Returns the load balancer address or node port through which an external client reaches a Service. */
-function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall): Place | undefined {
+function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall): HostPort | undefined {
   const nodePort = service.spec?.ports?.find((one) => one.port === port)?.nodePort
   const nodes = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
   const ofType = (wanted: string): string | undefined => nodes.find(({ type }) => type === wanted)?.address

@@ -79,12 +79,12 @@ export function diagnoseReadiness(
   sockets: readonly Socket[] | undefined,
   reply: Reply | undefined,
 ): Hop | undefined {
-  const place = { object: pod.ref, field }
+  const origin = { object: pod.ref, field }
   const name = printRef(pod.ref)
   if (sockets?.every((one) => one.port !== port || one.protocol !== 'TCP'))
     return fails('backend', {
       what: `${name} does not listen on port ${port}, which its readiness probe uses`,
-      ...place,
+      ...origin,
       fix: "correct the probe's port",
     })
   if (check === undefined || reply === undefined) return undefined
@@ -93,18 +93,18 @@ export function diagnoseReadiness(
   if (reply.outcome === 'silent')
     return fails('backend', {
       what: `${name} does not answer ${request}, within ${checkSeconds} s; the kubelet waits ${timeoutSeconds} s`,
-      ...place,
+      ...origin,
       fix: ifSlow,
     })
   if (isGood(reply))
     return unknown('backend', {
       what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,
-      ...place,
+      ...origin,
       fix: ifSlow,
     })
   return fails('backend', {
     what: `in ${name}, ${request}, ${printReply(reply)}`,
-    ...place,
+    ...origin,
     fix: "correct the probe's path, port or scheme, or see the logs for why it is not served",
   })
 }

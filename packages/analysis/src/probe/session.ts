@@ -25,7 +25,7 @@ export type Run = (command: Command) => Promise<CommandResult>
  */
 export interface Session {
   /** Runs checks in a Pod or on this machine (`here`), and returns the output of each. */
-  check(place: KnownPod | 'here', checks: readonly Check[]): Promise<readonly string[]>
+  check(origin: KnownPod | 'here', checks: readonly Check[]): Promise<readonly string[]>
   sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly Socket[] | undefined>
   forward(pod: KnownPod, check: Check): Promise<Reply | undefined>
   readonly gaps: ReadonlySet<string>
@@ -89,24 +89,24 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
   return {
     gaps,
     changes,
-    async check(place, checks) {
-      if (place === 'here') {
+    async check(origin, checks) {
+      if (origin === 'here') {
         const results = await Promise.all(checks.map((one) => run(localCommand(settings, one))))
         for (const { failure } of results)
           if (failure) gaps.add(failure === 'deadline' ? late : 'Node failed on this machine')
         return results.map(({ stdout, failure }) => (failure ? '' : stdout))
       }
-      const result = await exec(place, (container) => execCommand(settings, place, checks, container), true)
+      const result = await exec(origin, (container) => execCommand(settings, origin, checks, container), true)
       if (result.failure) {
         const hasNoShell = noProgram.test(result.stderr + result.stdout)
-        gaps.add(hasNoShell ? lacking(place, 'shell') : whyNot(result, place, 'create pods/exec'))
+        gaps.add(hasNoShell ? lacking(origin, 'shell') : whyNot(result, origin, 'create pods/exec'))
         return []
       }
       const outputs = checks.map((_, index) => outputOf(result.stdout, index))
       if (lacksTool(outputs[0] ?? ''))
-        gaps.add(lacking(place, checks[0]?.kind === 'https' ? 'curl, openssl or node' : 'curl, bash or nc'))
+        gaps.add(lacking(origin, checks[0]?.kind === 'https' ? 'curl, openssl or node' : 'curl, bash or nc'))
       else if (checks.some(({ kind }, index) => kind !== 'resolve' && !parseReply(outputs[index] ?? '', kind)))
-        gaps.add(`the output of a program in ${printRef(place.ref)} was not understood; --dry-run prints the command`)
+        gaps.add(`the output of a program in ${printRef(origin.ref)} was not understood; --dry-run prints the command`)
       return outputs
     },
     async sockets(pod, mayAddContainer) {

@@ -146,12 +146,12 @@ function ingressSection(
   served: readonly ServedPath[],
   fate: 'rejected' | 'denied' | undefined,
 ): Section {
-  const placeOf = ({ host, path }: Pick<Rule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
+  const hostPathOf = ({ host, path }: Pick<Rule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
   const byField = groupBy(served, ({ field }) => field)
   const paths = rulesIn([ingress]).map((rule) => {
     const { host, path, pathType, backend, field } = rule
-    const places = (byField.get(field) ?? []).map(placeOf).sort().join(', ')
-    const note = places === placeOf(rule) ? '' : places === '' ? ', not served' : `, served at ${places}`
+    const hostPaths = (byField.get(field) ?? []).map(hostPathOf).sort().join(', ')
+    const note = hostPaths === hostPathOf(rule) ? '' : hostPaths === '' ? ', not served' : `, served at ${hostPaths}`
     const { name, port } = backend?.service ?? {}
     const to = name === undefined ? printFlowYaml(backend ?? {}) : `Service ${name}:${port?.name || port?.number}`
     return `${host || '*'}${path} (${pathType}) → ${to}${note}`
@@ -178,11 +178,11 @@ function routeLines(route: GatewayRoute): readonly string[] {
           ...fields(more),
         ].join(' '),
       )
-      const places = matches.map(({ path, ...more }) =>
+      const hostPaths = matches.map(({ path, ...more }) =>
         [`${path?.value ?? '/'} (${path?.type ?? 'PathPrefix'})`, ...fields(more)].join(' '),
       )
       return [
-        `${places.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
+        `${hostPaths.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
         ...fields(settings).map((line) => `  ${line}`),
       ]
     }),

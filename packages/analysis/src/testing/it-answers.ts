@@ -83,9 +83,9 @@ function answerOf(diagnosis: Diagnosis): object {
   const { verdict, hops, cause, fix, notes, backends = [] } = diagnosis
   const deciding = decidingHop(hops)
   const brief = (ref: ObjectRef): string => printRef(ref).replace('default/', '')
-  const place = outcomeOf(diagnosis).slice(verdict.length)
+  const causeText = outcomeOf(diagnosis).slice(verdict.length)
   return {
-    outcome: deciding ? `${verdict} at ${deciding.stage}${place && ':'}${place}` : outcomeOf(diagnosis),
+    outcome: deciding ? `${verdict} at ${deciding.stage}${causeText && ':'}${causeText}` : outcomeOf(diagnosis),
     says: [(deciding ?? hops.at(-1))?.what, cause?.message].join('\n'),
     fix,
     path: hops.map(({ stage, objects }) => [stage, ...objects.map(brief)].join(' ')).join(' > '),

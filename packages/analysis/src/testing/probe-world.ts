@@ -76,8 +76,8 @@ function resultOf(
     Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
   const serverName = ([, , , host = '', , name = '']: readonly string[]): readonly string[] =>
     name === hostNameOf(host) ? [] : ['as', name]
-  const outputOf = (place: string, args: readonly string[]): string =>
-    find(outputs, [place, ...args.slice(0, 5), ...serverName(args)].join(' ')) ??
+  const outputOf = (origin: string, args: readonly string[]): string =>
+    find(outputs, [origin, ...args.slice(0, 5), ...serverName(args)].join(' ')) ??
     { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[args[0] ?? ''] ??
     answer(200)
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
@@ -90,9 +90,9 @@ function resultOf(
   })
   if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
   const args = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
-  const place = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
+  const origin = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
   const checks = Array.from({ length: args.length / 6 }, (_, index) =>
-    outputOf(place, args.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
+    outputOf(origin, args.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
   )
   return { stdout: checks.join('\n'), stderr: '' }
 }

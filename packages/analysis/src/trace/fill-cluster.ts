@@ -31,7 +31,7 @@ const addressPlaceholder = /\{\{((?:service|pod|node)\/[^}]+)\}\}/g
 
 function fillPlaceholders(value: unknown, snapshot: ClusterSnapshot): unknown {
   if (typeof value === 'string')
-    return value.replace(addressPlaceholder, (_, place: string) => parsePlace(place, snapshot).ip.text)
+    return value.replace(addressPlaceholder, (_, reference: string) => parsePlace(reference, snapshot).ip.text)
   if (Array.isArray(value)) return value.flatMap((item) => fillElement(item, snapshot))
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fillPlaceholders(inner, snapshot)]))

@@ -1,7 +1,7 @@
 // Resolves kubectl-style names such as `deploy/tea` or `svc/shop/tea` against an input, for `dns explain`, `proxy
 // explain` and `ingress explain`.
 
-import { type ResolvedConnectionEnd, resolvePlace as resolve } from '@kubewire/kube-model/internal'
+import { type ResolvedConnectionEnd, resolveConnectionEnd as resolve } from '@kubewire/kube-model/internal'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Input } from '../input/input.ts'
 import { asArgument } from '../layers/proxy-place.ts'

@@ -3,7 +3,7 @@
 
 import { type NftTrace, type Packet, type ParsedNftRuleset, traceNftPacket } from '@kubewire/iptables-gen'
 import type { Node } from '@kubewire/kube-model'
-import { hostPrefix, placeOnNode } from '../layers/place-on-node.ts'
+import { hostPrefix, packetOnNode } from '../layers/place-on-node.ts'
 import type { NodeDetails } from './trace-on-node.ts'
 
 /** Returns the trace and its explanation, whose summary line lists the assumptions. */
@@ -13,7 +13,7 @@ export function traceNftOnNode(
   node: Node | undefined,
   details: NodeDetails,
 ): NftTrace {
-  const { packet, localAddresses } = placeOnNode(sent, node, details)
+  const { packet, localAddresses } = packetOnNode(sent, node, details)
   const { trace, explanation } = traceNftPacket(table, packet, { localAddresses })
   const parts = [explanation.what]
   const { text } = packet.destination

@@ -13,7 +13,7 @@ import {
   type Trace,
 } from '@kubewire/iptables-gen'
 import type { Explanation, Node, WithProblems } from '@kubewire/kube-model'
-import { hostPrefix, placeOnNode } from '../layers/place-on-node.ts'
+import { hostPrefix, packetOnNode } from '../layers/place-on-node.ts'
 
 /** Details of a node that manifests do not contain. */
 export interface NodeDetails {
@@ -38,7 +38,7 @@ export function traceOnNode(
   details: NodeDetails,
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
-  const { packet, localAddresses: own } = placeOnNode(sent, node, details)
+  const { packet, localAddresses: own } = packetOnNode(sent, node, details)
   const presumes = rules === undefined ? [] : [...presumptions.keys()]
   const machine: Machine = { localAddresses: own, ipSets: parseIpSets(ipSets), presumes }
   const trace = simulatePacket(ruleset, packet, machine)

@@ -3,7 +3,7 @@
 
 import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
-import { definedOptions, objectsUnderTest, parsePlace, resolvePlace } from '@kubewire/kube-model/internal'
+import { definedOptions, objectsUnderTest, parsePlace, resolveConnectionEnd } from '@kubewire/kube-model/internal'
 import type { CaseServer } from '../cases/case-server.ts'
 import { readDnsCase } from '../cases/dns-case.ts'
 import { createLibraryBench } from '../cases/library-bench.ts'
@@ -41,7 +41,11 @@ export function dnsOf(
  * Service, or the ready endpoints of a headless one.
  */
 function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
-  const { text, snapshot, pods = [] } = resolvePlace(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
+  const {
+    text,
+    snapshot,
+    pods = [],
+  } = resolveConnectionEnd(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
   if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs?.flatMap(({ ip }) => ip ?? []) ?? [])
   const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []
   const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}

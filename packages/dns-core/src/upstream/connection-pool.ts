@@ -64,7 +64,7 @@ interface Exchange {
   stopTimer: () => void
   connection: Connection | undefined
   /** The exchange's node in `pending`, which is the handle for removing it. */
-  place: WaitingListNode<Exchange> | undefined
+  pendingNode: WaitingListNode<Exchange> | undefined
 }
 
 /** A UDP socket is closed after this many queries, so that learning its source port is of little use to a spoofer. */
@@ -108,9 +108,9 @@ export class ConnectionPool {
         timeoutMs,
         stopTimer,
         connection: undefined,
-        place: undefined,
+        pendingNode: undefined,
       }
-      exchange.place = this.pending.add(exchange)
+      exchange.pendingNode = this.pending.add(exchange)
       if (this.hasRoom()) this.start(exchange)
       else this.waiting.add(exchange)
     })
@@ -235,7 +235,7 @@ export class ConnectionPool {
   }
 
   private finish(exchange: Exchange, result: ExchangeResult): void {
-    const { connection, place: pendingNode, stopTimer, resolve } = exchange
+    const { connection, pendingNode: pendingNode, stopTimer, resolve } = exchange
     if (pendingNode !== undefined) this.pending.remove(pendingNode)
     stopTimer()
     // An error can occur without any I/O. Report it on the next turn of the event loop, so that unlimited retries

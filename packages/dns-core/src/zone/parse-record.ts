@@ -52,7 +52,7 @@ export function parseRecordLine(
   const typeText = tokens[at]?.text ?? ''
   const type = typeNumber(typeText)
   const fail = (what: string, token = tokens[tokens.length - 1]): ParsedRecord => {
-    return { error: `${what}: ${JSON.stringify(token?.text ?? '')}`, place: token?.place ?? '1:0' }
+    return { error: `${what}: ${JSON.stringify(token?.text ?? '')}`, place: token?.position ?? '1:0' }
   }
   if (owner === undefined) return fail('bad owner name', tokens[0])
   if (type === undefined) return fail(typeProblem(hasTtl, recordClass !== undefined), tokens[at])

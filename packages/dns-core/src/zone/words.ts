@@ -2,14 +2,14 @@
 // comments, and parentheses that span lines (RFC 1035 §5.1).
 
 /**
- * A token, without its quotes. `place` is its position for error messages: the line, and the column after the token.
+ * A token, without its quotes. `position` is its position for error messages: the line, and the column after the token.
  */
 export interface ZoneToken {
   readonly text: string
   readonly isQuoted: boolean
   /** Whether the closing quote is missing. */
   readonly isOpen: boolean
-  readonly place: string
+  readonly position: string
 }
 
 /** A logical line. An indented line omits the owner name. */
@@ -76,7 +76,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
       // scan.go).
       const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
       // `readQuoted` ends past the text if the closing quote is missing.
-      tokens.push({ text: tokenText, isQuoted, isOpen: end > text.length, place: `${line}:${column}` })
+      tokens.push({ text: tokenText, isQuoted, isOpen: end > text.length, position: `${line}:${column}` })
       line += text.slice(i, end).split('\n').length - 1
       i = end
     }

@@ -53,7 +53,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
     const { tokens: tokens, isIndented } = line
     const second = tokens[1]
     const fail = (what: string, token = second): ZoneRecords => {
-      const position = token?.place ?? tokens[tokens.length - 1]?.place ?? `${line.line}:0`
+      const position = token?.position ?? tokens[tokens.length - 1]?.position ?? `${line.line}:0`
       return { error: `${fileName}: dns: ${what}: ${JSON.stringify(token?.text ?? '')} at line: ${position}` }
     }
     switch (tokens[0]?.text) {

@@ -24,7 +24,7 @@ import {
   type MatchResult,
   objectsUnderTest,
   parsePlace,
-  resolvePlace,
+  resolveConnectionEnd,
 } from '@kubewire/kube-model/internal'
 import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
@@ -177,7 +177,7 @@ function matchFrom(
 }
 
 function endpointOf(text: string, input: Objects): ConnectionEnd {
-  const resolved = resolvePlace(text, input)
+  const resolved = resolveConnectionEnd(text, input)
   return parsePlace(resolved.text, resolved.snapshot)
 }
 
@@ -192,7 +192,7 @@ function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): Pack
  */
 function landingOf(token: string, input: Objects): (end: string) => boolean {
   if (['untouched', 'rejected', 'dropped'].includes(token)) return (end) => end === token
-  const resolved = resolvePlace(token, input)
+  const resolved = resolveConnectionEnd(token, input)
   const isAddress = /^[^/]+:\d+$/.test(token)
   if (resolved.pods === undefined && !isAddress)
     throw new Error(

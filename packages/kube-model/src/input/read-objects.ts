@@ -103,15 +103,15 @@ export function readObjects(
 function replacedObjects(before: ReadObjects, readings: readonly Reading[]): readonly KubeObject[] | undefined {
   if (readings.length !== before.readings.length) return undefined
   const objects = [...before.objects]
-  let place = 0
+  let index = 0
   for (let at = 0; at < readings.length; at++) {
     const old = before.readings[at]
     const now = readings[at]
     if (old === now) continue
     if (!old?.object || !now?.object || old.identity !== now.identity) return undefined
-    place = objects.indexOf(old.object, place)
-    if (place < 0 || [old, now].some(({ problems, invalid }) => problems.length + invalid.length > 0)) return undefined
-    objects[place] = now.object
+    index = objects.indexOf(old.object, index)
+    if (index < 0 || [old, now].some(({ problems, invalid }) => problems.length + invalid.length > 0)) return undefined
+    objects[index] = now.object
   }
   return objects
 }
@@ -150,12 +150,12 @@ export function completeProblems({ invalid, readings }: ReadObjects, found: read
     )
   const problems = [...found, ...invalid.filter((problem) => !isNamed(problem))]
   if (problems.length === 0) return problems
-  const places = new Map<string, Item['positionOf']>()
+  const positions = new Map<string, Item['positionOf']>()
   for (const { object, item, isOtherGroup } of readings)
-    if (object !== undefined && !isOtherGroup && (item.positionOf !== undefined || places.size > 0))
-      places.set(printRef(refOf(object)), item.positionOf)
+    if (object !== undefined && !isOtherGroup && (item.positionOf !== undefined || positions.size > 0))
+      positions.set(printRef(refOf(object)), item.positionOf)
   return problems.map((problem) => {
-    const position = problem.position ?? places.get(printRef(problem.object))?.(parseFieldPath(problem.path))
+    const position = problem.position ?? positions.get(printRef(problem.object))?.(parseFieldPath(problem.path))
     return position === undefined ? problem : { ...problem, position }
   })
 }

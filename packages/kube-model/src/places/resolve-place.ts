@@ -45,7 +45,7 @@ const kinds: ReadonlyMap<string, string> = new Map([
  *
  * @throws PlaceError if a name is ambiguous, or a workload is not in the input
  */
-export function resolvePlace(
+export function resolveConnectionEnd(
   text: string,
   input: { readonly objects: readonly AnyObject[]; readonly snapshot: ClusterSnapshot },
   preferred?: string,

@@ -9,7 +9,7 @@ import { deepEqual, type KubeObject, type Problem, refOf } from '@kubewire/kube-
 import { followDirectories } from '@kubewire/kube-model/internal'
 import { storageKey } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError } from '../api-status.ts'
-import { applyDirectly, kindOfObject, placeOf, UnknownKindError } from '../direct-access.ts'
+import { applyDirectly, kindOfObject, storedNameOf, UnknownKindError } from '../direct-access.ts'
 import type { ServerState } from '../server-state.ts'
 import { removeObject } from '../verbs/delete.ts'
 import { type Declared, type FileContent, joinManifests, type ManifestFile, readManifestFile } from './manifest-set.ts'
@@ -143,7 +143,7 @@ function exists(state: ServerState, object: KubeObject): boolean {
 function removeDeclared(state: ServerState, object: KubeObject): void {
   const kind = state.kinds.ofObject(object.apiVersion ?? '', object.kind ?? '')
   if (!kind) return
-  const { namespace, name } = placeOf(kind, object)
+  const { namespace, name } = storedNameOf(kind, object)
   const stored = state.storage.collection(kind.storage).get(storageKey(namespace, name))
   if (stored) removeObject(state, kind, kind.fromStorage(stored))
 }

@@ -5,7 +5,7 @@
 
 import type { Input } from '../../input/input.ts'
 import type { Answer, AnsweringRule, Guard } from '../answers/answer.ts'
-import { annotatedProtections, filterGuards, gatewayPlace } from '../answers/specified-ways.ts'
+import { annotatedProtections, filterGuards, gatewayExposure } from '../answers/specified-ways.ts'
 import type { RequestFinding } from '../judgement/judge-requests.ts'
 import { printRequest } from '../judgement/witness.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
@@ -101,7 +101,7 @@ function writtenGuards(input: Input, { objects = [], rule }: Answer): readonly G
       return annotatedProtections(input.snapshot.ingresses.get(ref.name, ref.namespace) ?? {}).guards
     if (ref.kind.endsWith('Route') && rule?.index !== undefined) return filterGuards(input, ref, rule.index)
     if (ref.kind !== 'Gateway') return []
-    const { authentication, denied } = gatewayPlace(input, ref)
+    const { authentication, denied } = gatewayExposure(input, ref)
     return [
       ...authentication.map((key) => ({ name: `${key} of the Gateway` })),
       ...denied.map((range) => ({ name: `the Gateway's denial of ${range}` })),

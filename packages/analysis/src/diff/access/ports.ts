@@ -49,8 +49,8 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
     return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
       ({ client, old, now, finding }) => {
         const { section, protection } = finding
-        const isPlace = protection === undefined && old.rule?.how !== now.rule?.how
-        const [from, to] = isPlace ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
+        const isOtherFrontEnd = protection === undefined && old.rule?.how !== now.rule?.how
+        const [from, to] = isOtherFrontEnd ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
         const address = addressToExplain(client, paths)
         const canExplain =
           target && address && !(section === 'cut' && mayGetIn(now)) && !hasOtherPath(subject, what, target, address)

@@ -17,7 +17,7 @@ import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { AccessPath } from './answer.ts'
 import type { Side } from './sides.ts'
 import { simulatedPaths } from './simulated-ways.ts'
-import { ingressPaths, ingressPlace, routePath } from './specified-ways.ts'
+import { ingressExposure, ingressPaths, routePath } from './specified-ways.ts'
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
 export type Entrances = ReadonlyMap<string, readonly AccessPath[]>
@@ -192,7 +192,9 @@ function createClassEvaluator(
   )
   const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
   const entranceName = ({ ingress }: Rule): string =>
-    [`class ${classOf(ingress) ?? ''} as written`, ingressPlace(ingress).isInternal ? 'internal' : 'public'].join(', ')
+    [`class ${classOf(ingress) ?? ''} as written`, ingressExposure(ingress).isInternal ? 'internal' : 'public'].join(
+      ', ',
+    )
   return (request) => {
     const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
     return [...groupBy(rules, entranceName)].map(([name, own]) => ({

@@ -14,7 +14,7 @@ import { objectsByName } from '../questions/workloads.ts'
 import type { AccessPath, Answer } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import type { Side } from './sides.ts'
-import { annotatedProtections, gatewayPlace } from './specified-ways.ts'
+import { annotatedProtections, gatewayExposure } from './specified-ways.ts'
 
 /** A network path to an exposed port. `subject` and `what` together identify the port on both sides. */
 export interface PortPath extends AccessPath {
@@ -121,14 +121,14 @@ function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
-    const { isInternal, filters, allowed, denied, objects } = gatewayPlace(input, ref)
+    const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)
     return servedStreams({ listeners }, assumed.has(keyOf(object))).map(
       ({ route, listener, port, hostname, backend }) => {
         const { name, protocol } = listener.object
-        const place = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
+        const listenerText = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
         return {
           subject: printRef(ref),
-          what: `${place}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
+          what: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
           isInternal,
           filters: [...filters, { allowed, denied }],
           answer: open(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {

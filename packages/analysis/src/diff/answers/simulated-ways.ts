@@ -26,7 +26,7 @@ import { backendAt, printBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
 import { unknownPortsLabel } from './sides.ts'
-import { gatewayPlace, ingressPlace, type Place, policyGuards, vendorFilterGuards } from './specified-ways.ts'
+import { type Exposure, gatewayExposure, ingressExposure, policyGuards, vendorFilterGuards } from './specified-ways.ts'
 
 /** A request and the controller that it was simulated against. */
 export interface Simulation {
@@ -40,7 +40,7 @@ export interface Simulation {
 }
 
 /** The matched rule and the properties that are the same for every backend of a request. */
-interface Taken extends Place {
+interface Taken extends Exposure {
   readonly rule: AnsweringRule | undefined
   readonly guards: readonly Guard[]
   readonly details: NonNullable<Answer['details']>
@@ -155,7 +155,7 @@ function byIngress({ input, model, request }: Simulation, { decision }: Branch):
   const { server, location } = decision
   const owner = location?.route.ingress
   const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
-  const place = ingressPlace(ingress)
+  const exposure = ingressExposure(ingress)
   const prefix = `${model.options.annotationsPrefix}/`
   const annotations = Object.keys(ingress.metadata?.annotations ?? {}).map((key) => key.replace(prefix, ''))
   const names = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
@@ -169,12 +169,12 @@ function byIngress({ input, model, request }: Simulation, { decision }: Branch):
   const hasCertificate = server?.host !== '_' && Object.hasOwn(model.tls.hosts, server?.host ?? '')
   if (request.scheme === 'https' && hasCertificate) guards.push({ name: 'TLS', text: 'configured' })
   return {
-    isInternal: place.isInternal,
+    isInternal: exposure.isInternal,
     filters: [],
     objects: owner === undefined ? [] : [owner],
     rule: owner && {
       path,
-      how: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${place.isInternal ? ' (internal)' : ''}`,
+      how: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
       conditions: Number(location?.route.pathType === 'Exact'),
       lacksCertificate: request.scheme === 'https' && !hasCertificate,
@@ -194,16 +194,16 @@ function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace
   const [winner] = rules
   const [{ target }] = branches
   const passesCertificate = Boolean(winner?.match.targets[0]?.identity?.['ssl-client-cert'])
-  const place = gatewayPlace(input, port.gateway)
+  const exposure = gatewayExposure(input, port.gateway)
   const hasRivalRegex = rules.length > 1 && rules.some(({ match }) => match.pattern)
   const isUnsupported = branches.some((one) => one.target?.isUnsupported)
   const isSecure = request.scheme === 'https'
   return {
-    ...place,
-    objects: [...place.objects, ...(winner ? [winner.route] : [])],
+    ...exposure,
+    objects: [...exposure.objects, ...(winner ? [winner.route] : [])],
     rule: winner && {
       path: winner.match.exact ?? winner.match.pattern ?? (winner.match.prefix || '/'),
-      how: `${printRef(winner.route)} on ${printRef(port.gateway)}${place.isInternal ? ' (internal)' : ''}`,
+      how: `${printRef(winner.route)} on ${printRef(port.gateway)}${exposure.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(winner.route)} spec.rules[${winner.rule.index}]`,
       conditions: [winner.match.exact, winner.match.method, winner.match.headers, winner.match.query].flatMap(
         (one): unknown => one ?? [],

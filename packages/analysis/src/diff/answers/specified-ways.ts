@@ -26,7 +26,7 @@ import type { AccessPath, Answer, Backend, Guard } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 
 /** Which clients can reach the load balancer of an Ingress or Gateway, and the objects that determine this. */
-export interface Place {
+export interface Exposure {
   readonly isInternal: boolean
   readonly filters: NonNullable<AccessPath['filters']>
   readonly objects: readonly ObjectRef[]
@@ -65,7 +65,7 @@ export const annotatedProtections: (object: KubeObject) => AnnotatedProtections 
 })
 
 /** Infers from its class and annotations which clients can reach an Ingress. */
-export const ingressPlace: (ingress: Ingress) => Place = oncePer((ingress: Ingress) => ({
+export const ingressExposure: (ingress: Ingress) => Exposure = oncePer((ingress: Ingress) => ({
   isInternal: ingressPrivacy(ingress).isInternal,
   filters: [{ allowed: annotatedProtections(ingress).ranges }],
   objects: [refOf(ingress, 'Ingress')],
@@ -75,7 +75,7 @@ export const ingressPlace: (ingress: Ingress) => Place = oncePer((ingress: Ingre
  * Infers from its name, annotations and parameters which clients can reach a Gateway. The Gateway need not be in the
  * input.
  */
-export function gatewayPlace({ snapshot }: Input, ref: ObjectRef): Place & ReturnType<typeof gatewayAccess> {
+export function gatewayExposure({ snapshot }: Input, ref: ObjectRef): Exposure & ReturnType<typeof gatewayAccess> {
   const written: Gateway = (snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace) ?? { metadata: ref }
   const access = gatewayAccess(snapshot, written)
   const parameters = written.spec?.infrastructure?.parametersRef
@@ -94,18 +94,18 @@ export function ingressPaths(input: Input, rules: readonly Rule[], request: Simu
   return matching
     .filter((rule) => matchOf(rule) === matchOf(matching[0]))
     .map(({ ingress, backend, path: rulePath, pathType }) => {
-      const place = ingressPlace(ingress)
+      const exposure = ingressExposure(ingress)
       const ref = refOf(ingress, 'Ingress')
       const { name, port } = backend?.service ?? {}
       const backends = name === undefined ? [] : [backendAt(input, { ...ref, name }, port?.name || port?.number)]
       const hasTls = ingress.spec?.tls?.some(
         ({ hosts }) => hosts?.some((one) => hostRank(one, request.host) !== undefined) ?? true,
       )
-      const how = `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${place.isInternal ? ' (internal)' : ''}`
+      const how = `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`
       return {
-        ...place,
+        ...exposure,
         answer: {
-          ...leadsTo(backends, place.objects),
+          ...leadsTo(backends, exposure.objects),
           guards: [...annotatedProtections(ingress).guards, ...(hasTls && request.scheme === 'https' ? [tls] : [])],
           rule: {
             path: rulePath || '/',
@@ -135,21 +135,21 @@ export function routePath(
   if (winner === undefined) return undefined
   const { ref: route } = winner.route
   const { index, matches, targets } = winner.rule
-  const { allowed, denied, authentication, ...place } = gatewayPlace(input, gateway.ref)
-  const objects = [...place.objects, route]
+  const { allowed, denied, authentication, ...exposure } = gatewayExposure(input, gateway.ref)
+  const objects = [...exposure.objects, route]
   const match = matches.find((one) => path.startsWith(one.path)) ?? matches[0]
   const rule = {
     path: match?.path || '/',
     conditions: [match?.pathType === 'Exact', match?.method, match?.headers, match?.queryParams].flat().filter(Boolean)
       .length,
     isOnAssumedGateway: gateway.isAssumed,
-    how: `${printRef(route)} on ${printRef(gateway.ref)}${place.isInternal ? ' (internal)' : ''}`,
+    how: `${printRef(route)} on ${printRef(gateway.ref)}${exposure.isInternal ? ' (internal)' : ''}`,
     source: `${printRef(route)} spec.rules[${index}]`,
     isRoute: true,
     index,
     isBySpecification: true,
   }
-  const common = { route, isInternal: place.isInternal, filters: [...place.filters, { allowed, denied }] }
+  const common = { route, isInternal: exposure.isInternal, filters: [...exposure.filters, { allowed, denied }] }
   const redirect = targets[0]?.filters.redirect
   if (redirect !== undefined) {
     const barrier = redirect.scheme === 'https' && redirect.hostname === undefined ? 'HTTPS redirect' : undefined

@@ -90,11 +90,11 @@ export function podClasses(
   const candidates = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
     .flatMap((peer) =>
-      namespacesOf(now, peer.namespaceSelector, namespace).flatMap((place) =>
+      namespacesOf(now, peer.namespaceSelector, namespace).flatMap((namespaceClass) =>
         labelSets(peer.podSelector).map(({ labels, isException }) => ({
-          ...place,
+          ...namespaceClass,
           labels,
-          isUnwelcome: (isException || place.isException) && oldPeers.includes(peer),
+          isUnwelcome: (isException || namespaceClass.isException) && oldPeers.includes(peer),
         })),
       ),
     )

@@ -86,13 +86,13 @@ export function diffEffects(before: readonly Effect[], after: readonly Effect[])
     const change = changeOf(effect, a, b)
     const text = JSON.stringify(change)
     const { family } = effect
-    const group = alike.get(text) ?? { change, places: [], ...(family === undefined ? {} : { family }) }
+    const group = alike.get(text) ?? { change, parts: [], ...(family === undefined ? {} : { family }) }
     alike.set(text, group)
-    if (effect.place !== undefined) group.places.push(effect.place)
+    if (effect.place !== undefined) group.parts.push(effect.place)
   }
   return sortedChanges(
-    foldFamilies([...alike.values()]).map(({ change, places }) =>
-      places.length === 0 ? change : { ...change, question: placed(change, places) },
+    foldFamilies([...alike.values()]).map(({ change, parts: places }) =>
+      places.length === 0 ? change : { ...change, question: withParts(change, places) },
     ),
   )
 }
@@ -103,7 +103,7 @@ function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[
 
 interface Group {
   readonly change: EffectChange
-  readonly places: string[]
+  readonly parts: string[]
   readonly family?: string
 }
 
@@ -111,7 +111,7 @@ interface Group {
 function foldFamilies(groups: readonly Group[]): readonly Group[] {
   const folded = new Map<string, Group[]>()
   for (const group of groups) {
-    const { change, places, family } = group
+    const { change, parts: places, family } = group
     const isSwitched = family !== undefined && (change.before === undefined || change.after === undefined)
     const direction = change.before === undefined ? 'on' : 'off'
     const key = isSwitched
@@ -140,7 +140,7 @@ function changeOf({ subject, question }: Effect, a: Effect | undefined, b: Effec
   }
 }
 
-function placed({ question }: EffectChange, places: readonly string[]): string {
+function withParts({ question }: EffectChange, places: readonly string[]): string {
   return `${[...places].sort(compareText).join(', ')}: ${question}`
 }
 

@@ -34,10 +34,10 @@ export const canaryReachesElsewhere: LintRule = {
     }),
   check: (snapshot) => {
     const { backends, servers } = translationOf(snapshot).value
-    const places = servers.flatMap(({ host, locations }) =>
+    const hostPaths = servers.flatMap(({ host, locations }) =>
       locations.map(({ route }) => ({ place: `${host}${route.rulePath}`, backend: route.backend })),
     )
-    const placesOfBackend = groupBy(places, ({ backend }) => backend)
+    const hostPathsOfBackend = groupBy(hostPaths, ({ backend }) => backend)
     const canariesOf = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
     const pairs = backends
       .filter(({ name }) => name !== defaultBackendName)
@@ -46,14 +46,14 @@ export const canaryReachesElsewhere: LintRule = {
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
-        const named = placesOf(ingress)
+        const named = hostPathsOf(ingress)
         const alternatives = [...named.services].flatMap((service) => canariesOf.get(service) ?? [])
         const mains = alternatives.flatMap(({ name }) => mainsOf.get(name) ?? [])
         const others = mains
-          .flatMap(({ main }) => placesOfBackend.get(main) ?? [])
-          .filter(({ place }) => !named.places.has(place))
-        const unique = [...new Set(others.map(({ place }) => place))]
-          .filter((place) => isServed(snapshot, place))
+          .flatMap(({ main }) => hostPathsOfBackend.get(main) ?? [])
+          .filter(({ place: hostPath }) => !named.hostPaths.has(hostPath))
+        const unique = [...new Set(others.map(({ place: hostPath }) => hostPath))]
+          .filter((hostPath) => isServed(snapshot, hostPath))
           .sort()
         return unique.length === 0
           ? []
@@ -72,15 +72,15 @@ export const canaryReachesElsewhere: LintRule = {
  * Reports whether requests for a host and path reach a backend. They do not if nginx responds itself, for example with
  * a redirect.
  */
-function isServed(snapshot: ClusterSnapshot, place: string): boolean {
-  const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(place) ?? []
+function isServed(snapshot: ClusterSnapshot, hostPath: string): boolean {
+  const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(hostPath) ?? []
   const scheme = Object.hasOwn(translationOf(snapshot).value.tls.hosts, host) ? 'https' : 'http'
   const [plain = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
   return outcomeOf(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: plain }).kind !== 'answer'
 }
 
-function placesOf({ metadata, spec }: Ingress): {
-  readonly places: ReadonlySet<string>
+function hostPathsOf({ metadata, spec }: Ingress): {
+  readonly hostPaths: ReadonlySet<string>
   readonly services: ReadonlySet<string>
 } {
   const paths = (spec?.rules ?? []).flatMap(({ host = '_', http }) =>
@@ -90,7 +90,7 @@ function placesOf({ metadata, spec }: Ingress): {
     })),
   )
   return {
-    places: new Set(paths.map(({ place }) => place)),
+    hostPaths: new Set(paths.map(({ place: hostPath }) => hostPath)),
     services: new Set(paths.map(({ name }) => `Service ${metadata?.namespace}/${name}`)),
   }
 }

@@ -26,13 +26,13 @@ spec:
     const similar = similarServices(snapshot)
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const namespace = ingress.metadata?.namespace
-      const places: [string, IngressBackend | undefined][] = [['spec.defaultBackend', ingress.spec?.defaultBackend]]
+      const backends: [string, IngressBackend | undefined][] = [['spec.defaultBackend', ingress.spec?.defaultBackend]]
       for (const [r, rule] of (ingress.spec?.rules ?? []).entries()) {
         for (const [p, path] of (rule.http?.paths ?? []).entries()) {
-          places.push([`spec.rules[${r}].http.paths[${p}].backend.service`, path.backend])
+          backends.push([`spec.rules[${r}].http.paths[${p}].backend.service`, path.backend])
         }
       }
-      return places.flatMap(([path, backend]) => {
+      return backends.flatMap(([path, backend]) => {
         const missing = whatIsMissing(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''

@@ -63,7 +63,7 @@ function checkNode(node: Directive | Block, parent: Parent, problems: Problem[])
 }
 
 function checkRule(node: Directive | Block, rule: DirectiveRule, parent: Parent, report: (m: string) => void): void {
-  if (!rule.places.includes(parent.place)) report(`directive ${node.name} is not allowed in ${parent.name || 'main'}`)
+  if (!rule.contexts.includes(parent.place)) report(`directive ${node.name} is not allowed in ${parent.name || 'main'}`)
   if (rule.isBlock !== (node.kind === 'block')) {
     report(rule.isBlock ? `directive ${node.name} needs a block` : `directive ${node.name} takes no block`)
   }
@@ -116,7 +116,7 @@ const scripted: ReadonlySet<string> = new Set([
 ])
 
 const upstreamServer: DirectiveRule = {
-  places: 'UW',
+  contexts: 'UW',
   least: 1,
   most: Number.MAX_SAFE_INTEGER,
   isBlock: false,
@@ -126,7 +126,7 @@ const upstreamServer: DirectiveRule = {
 function checkLua(name: string, node: ConfigNode, parent: Parent, problems: Problem[]): void {
   const rule = directiveRule(name)
   if (rule === undefined) problems.push(problemAt(node, `unknown directive ${quoteFound(name)}`, parent.origin))
-  else if (!rule.places.includes(parent.place)) {
+  else if (!rule.contexts.includes(parent.place)) {
     problems.push(problemAt(node, `directive ${name} is not allowed in ${parent.name || 'main'}`, parent.origin))
   }
 }

@@ -16,7 +16,7 @@ export type NginxContext = 'M' | 'E' | 'H' | 'S' | 'L' | 'J' | 'I' | 'X' | 'U' |
  * The syntax of one directive: the letters of its allowed contexts, and its minimum and maximum number of arguments.
  */
 export interface DirectiveRule {
-  readonly places: string
+  readonly contexts: string
   readonly least: number
   readonly most: number
   readonly isBlock: boolean
@@ -100,7 +100,7 @@ function readRow(row: string): DirectiveRule {
   const isFlag = count === 'flag'
   const [minArgs = '1', maxArgs = minArgs] = isFlag ? ['1'] : count.split('-')
   return {
-    places: contexts,
+    contexts: contexts,
     least: Number(minArgs),
     most: maxArgs === '' ? Number.MAX_SAFE_INTEGER : Number(maxArgs),
     isBlock: mark === '{',
