@@ -1,6 +1,6 @@
 // The steps of `explain` that determine what receives a connection to a Service reference, an IP address or a public
 // name: a Service, a Gateway, an ingress controller, a Pod, or a host outside the cluster. Each step returns a `Plan`
-// of results and next steps. An `Entrance` is an Ingress class or Gateway that could take the request.
+// of results and next steps. An `EntryPoint` is an Ingress class or Gateway that could take the request.
 
 import { contains, joinHostPort, keyOf, parseCidr, type Service } from '@kubewire/kube-model'
 import { closestNamed } from '@kubewire/kube-model/internal'
@@ -12,7 +12,7 @@ import { isRouted } from './dns-hop.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
 import { unclaimed as noClaim } from './gateway-hop.ts'
 import { fails, type Hop, unknown } from './hop.ts'
-import type { Entrance, ServiceCall } from './plan.ts'
+import type { EntryPoint, ServiceCall } from './plan.ts'
 import { after, type Legs, next, oneOf, type Plan, toEndpoint } from './plan.ts'
 import { requestTo, toService } from './proxy-service.ts'
 import {
@@ -26,7 +26,7 @@ import {
   type Scene,
   servicesAt,
 } from './scene.ts'
-import { closerClaimHop, entrancesFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
+import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
 
 /**
  * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
@@ -113,9 +113,9 @@ export function addressHop(scene: Scene, leg: Legs['address']): Plan {
   const byStatus =
     isInternal || isOfGateway || scene.pods.at(ip.text) !== undefined
       ? []
-      : atAddress(entrancesFor(scene, request), ip.text, port, listening !== undefined || isOfNode)
+      : atAddress(entryPointsFor(scene, request), ip.text, port, listening !== undefined || isOfNode)
   if (byStatus.length > 0 && (service === undefined || byStatus.every(({ pods }) => pods.length === 0)))
-    return [throughBest(byStatus, (entrance) => next('entrance', { from, entrance, request }))]
+    return [throughBest(byStatus, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
   if (service !== undefined)
     return toService(scene, target, {
       from,
@@ -154,10 +154,10 @@ function throughPortMapping(scene: Scene, { from, target }: Legs['address']): Pl
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
   })
   const exposed = atNodePort(scene, request)
-  const entrances = entrancesFor(scene, request).filter(({ rank }) => rank < noClaim)
+  const entryPoints = entryPointsFor(scene, request).filter(({ rank }) => rank < noClaim)
   const plan = exposed
     ? toService(scene, target, { from, ...exposed })
-    : [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
+    : [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
   return [doubt, oneOf([plan, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
 }
 
@@ -176,12 +176,12 @@ function atNodePort({ snapshot }: Scene, { port, protocol }: WebRequest): Omit<S
  * (`isShared`).
  */
 function atAddress(
-  entrances: readonly Entrance[],
+  entryPoints: readonly EntryPoint[],
   address: string,
   port: number,
   isShared: boolean,
-): readonly Entrance[] {
-  const addressed = entrances.filter(({ addresses }) => addresses.includes(address))
+): readonly EntryPoint[] {
+  const addressed = entryPoints.filter(({ addresses }) => addresses.includes(address))
   const listening = addressed.filter(({ carries, gateway }) =>
     gateway ? carries !== undefined : port === 80 || port === 443,
   )
@@ -199,33 +199,33 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
     [...externalAddresses(one), ...publishedNames(one.metadata?.annotations)].includes(name),
   )
   const published = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
-  const all = entrancesFor(scene, request)
+  const all = entryPointsFor(scene, request)
   const addressed = atAddress(all, name, port, published !== undefined)
   // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
   // not sent to the controller, so such rules are not considered for it.
   const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
-  const entrances = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
+  const entryPoints = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
   if (
     !isHttp(request) &&
     addressed.length === 0 &&
-    entrances[0] &&
-    entrances.every(({ rank }) => rank >= 2) &&
+    entryPoints[0] &&
+    entryPoints.every(({ rank }) => rank >= 2) &&
     isRouted(scene, name)
   )
     return [
       unknown('route', {
-        what: `${entrances[0].name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
-        object: entrances[0].gateway?.ref,
+        what: `${entryPoints[0].name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
+        object: entryPoints[0].gateway?.ref,
         fix: "ask for the Gateway's address",
       }),
     ]
-  if (entrances.length > 0) {
+  if (entryPoints.length > 0) {
     assume(scene, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
-    const plan = [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
+    const plan = [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
     // If another product's routing object also names the host, public DNS may point at that product instead.
     const vendor = addressed.length === 0 ? vendorHop(scene, request.host, otherRoutes(scene.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
-    const closer = entrances.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(scene, request.host)
+    const closer = entryPoints.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(scene, request.host)
     return closer ? [closer] : plan
   }
   if (published !== undefined)

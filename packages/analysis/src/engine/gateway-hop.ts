@@ -22,7 +22,7 @@ import { isHttp, type WebRequest } from './entrance.ts'
 import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
 import { andThen } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
-import type { Entrance, RouteResult } from './plan.ts'
+import type { EntryPoint, RouteResult } from './plan.ts'
 import { publishedNames, type Scene } from './scene.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 
@@ -39,15 +39,15 @@ const underUpstreamChart = {
 // The annotations with which Cilium, MetalLB and kube-vip are asked for specific load balancer addresses.
 const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
 
-/** Returns an `Entrance` (a candidate to receive the request) for each Gateway. */
-export function gatewayEntrances(scene: Scene, model: Model, request: WebRequest): readonly Entrance[] {
+/** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
+export function gatewayEntryPoints(scene: Scene, model: Model, request: WebRequest): readonly EntryPoint[] {
   const own = model.gateway?.resolution
   const others = resolveOtherGateways(scene.snapshot, own)
   const services = groupBy([...scene.snapshot.services], (service) => {
     const gateway = gatewayOfService(service)
     return gateway && printRef(gateway)
   })
-  const entrances = (resolution: GatewayResolution | undefined): readonly Entrance[] => {
+  const entryPoints = (resolution: GatewayResolution | undefined): readonly EntryPoint[] => {
     const byParent = groupBy(
       (resolution?.routes ?? []).flatMap((route) =>
         (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
@@ -62,13 +62,13 @@ export function gatewayEntrances(scene: Scene, model: Model, request: WebRequest
         model: resolution === own ? model : undefined,
         isAssumed: others.assumed.has(keyOf(gateway.object)),
       }
-      return entranceOf(scene, parent, services.get(printRef(gateway.ref)) ?? [], request)
+      return entryPointOf(scene, parent, services.get(printRef(gateway.ref)) ?? [], request)
     })
   }
-  return [...entrances(own), ...entrances(others.resolution)]
+  return [...entryPoints(own), ...entryPoints(others.resolution)]
 }
 
-function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], request: WebRequest): Entrance {
+function entryPointOf(scene: Scene, parent: Parent, services: readonly Service[], request: WebRequest): EntryPoint {
   const { gateway, model, isAssumed } = parent
   const snapshot: GatewaySnapshot = scene.snapshot
   const written = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
@@ -141,7 +141,7 @@ function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebR
 
 /** What a Gateway does on the port of a connection. */
 interface PortUse {
-  readonly carries: Entrance['carries']
+  readonly carries: EntryPoint['carries']
   /** The listener whose hostname matches most specifically. */
   readonly listener: ResolvedListener | undefined
 }

@@ -9,7 +9,7 @@ import type { Leg, Legs, Plan } from './plan.ts'
 import { policyHop } from './policy-hop.ts'
 import type { Scene } from './scene.ts'
 import { serviceHop } from './service-hop.ts'
-import { entranceHop, routeHop } from './web-hops.ts'
+import { entryPointHop, routeHop } from './web-hops.ts'
 
 /**
  * The steps, in the order in which a connection reaches them. After `backend`, the connection goes through `service`
@@ -25,7 +25,7 @@ const hops: { readonly [Name in keyof Legs]: (scene: Scene, given: Legs[Name]) =
   /** Finds the owner of an IP address. */
   address: addressHop,
   /** Takes the client to the Pods of an ingress controller or Gateway. */
-  entrance: entranceHop,
+  entrance: entryPointHop,
   /** Applies kube-proxy's rules, and finds the endpoints. */
   service: serviceHop,
   /** Applies NetworkPolicy. */

@@ -16,11 +16,11 @@ import { throughNginx } from './ingress-by-nginx.ts'
 import { bySpecification } from './ingress-by-spec.ts'
 import { nginx } from './ingress-rules.ts'
 import { withOwnDefaults } from './older-nginx.ts'
-import type { Entrance } from './plan.ts'
+import type { EntryPoint } from './plan.ts'
 import type { Scene } from './scene.ts'
 
-/** Returns an `Entrance` (a candidate to receive the request) for each class that has an Ingress for the host. */
-export function ingressEntrances(scene: Scene, main: Controller, host: string): readonly Entrance[] {
+/** Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host. */
+export function ingressEntryPoints(scene: Scene, main: Controller, host: string): readonly EntryPoint[] {
   const index = ingressesByName(scene.snapshot.ingresses)
   const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
   const claims = [...new Set(candidates.map(({ ingress }) => ingress))].filter((one) => rankOf(one, host) !== undefined)

@@ -10,7 +10,7 @@ import { diagnosisOf } from './diagnosis.ts'
 import type { Diagnosis } from './hop.ts'
 import { follow } from './hops.ts'
 import { sceneOf } from './scene.ts'
-import { entrancesFor, throughBest, toRoutes } from './web-hops.ts'
+import { entryPointsFor, throughBest, toRoutes } from './web-hops.ts'
 
 /**
  * Explains a request whose host is served only by a class or Gateway outside `model`, or by a TLS, TCP or UDP route.
@@ -27,10 +27,12 @@ export function explainOtherController(
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
   const scene = sceneOf(input, { ingress })
   const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
-  const entrances = entrancesFor(scene, webRequest).filter(({ rank }) => rank < 2)
-  if (entrances.length === 0 || entrances.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
+  const entryPoints = entryPointsFor(scene, webRequest).filter(({ rank }) => rank < 2)
+  if (entryPoints.length === 0 || entryPoints.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
     return undefined
-  const hops = follow(scene, [throughBest(entrances, (entrance) => toRoutes(entrance, entrance.pods[0], webRequest))])
-  const { gateway, name } = entrances[0] ?? {}
+  const hops = follow(scene, [
+    throughBest(entryPoints, (entryPoint) => toRoutes(entryPoint, entryPoint.pods[0], webRequest)),
+  ])
+  const { gateway, name } = entryPoints[0] ?? {}
   return diagnosisOf(scene, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
 }

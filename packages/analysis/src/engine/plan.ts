@@ -22,7 +22,7 @@ export interface Legs {
     readonly ip: Ip
     readonly named?: ObjectRef | undefined
   }
-  readonly entrance: { readonly from: Peer; readonly entrance: Entrance; readonly request: WebRequest }
+  readonly entrance: { readonly from: Peer; readonly entrance: EntryPoint; readonly request: WebRequest }
   readonly service: ServiceCall
   readonly policy: {
     readonly flow: Flow
@@ -32,7 +32,7 @@ export interface Legs {
   readonly endpoint: { readonly flow: Flow; readonly call?: ServiceCall | undefined }
   /** `visited` lists the earlier requests of a redirect chain. */
   readonly route: {
-    readonly entrance: Entrance
+    readonly entrance: EntryPoint
     readonly controller: Peer
     readonly request: WebRequest
     readonly visited?: readonly string[]
@@ -67,7 +67,7 @@ export interface ServiceCall {
 export type Purpose =
   | { readonly kind: 'dns' }
   /** The endpoints are the controller of this Ingress class or Gateway. */
-  | { readonly kind: 'entrance'; readonly entrance: Entrance; readonly request: WebRequest }
+  | { readonly kind: 'entrance'; readonly entrance: EntryPoint; readonly request: WebRequest }
   /**
    * The endpoints may turn out to be a controller. `hasHost` is false for a `svc/NAME` destination without a Host
    * header, for which no HTTP rule can be chosen.
@@ -75,7 +75,7 @@ export type Purpose =
   | { readonly kind: 'request'; readonly request: WebRequest; readonly hasHost: boolean }
 
 /** An Ingress class or Gateway that could receive a request. */
-export interface Entrance {
+export interface EntryPoint {
   /** A description for messages, such as `the controller of class nginx`. */
   readonly name: string
   /** True for a class or Gateway that the main simulated controller does not serve. */

@@ -1,5 +1,5 @@
 // Lets `explain` continue through a Service whose endpoints are an ingress controller or a Gateway, instead of stopping
-// at the controller's Pods. An `Entrance` is an Ingress class or Gateway that could take the request.
+// at the controller's Pods. An `EntryPoint` is an Ingress class or Gateway that could take the request.
 
 import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
@@ -8,11 +8,11 @@ import { gatewayOfService } from './controller-pods.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
 import { unclaimed } from './gateway-hop.ts'
 import { fails, passes, verdictOf } from './hop.ts'
-import type { Entrance, Purpose, ServiceCall } from './plan.ts'
+import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
 import type { Target } from './read-question.ts'
 import { peerOf, portOf, type Scene } from './scene.ts'
-import { entrancesFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
+import { entryPointsFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
 export function requestTo(from: Peer, target: Target): WebRequest {
@@ -39,17 +39,22 @@ export function toService(scene: Scene, target: Target, call: ServiceCall): Plan
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
   const hasHost = !target.isService || target.hostHeader !== undefined
-  const entrance =
+  const entryPoint =
     gatewayOfService(service) &&
-    entrancesOf(scene, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
-  if (entrance === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
+    entryPointsOf(scene, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
+  if (entryPoint === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
   const plan = [
-    next('service', entrance.carries ? { ...call, purpose: { kind: 'entrance', entrance, request } } : call),
+    next(
+      'service',
+      entryPoint.carries ? { ...call, purpose: { kind: 'entrance', entrance: entryPoint, request } } : call,
+    ),
   ]
   if (portOf(service, port, protocol)) return plan
   // The Service lacks the port. The controller derives its ports from the listeners, so report the Gateway's failure if
   // there is one.
-  return [after([toRoutes(entrance, entrance.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : plan))]
+  return [
+    after([toRoutes(entryPoint, entryPoint.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : plan)),
+  ]
 }
 
 /** Returns the plan that continues from an endpoint, or undefined if the endpoint is the final destination. */
@@ -66,20 +71,21 @@ export function beyondEndpoint(
   )
 }
 
-function entrancesOf(scene: Scene, request: WebRequest, hasHost: boolean): readonly Entrance[] {
-  return entrancesFor(scene, request).filter(({ carries }) => hasHost || carries !== 'requests')
+function entryPointsOf(scene: Scene, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
+  return entryPointsFor(scene, request).filter(({ carries }) => hasHost || carries !== 'requests')
 }
 
 function throughController(scene: Scene, pod: KnownPod, request: WebRequest, hasHost: boolean): Plan | undefined {
-  const entrances = entrancesOf(scene, request, hasHost)
+  const entryPoints = entryPointsOf(scene, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
-  const claims = entrances.filter(({ rank, carries }) => rank < unclaimed && (isWebPort || carries !== undefined))
+  const claims = entryPoints.filter(({ rank, carries }) => rank < unclaimed && (isWebPort || carries !== undefined))
   // If a Gateway of ingress-ts has its own Service, it is served only through that Service.
   const elsewhere = claims.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
   const here = claims.filter((one) => !elsewhere.includes(one))
   const own = here.filter(({ pods }) => pods.includes(pod))
   if (own.length === 0 && !isWebPort) return undefined
-  if (here.length > 0) return [throughBest(own.length > 0 ? own : here, (entrance) => toRoutes(entrance, pod, request))]
+  if (here.length > 0)
+    return [throughBest(own.length > 0 ? own : here, (entryPoint) => toRoutes(entryPoint, pod, request))]
   const { ref, services: [service] = [] } = elsewhere.find(({ rank }) => rank < 2)?.gateway ?? {}
   if (ref === undefined) return [unclaimedHost(scene, request.host, true)]
   return [

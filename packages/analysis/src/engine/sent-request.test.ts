@@ -4,14 +4,14 @@ import { app, gateway, ingress, object, route, service } from '../testing/object
 import { requestTo } from './proxy-service.ts'
 import { readTarget } from './read-question.ts'
 import { sceneOf } from './scene.ts'
-import { entrancesFor } from './web-hops.ts'
+import { entryPointsFor } from './web-hops.ts'
 
 /** What Service `web` gets, as a URL. */
 function sent(objects, to) {
   const scene = sceneOf(toInput([...app('other'), ...app('web'), ...objects]), {})
   const client = { kind: 'address' }
   const request = requestTo(client, readTarget({ to }))
-  const [entrance] = entrancesFor(scene, request)
+  const [entrance] = entryPointsFor(scene, request)
   const { kind, host, path } = entrance.route(client, request).sends(scene.snapshot.services.get('web', 'default'))
   return `${kind}://${host}${path}`
 }

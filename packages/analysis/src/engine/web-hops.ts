@@ -1,5 +1,5 @@
 // The steps of `explain` that take a connection to an ingress controller or Gateway and route it there, and the results
-// for a host that nothing serves. An `Entrance` is an Ingress class or Gateway that could take the request.
+// for a host that nothing serves. An `EntryPoint` is an Ingress class or Gateway that could take the request.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -11,26 +11,26 @@ import type { KnownPod } from '../input/pod-index.ts'
 import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorNaming } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { frontService, isHttp, type WebRequest } from './entrance.ts'
-import { gatewayEntrances } from './gateway-hop.ts'
+import { gatewayEntryPoints } from './gateway-hop.ts'
 import { noteServerName } from './handshake.ts'
 import { fails, type Hop, unknown } from './hop.ts'
-import { ingressEntrances } from './ingress-hop.ts'
-import type { Entrance } from './plan.ts'
+import { ingressEntryPoints } from './ingress-hop.ts'
+import type { EntryPoint } from './plan.ts'
 import { after, type Fork, type Leg, type Legs, next, oneOf, type Plan, split } from './plan.ts'
 import { isOutsider, peerOf, portOf, type Scene } from './scene.ts'
 
 const controllerOf = oncePer(({ input, options }: Scene) => findController(input, options.ingress))
 
 /** Returns the Ingress classes that serve the host, and all Gateways. Callers choose among them by `rank`. */
-export function entrancesFor(scene: Scene, request: WebRequest): readonly Entrance[] {
+export function entryPointsFor(scene: Scene, request: WebRequest): readonly EntryPoint[] {
   const snapshot: GatewaySnapshot = scene.snapshot
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
   if (!hasIngresses && !snapshot.gateways?.size && routesOf(snapshot).length === 0) return []
   const main = controllerOf(scene)
   const { value: model } = main.translation
-  const ofIngresses = hasIngresses ? ingressEntrances(scene, main, request.host) : []
-  const ofGateways = gatewayEntrances(scene, model, request)
-  const isOwn = ({ isShared }: Entrance): boolean => isShared
+  const ofIngresses = hasIngresses ? ingressEntryPoints(scene, main, request.host) : []
+  const ofGateways = gatewayEntryPoints(scene, model, request)
+  const isOwn = ({ isShared }: EntryPoint): boolean => isShared
   if (!ofIngresses.some(isOwn) || !ofGateways.some(isOwn)) return [...ofIngresses, ...ofGateways]
   // An Ingress and a Gateway share the controller's address, so the simulation decides which gets the request.
   return simulateGateway(model, request) === undefined
@@ -42,27 +42,31 @@ export function entrancesFor(scene: Scene, request: WebRequest): readonly Entran
  * Continues through the entry points with the best (lowest) rank. If several tie, each is followed as an alternative,
  * because the input does not show which one DNS points to.
  */
-export function throughBest(entrances: readonly Entrance[], stepFor: (entrance: Entrance) => Leg): Fork {
-  const rank = Math.min(...entrances.map((one) => one.rank))
-  const best = entrances.filter((one) => one.rank === rank)
+export function throughBest(entryPoints: readonly EntryPoint[], stepFor: (entryPoint: EntryPoint) => Leg): Fork {
+  const rank = Math.min(...entryPoints.map((one) => one.rank))
+  const best = entryPoints.filter((one) => one.rank === rank)
   return oneOf(
-    best.map((entrance) => [stepFor(entrance)]),
+    best.map((entryPoint) => [stepFor(entryPoint)]),
     `${best.map(({ name }) => name).join(' and ')} both claim the host`,
     "ask for the address of one, with -H 'Host: …'",
   )
 }
 
 /** Returns the `route` step for an entry point. `pod` is the controller Pod, if one is known. */
-export function toRoutes(entrance: Entrance, pod: KnownPod | undefined, request: WebRequest): Leg {
-  return next('route', { entrance, request, controller: pod ? peerOf(pod) : { kind: 'unseen', name: entrance.name } })
+export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, request: WebRequest): Leg {
+  return next('route', {
+    entrance: entryPoint,
+    request,
+    controller: pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name },
+  })
 }
 
 /**
  * Takes a client that did not address a specific controller Service or Pod to the controller, through its load balancer
  * if it has one.
  */
-export function entranceHop(scene: Scene, { from, entrance, request }: Legs['entrance']): Plan {
-  const { pods, name, gateway, privacy } = entrance
+export function entryPointHop(scene: Scene, { from, entrance: entryPoint, request }: Legs['entrance']): Plan {
+  const { pods, name, gateway, privacy } = entryPoint
   if (privacy?.isInternal && !scene.isOnPrivateNetwork && isOutsider(scene, from)) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
@@ -75,13 +79,13 @@ export function entranceHop(scene: Scene, { from, entrance, request }: Legs['ent
   const flow = { from, port: request.port, protocol: request.protocol }
   const service = gateway?.services.length
     ? gateway.services.find((one) => portOf(one, request.port, request.protocol))
-    : entrance.carries === undefined
+    : entryPoint.carries === undefined
       ? undefined
       : frontService(scene, pods, request.port, request.protocol)
   const running = pods.filter(({ isReady }) => isReady)
   if (service !== undefined && (service.spec?.type === 'LoadBalancer' || running.length === 0)) {
     const via = service.spec?.type === 'LoadBalancer' ? 'loadBalancer' : 'endpoints'
-    return [next('service', { ...flow, service, via, purpose: { kind: 'entrance', entrance, request } })]
+    return [next('service', { ...flow, service, via, purpose: { kind: 'entrance', entrance: entryPoint, request } })]
   }
   // The client's egress policy sees either the load balancer or, if kube-proxy short-circuits it, the controller's Pod.
   const ends: readonly Peer[] = [{ kind: 'address' }, running[0] ? peerOf(running[0]) : { kind: 'unseen', name }]
@@ -93,7 +97,7 @@ export function entranceHop(scene: Scene, { from, entrance, request }: Legs['ent
       'try the request',
     ),
     split(
-      controllers.map((pod) => [toRoutes(entrance, pod, request)]),
+      controllers.map((pod) => [toRoutes(entryPoint, pod, request)]),
       'controller Pods',
     ),
   ]
@@ -105,9 +109,9 @@ const mostRedirects = 10
  * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
  */
 export function routeHop(scene: Scene, leg: Legs['route']): Plan {
-  const { entrance, controller, request, visited = [] } = leg
+  const { entrance: entryPoint, controller, request, visited = [] } = leg
   noteServerName(scene, request)
-  const { hops, location = '' } = entrance.route(controller, request)
+  const { hops, location = '' } = entryPoint.route(controller, request)
   const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
   if (host !== request.host) return hops
   scene.notes.add('redirects within the host are followed')

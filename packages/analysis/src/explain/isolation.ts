@@ -12,7 +12,7 @@ import { type Question, readClients, readTarget } from '../engine/read-question.
 import { type ExplainOptions, isOutsider, nameOf, peerOf, type Scene, sceneOf } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/ways-in.ts'
-import { entrancesFor, toRoutes } from '../engine/web-hops.ts'
+import { entryPointsFor, toRoutes } from '../engine/web-hops.ts'
 import { ArgumentError } from '../errors.ts'
 import { repeatedNames } from '../input/environments.ts'
 import { hostPortsOf } from '../input/host-ports.ts'
@@ -176,15 +176,15 @@ function servicePaths(scene: Scene, from: Peer, service: Service): readonly Netw
  */
 function throughControllerPods(scene: Scene, from: Peer, question: Question): Followed {
   const request = requestTo(from, readTarget(question))
-  const entrances = entrancesFor(scene, request)
-  const rank = Math.min(...entrances.map((one) => one.rank))
-  const paths = entrances
+  const entryPoints = entryPointsFor(scene, request)
+  const rank = Math.min(...entryPoints.map((one) => one.rank))
+  const paths = entryPoints
     .filter((one) => one.rank === rank)
-    .flatMap((entrance) =>
-      (entrance.pods.length > 0 ? entrance.pods : [undefined]).map((pod) => {
+    .flatMap((entryPoint) =>
+      (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
         const { hops = [] } =
-          mostOpen(openPorts(scene, from, pod ? peerOf(pod) : { kind: 'unseen', name: entrance.name })) ?? {}
-        return followed(scene, [...hops, toRoutes(entrance, pod, request)])
+          mostOpen(openPorts(scene, from, pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name })) ?? {}
+        return followed(scene, [...hops, toRoutes(entryPoint, pod, request)])
       }),
     )
   return mostOpen(paths) ?? followPublished(scene, from, question)

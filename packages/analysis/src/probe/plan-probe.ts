@@ -237,7 +237,7 @@ function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall):
 }
 
 function frontOf(scene: Scene, route: Legs['route'], request: Check, before: readonly AnyLeg[]): Front {
-  const { entrance, controller } = route
+  const { entrance: entryPoint, controller } = route
   const pod = runningPod(controller)
   const service = pod && frontService(scene, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
@@ -246,10 +246,10 @@ function frontOf(scene: Scene, route: Legs['route'], request: Check, before: rea
     (service && servicePort && endpointsOf(scene, slicesFor(scene, service), servicePort)[0]?.port) ??
     request.port
   return {
-    name: entrance.name,
+    name: entryPoint.name,
     pod,
     check: request.kind === 'tcp' ? undefined : { ...request, port },
-    addresses: entrance.addresses,
+    addresses: entryPoint.addresses,
   }
 }
 

@@ -80,10 +80,10 @@ export function compareRequests(
   const recording =
     (evaluate: RequestEvaluator): RequestEvaluator =>
     (request) => {
-      const entrances = evaluate(request)
-      for (const paths of entrances.values())
+      const entryPoints = evaluate(request)
+      for (const paths of entryPoints.values())
         for (const { answer } of paths) reachedRules.add(answer.rule?.source ?? '')
-      return entrances
+      return entryPoints
     }
   const evaluators = [recording(createEvaluator(old, now, scope)), recording(createEvaluator(now, old, scope))] as const
   const proxies = trustedProxies([old.model, now.model])

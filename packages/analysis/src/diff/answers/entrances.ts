@@ -20,12 +20,12 @@ import { simulatedPaths } from './simulated-ways.ts'
 import { ingressExposure, ingressPaths, routePath } from './specified-ways.ts'
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
-export type Entrances = ReadonlyMap<string, readonly AccessPath[]>
+export type PathsByEntryPoint = ReadonlyMap<string, readonly AccessPath[]>
 
 /**
  * Evaluates a request against one side, which may be a set of manifests or the configuration of a running controller.
  */
-export type RequestEvaluator = (request: SimulatedRequest) => Entrances
+export type RequestEvaluator = (request: SimulatedRequest) => PathsByEntryPoint
 
 /** Limits which parts of a side are evaluated. */
 export interface Scope {
@@ -35,7 +35,7 @@ export interface Scope {
   readonly hasAllControllers: boolean
 }
 
-interface Entrance {
+interface RankedEntryPoint {
   readonly name: string
   /**
    * How specifically the entry point matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a
@@ -53,18 +53,18 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
   const simulate = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
     simulateController(simulated(model), request, gateway)
-  const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerResult): Entrance => {
-    const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntrance(model)
+  const entryPointOf = (model: Model, request: SimulatedRequest, answer: ControllerResult): RankedEntryPoint => {
+    const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntryPointName(model)
     const simulation = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
     return { name, rank: simulatedRank(answer, request.host), paths: simulatedPaths(simulation, answer) }
   }
-  const usualEntrance = (request: SimulatedRequest): Entrance => {
+  const defaultEntryPoint = (request: SimulatedRequest): RankedEntryPoint => {
     const answer = simulate(side.foreignModel, request)
     const isForeign = answer.gateway !== undefined && side.foreign.has(printRef(answer.gateway.port.gateway))
-    if (isForeign || side.foreignModel === side.model) return entranceOf(side.foreignModel, request, answer)
-    return entranceOf(side.model, request, simulate(side.model, request))
+    if (isForeign || side.foreignModel === side.model) return entryPointOf(side.foreignModel, request, answer)
+    return entryPointOf(side.model, request, simulate(side.model, request))
   }
-  if (!hasAllControllers) return (request) => new Map([['', usualEntrance(withPassword(request)).paths]])
+  if (!hasAllControllers) return (request) => new Map([['', defaultEntryPoint(withPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
@@ -81,12 +81,12 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
    * Uses the simulation where possible. If ingress-ts only substitutes for another implementation and cannot serve the
    * route, uses the specification instead.
    */
-  const gatewayEntrances = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly Entrance[] => {
+  const gatewayEntryPoints = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly RankedEntryPoint[] => {
     const name = printRef(gateway.ref)
     const isOurs = !side.foreign.has(name) && !gateway.isAssumed
     const model = isOurs ? side.model : side.foreignModel
     const answer = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
-    const own = answer?.gateway && entranceOf(model, request, answer)
+    const own = answer?.gateway && entryPointOf(model, request, answer)
     const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
     const rank = routeRank(gateway, request.host)
     const isAmong = (names: ReadonlySet<string>): boolean =>
@@ -100,27 +100,27 @@ export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllC
   return (given) => {
     const request = withPassword(given)
     const ofClasses = side.otherControllers.map(({ translation: { value: model } }) =>
-      entranceOf(model, request, { gateway: undefined, branches: [simulateIngresses(simulated(model), request)] }),
+      entryPointOf(model, request, { gateway: undefined, branches: [simulateIngresses(simulated(model), request)] }),
     )
     const ofGateways = [
       ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
-    ].flatMap((gateway) => gatewayEntrances(gateway, request))
-    const usual = usualEntrance(request)
+    ].flatMap((gateway) => gatewayEntryPoints(gateway, request))
+    const usual = defaultEntryPoint(request)
     const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
       ({ paths }) => paths.length > 0,
     )
     const best = Math.min(...all.map(({ rank }) => rank))
-    const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
+    const entryPoints = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
     // a route matches it more specifically, and the routes serve the hosts that no Ingress has.
-    const mayShare = ourGateways.some((name) => entrances.has(name)) && !side.foreign.has(usual.name)
+    const mayShare = ourGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(usual.name)
     const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
-    if (mayShare && isOfIngresses) entrances.set(classEntrance(side.model), usual.paths)
-    return entrances
+    if (mayShare && isOfIngresses) entryPoints.set(classEntryPointName(side.model), usual.paths)
+    return entryPoints
   }
 }
 
-function classEntrance({ options }: Model): string {
+function classEntryPointName({ options }: Model): string {
   return `class ${options.ingressClass}`
 }
 
@@ -185,19 +185,19 @@ export const foreignIngresses: (side: Side) => readonly Ingress[] = oncePer((sid
 function createClassEvaluator(
   side: Side,
   meant: ReadonlySet<string>,
-): (request: SimulatedRequest) => readonly Entrance[] {
+): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
   const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
   const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeant)].filter(
     ({ metadata }) => metadata?.annotations?.[`${nginx}canary`] !== 'true',
   )
   const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
-  const entranceName = ({ ingress }: Rule): string =>
+  const entryPointName = ({ ingress }: Rule): string =>
     [`class ${classOf(ingress) ?? ''} as written`, ingressExposure(ingress).isInternal ? 'internal' : 'public'].join(
       ', ',
     )
   return (request) => {
     const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
-    return [...groupBy(rules, entranceName)].map(([name, own]) => ({
+    return [...groupBy(rules, entryPointName)].map(([name, own]) => ({
       name,
       rank: hostRank(own[0]?.host ?? '', request.host) ?? unclaimed,
       ways: ingressPaths(side.input, own, request),

@@ -4,7 +4,7 @@
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
 import { type AccessPath, type Answer, answerFor, filtersOf } from '../answers/answer.ts'
-import type { Entrances, RequestEvaluator } from '../answers/entrances.ts'
+import type { PathsByEntryPoint, RequestEvaluator } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostRequests } from '../questions/sample-requests.ts'
 import { type Circumstances, classify, type Finding } from './judge.ts'
@@ -29,8 +29,8 @@ export interface RequestFinding {
 /** One request to one scheme and port, with the entry points that receive it on each side. */
 interface Sent {
   readonly request: SimulatedRequest
-  readonly old: Entrances
-  readonly now: Entrances
+  readonly old: PathsByEntryPoint
+  readonly now: PathsByEntryPoint
 }
 
 /**
@@ -85,7 +85,7 @@ export function clientsAt(address: string, paths: readonly AccessPath[]): readon
   )
 }
 
-const pathsOf = (entrances: Entrances): readonly AccessPath[] => [...new Set(entrances.values())].flat()
+const pathsOf = (entryPoints: PathsByEntryPoint): readonly AccessPath[] => [...new Set(entryPoints.values())].flat()
 const pathsOfBoth = ({ old, now }: Sent): readonly AccessPath[] => [...pathsOf(old), ...pathsOf(now)]
 
 function compareRequest(
@@ -109,10 +109,10 @@ function compareRequest(
   const compared = (
     was: readonly AccessPath[],
     is: readonly AccessPath[],
-    isEntranceGone = false,
+    isEntryPointGone = false,
   ): ReturnType<typeof compareRequest> => {
     const answers = { old: answerFor(was, client), now: answerFor(is, client) }
-    const findings = classify(answers.old, answers.now, { ...past, schemes, isEntranceGone })
+    const findings = classify(answers.old, answers.now, { ...past, schemes, isEntryPointGone })
     if (findings.length === 0) return []
     const paths = [...was, ...is]
     const sources = new Set(paths.map(({ answer }) => answer.rule?.source))

@@ -49,7 +49,7 @@ export interface Circumstances {
    * The old entry point no longer serves the request, and the new answer comes from another Ingress class or Gateway
    * that does not replace it.
    */
-  readonly isEntranceGone?: boolean
+  readonly isEntryPointGone?: boolean
   /** Returns the workloads of the old side, with their ports. */
   readonly oldWorkloads?: () => ReadonlyMap<string, ReadonlySet<number>>
 }
@@ -69,7 +69,7 @@ export function classify(old: Answer, now: Answer, circumstances: Circumstances)
     return [finding(now.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut', now.barrier)]
   }
   if (schemes && isOnlyDefaultCertificate(old, now, schemes)) return []
-  if (circumstances.isEntranceGone) return mayGetIn(old) || hasLostRedirect(old, now) ? cut() : []
+  if (circumstances.isEntryPointGone) return mayGetIn(old) || hasLostRedirect(old, now) ? cut() : []
   if (mayGetIn(old) && now.doubts?.some((doubt) => !old.doubts?.includes(doubt))) return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
