@@ -27,7 +27,7 @@ import { publishedNames, type Scene } from './scene.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 
 /** The rank of a Gateway that does not serve the host. It gets only connections that are sent to its own address. */
-export const unclaimed = 4
+export const unmatchedRank = 4
 
 // Selects ingress-ts Pods that run under the ingress-nginx chart, with only the image replaced.
 const underUpstreamChart = {
@@ -131,9 +131,9 @@ function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebR
   }
   if (carries === undefined && !isHttp(request))
     return { hops: [noListener(scene, { ...parent, routes: [] }, request, protocol)] }
-  const web = claiming(parent, host, ['HTTPRoute', 'GRPCRoute'])
+  const web = routesForHost(parent, host, ['HTTPRoute', 'GRPCRoute'])
   // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
-  const routes = web.length === 0 && request.scheme === 'https' ? claiming(parent, host, ['TLSRoute']) : web
+  const routes = web.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : web
   const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
   const scheme = isOpaque && listener ? ofListener : request.scheme
   return throughHttpRoutes(scene, { ...parent, routes }, from, { ...request, scheme })
@@ -177,7 +177,7 @@ function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
  * Returns the routes of these kinds whose hostnames match the host. A route without hostnames counts only if a listener
  * matches the host.
  */
-function claiming({ gateway, routes }: Parent, host: string, kinds: readonly string[]): readonly ResolvedRoute[] {
+function routesForHost({ gateway, routes }: Parent, host: string, kinds: readonly string[]): readonly ResolvedRoute[] {
   const names = coveringHostnames(host)
   const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
   return routes.filter(
@@ -193,19 +193,19 @@ function claiming({ gateway, routes }: Parent, host: string, kinds: readonly str
  * a route of the wrong kind for the port, costs 1.5.
  */
 function rankOf(parent: Parent, { carries, listener }: PortUse, request: WebRequest): number {
-  if (carries === undefined && !isHttp(request)) return unclaimed
+  if (carries === undefined && !isHttp(request)) return unmatchedRank
   const { host, protocol } = request
   const names = coveringHostnames(host)
   const ofListeners = parent.gateway.listeners.map(({ hostname }) => hostname).filter((one) => names.includes(one))
   const rankBy = (...kinds: string[]): number => {
-    const named = claiming(parent, host, kinds).flatMap(({ hostnames }) =>
+    const named = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
       hostnames.filter((one) => names.includes(one)),
     )
     const all = named.includes(anyHostname) ? [...named, ...ofListeners] : named
     return Math.min(...all.map((one) => (one === host ? 0 : one === anyHostname ? 2 : 1)))
   }
   const [web, tls] = [rankBy('HTTPRoute', 'GRPCRoute'), rankBy('TLSRoute')]
-  const byListener = ofListeners.includes(host) ? 1.5 : unclaimed
+  const byListener = ofListeners.includes(host) ? 1.5 : unmatchedRank
   // A TCP or UDP listener accepts any name that resolves to the Gateway.
   if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, 2)
   const [fitting, other] = carries === 'streams' ? [tls, web] : [web, tls]

@@ -44,7 +44,7 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     ? gateway.listeners
     : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
   const [listener] = listeners
-  const [claim] = routes
+  const [firstRoute] = routes
   if (listener === undefined) return { hops: [noListener(scene, parent, request, request.scheme.toUpperCase())] }
   const before = listenerHops(scene, parent, listener)
   if (before[0]?.verdict === 'fails') return { hops: before }
@@ -62,8 +62,8 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
         }
       : {
           what: `no route for ${request.host} is attached to listener ${listener.object.name} of ${printRef(object)}`,
-          object: claim?.ref ?? object,
-          field: claim ? 'spec.parentRefs' : '',
+          object: firstRoute?.ref ?? object,
+          field: firstRoute ? 'spec.parentRefs' : '',
           fix: 'attach a route to that listener, or use another scheme',
         }
     // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.

@@ -6,7 +6,7 @@ import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
-import { unclaimed } from './gateway-hop.ts'
+import { unmatchedRank } from './gateway-hop.ts'
 import { fails, passes, verdictOf } from './hop.ts'
 import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
@@ -78,10 +78,12 @@ function entryPointsOf(scene: Scene, request: WebRequest, hasHost: boolean): rea
 function throughController(scene: Scene, pod: KnownPod, request: WebRequest, hasHost: boolean): Plan | undefined {
   const entryPoints = entryPointsOf(scene, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
-  const claims = entryPoints.filter(({ rank, carries }) => rank < unclaimed && (isWebPort || carries !== undefined))
+  const candidates = entryPoints.filter(
+    ({ rank, carries }) => rank < unmatchedRank && (isWebPort || carries !== undefined),
+  )
   // If a Gateway of ingress-ts has its own Service, it is served only through that Service.
-  const elsewhere = claims.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
-  const here = claims.filter((one) => !elsewhere.includes(one))
+  const elsewhere = candidates.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
+  const here = candidates.filter((one) => !elsewhere.includes(one))
   const own = here.filter(({ pods }) => pods.includes(pod))
   if (own.length === 0 && !isWebPort) return undefined
   if (here.length > 0)

@@ -151,7 +151,7 @@ export async function runAsLeader(
 }
 
 interface Election {
-  readonly claim: LeaseCandidate
+  readonly candidate: LeaseCandidate
   readonly renewDeadlineMs: number
   readonly retryMs: number
   readonly isReleased: boolean
@@ -168,7 +168,7 @@ function electionOf(options: LeaseOptions): Election {
     throw new Error('expected leaseDurationSeconds > renewDeadlineSeconds > 1.2 × retryPeriodSeconds')
   }
   return {
-    claim: { name, namespace, identity, leaseDurationSeconds },
+    candidate: { name, namespace, identity, leaseDurationSeconds },
     renewDeadlineMs: renewDeadlineSeconds * 1000,
     retryMs: retryPeriodSeconds * 1000,
     isReleased: options.releaseOnAbort !== false,
@@ -212,13 +212,13 @@ async function campaign(
   }
   await beforeRelease()
   if (signal.reason === clusterClosed) return
-  if (election.isReleased && (isWriteInDoubt || leaseHolder(state) === election.claim.identity))
+  if (election.isReleased && (isWriteInDoubt || leaseHolder(state) === election.candidate.identity))
     await release(cluster, election)
 }
 
 // Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
 // take the Lease.
-function stillLeads(state: LeaseState, { claim: candidate, clock, renewDeadlineMs }: Election): boolean {
+function stillLeads(state: LeaseState, { candidate: candidate, clock, renewDeadlineMs }: Election): boolean {
   const nowMs = clock.nowMs()
   return holdsLease(state, candidate, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
 }
@@ -242,7 +242,7 @@ async function tryAcquireOrRenew(
   state: LeaseState,
   signal: AbortSignal,
 ): Promise<Attempt> {
-  const { claim: candidate, clock } = election
+  const { candidate: candidate, clock } = election
   // One attempt may not outlive the renew deadline, or a hanging request would hide the loss of leadership.
   const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, holdsLease(state, candidate, clock.nowMs())))
   const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
@@ -280,7 +280,7 @@ async function writeLease(
   state: LeaseState,
   limits: Limits,
 ): Promise<LeaseState | undefined> {
-  const { claim: candidate, clock, wallMs } = election
+  const { candidate: candidate, clock, wallMs } = election
   const body = acquiredLease(state, candidate, wallMs())
   const path = leasePath(candidate)
   // Count the lease duration from before the request. Other candidates count from when they see the change, which is
@@ -303,7 +303,7 @@ async function writeLease(
 
 // Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
 // shutdown aborted may still have been stored.
-async function release(cluster: Cluster, { claim: candidate, wallMs, onError }: Election): Promise<void> {
+async function release(cluster: Cluster, { candidate: candidate, wallMs, onError }: Election): Promise<void> {
   const request = { path: `${leasePath(candidate)}/${encodeURIComponent(candidate.name)}`, timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {

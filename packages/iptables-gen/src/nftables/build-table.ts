@@ -53,7 +53,7 @@ export function createNftTableBuilder(): NftTableBuilder {
   // Records which ports need each shared element. It is created when first needed, and then updated by each build.
   let content: SharedContent | undefined
   const prepare = ({ built, options }: NonNullable<typeof known>): SharedContent => {
-    content ??= new SharedContent(built.ports, (port) => layoutOf(options).claims(port, options))
+    content ??= new SharedContent(built.ports, (port) => layoutOf(options).elementGroups(port, options))
     return content
   }
   return {
@@ -91,7 +91,7 @@ export function createCachingTableBuilder(options: NftOptions): (ports: readonly
   const layout: TableLayout = {
     ...baseLayout,
     ownParts: oncePer((port: PortView) => baseLayout.ownParts(port, options)),
-    claims: oncePer((port: PortView) => baseLayout.claims(port, options)),
+    elementGroups: oncePer((port: PortView) => baseLayout.elementGroups(port, options)),
   }
   const membersOf = oncePer(sharedMembers)
   return (ports) => withOwnParts(buildSharedPart(ports, options, layout, membersOf), ports, options, layout)
@@ -160,7 +160,7 @@ function buildSharedPart(
 ): Required<NftTable> {
   const groups = new Map<string, ElementGroup>()
   // If several ports use the same address and port, their groups have the same ID, and the last one wins.
-  for (const port of ports) for (const group of layout.claims(port, options)) groups.set(group.id, group)
+  for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
   const content = new Map<string, AnyElement[]>()
   for (const group of groups.values()) byContainer(group.entries(), content)
   for (const port of ports) byContainer(membersOf(port), content)

@@ -35,7 +35,7 @@ export const flatLayout: TableLayout = {
   containers: (options) => [...kubeProxyLayout.containers(options), ...flatContainers()],
   hasOwnParts: hasAffinity,
   ownParts: natParts,
-  claims: (port, options) => [
+  elementGroups: (port, options) => [
     ...(hasAffinity(port) ? affinityElements(port) : endpointElements(port)),
     ...noEndpointElements(port),
     ...sourceRangeElements(port, options),

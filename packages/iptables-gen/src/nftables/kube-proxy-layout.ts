@@ -16,7 +16,7 @@ export const kubeProxyLayout: TableLayout = {
     const { chains, sets } = natParts(port, options)
     return { chains: [...chains, ...firewallChain(port, options)], sets }
   },
-  claims: (port) => sharedElements(port).map(elementGroupOf),
+  elementGroups: (port) => sharedElements(port).map(elementGroupOf),
 }
 
 /**

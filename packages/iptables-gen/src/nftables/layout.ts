@@ -20,7 +20,7 @@ export interface ElementGroup {
 
 /**
  * Maps Service ports to chains and elements. `ownParts` returns the chains and sets that belong to one port alone, and
- * `claims` returns its elements in the shared sets and maps.
+ * `elementGroups` returns its elements in the shared sets and maps.
  */
 export interface TableLayout {
   /** Returns the chains that exist without any Service. */
@@ -30,5 +30,5 @@ export interface TableLayout {
   /** Reports whether the port may have chains or sets of its own. If not, `ownParts` is not called for it. */
   hasOwnParts(port: PortView): boolean
   ownParts(port: PortView, options: NftOptions): NewParts
-  claims(port: PortView, options: NftOptions): readonly ElementGroup[]
+  elementGroups(port: PortView, options: NftOptions): readonly ElementGroup[]
 }

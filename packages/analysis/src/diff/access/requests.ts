@@ -94,13 +94,13 @@ export function compareRequests(
     const hasRoute = coveringHostnames(direct.hostname).some((name) => routed.has(name))
     const hostRequests = hasRoute ? withOffloadedRequests(direct, proxies) : direct
     const host = hostRequests.requests[0]?.host ?? ''
-    let isClaimed: boolean | undefined
+    let isServedElsewhere: boolean | undefined
     const mayBeServedUnseen = (): boolean => {
       const { scene } = workloadsOf(now.input)
-      isClaimed ??=
+      isServedElsewhere ??=
         onlyUnrendered(now.input, old.input).length > 0 ||
         (vendorHop(scene, host) ?? closerClaimHop(scene, host)) !== undefined
-      return isClaimed
+      return isServedElsewhere
     }
     return firstOfEach(
       judgeHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),

@@ -125,24 +125,24 @@ function classEntryPointName({ options }: Model): string {
 }
 
 // The rank of an entry point that has no rule for the host.
-const unclaimed = 3
+const unmatchedRank = 3
 
 function simulatedRank({ gateway, branches: [{ decision }] }: ControllerResult, host: string): number {
   if (gateway !== undefined) return routeRank({ listeners: [gateway.listener] }, host)
   const { server, location } = decision
-  if (server === undefined) return decision.kind === 'redirected' ? 0 : unclaimed
-  if (server.host === '_') return location === undefined ? unclaimed : 2
+  if (server === undefined) return decision.kind === 'redirected' ? 0 : unmatchedRank
+  if (server.host === '_') return location === undefined ? unmatchedRank : 2
   return server.host === host || server.aliases.includes(host) ? 0 : 1
 }
 
-const claimedNames = oncePer(
+const routedHostnames = oncePer(
   ({ routes, hostname }: ResolvedGateway['listeners'][number]): ReadonlySet<string> =>
     new Set(routes.flatMap(({ hostnames }) => servedHostnames(hostnames, hostname))),
 )
 
 function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: string): number {
-  const name = coveringHostnames(host).find((one) => listeners.some((listener) => claimedNames(listener).has(one)))
-  if (name === undefined) return unclaimed
+  const name = coveringHostnames(host).find((one) => listeners.some((listener) => routedHostnames(listener).has(one)))
+  if (name === undefined) return unmatchedRank
   return name === host ? 0 : name === anyHostname ? 2 : 1
 }
 
@@ -199,7 +199,7 @@ function createClassEvaluator(
     const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
     return [...groupBy(rules, entryPointName)].map(([name, own]) => ({
       name,
-      rank: hostRank(own[0]?.host ?? '', request.host) ?? unclaimed,
+      rank: hostRank(own[0]?.host ?? '', request.host) ?? unmatchedRank,
       ways: ingressPaths(side.input, own, request),
     }))
   }
@@ -220,7 +220,7 @@ export const specifiedGateways: (side: Side) => ReadonlyMap<string, readonly Spe
     for (const resolved of resolution.gateways) {
       const listeners = resolved.listeners.filter(({ object }) => /^HTTPS?$/.test(object.protocol))
       const gateway = { ...resolved, listeners, isAssumed: assumed.has(keyOf(resolved.object)) }
-      for (const name of new Set(listeners.flatMap((listener) => [...claimedNames(listener)])))
+      for (const name of new Set(listeners.flatMap((listener) => [...routedHostnames(listener)])))
         byHostname.set(name, [...(byHostname.get(name) ?? []), gateway])
     }
     return byHostname

@@ -23,7 +23,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     const { context, slicesOf } = settings()
     const problems: Problem[] = []
     const backend = defaultBackend(context, slicesOf, problems)
-    outputs.claims.put(backend.name, { backend, hasEndpoints: true })
+    outputs.backendDefinitions.put(backend.name, { backend, hasEndpoints: true })
     const exposed = streamServices(context, slicesOf, problems)
     streams.put('', exposed)
     outputs.putProblems(problems)
@@ -32,7 +32,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
   // One cell for each backend. Several Ingresses and routes may define the same backend, and `wins` picks one
   // definition.
   const backendStage = graph.stage('backends', (name) => {
-    const definitions = outputs.claims.peek(name)
+    const definitions = outputs.backendDefinitions.peek(name)
     if (definitions.length === 0) return
     const { context, slicesOf, resolve, model } = settings()
     const definition = definitions.reduce((best, one) => (wins(one, best) ? one : best))

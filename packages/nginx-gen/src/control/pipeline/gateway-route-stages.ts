@@ -175,7 +175,8 @@ function putRouteResources(
   { route, listeners, features }: ServedRoute,
   resources: Resources,
 ): void {
-  for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })
+  for (const [name, backend] of resources.backends)
+    outputs.backendDefinitions.put(name, { backend, hasEndpoints: false })
   for (const file of resources.files) outputs.files.put(file.name, file)
   for (const [name, values] of Object.entries(features)) if (name !== '') tables.features.put(name, values)
   for (const name of route.hostnames) tables.hostnames.put(name, true)

@@ -191,7 +191,8 @@ function translateGroup(
       isFromDefaultBackend: draft.origin.isFromDefaultBackend,
       ...ageOf(draft.origin.ingress),
     }
-    if (name !== defaultBackendName) outputs.claims.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
+    if (name !== defaultBackendName)
+      outputs.backendDefinitions.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
   }
   for (const server of model.servers) outputs.servers.put(server.host.toLowerCase(), server)
   for (const [host, owner] of ingressHosts(model)) outputs.hosts.put(host, owner)

@@ -71,7 +71,7 @@ export class Outputs {
   readonly files: PipelineTable<NamedFile>
   readonly certificates: PipelineTable<Certificate>
   /** The definitions of each backend, by backend name. */
-  readonly claims: PipelineTable<BackendDefinition>
+  readonly backendDefinitions: PipelineTable<BackendDefinition>
   /** Called when the definitions of a backend have changed. */
   onBackendDefinition: (name: string) => void = () => {}
   readonly backends: PipelineTable<Backend>
@@ -136,7 +136,7 @@ export class Outputs {
     this.classes = graph.table()
     this.files = journaled()
     this.certificates = graph.table()
-    this.claims = graph.table({ onChange: (name) => this.onBackendDefinition(name) })
+    this.backendDefinitions = graph.table({ onChange: (name) => this.onBackendDefinition(name) })
     this.backends = journaled()
     this.externalNames = journaled()
     this.patterns = journaled()
