@@ -3,7 +3,7 @@
 import { otherAgeOrders, undatedContenders } from '../input/age-orders.ts'
 import { nameOfObject } from '../input/environments.ts'
 import { either, type Hop, unknown, verdictOf } from './hop.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /**
  * Runs `followIn` for each possible creation order, and combines the resulting hops. The verdict is `unknown` if the
@@ -13,25 +13,25 @@ import type { Scene } from './scene.ts'
  * `verdict-and-backends`, they make the verdict `unknown`.
  */
 export function atAnyAge(
-  scene: Scene,
+  context: ExplainContext,
   host: string,
   compared: 'verdict' | 'verdict-and-backends',
-  followIn: (scene: Scene) => readonly Hop[],
+  followIn: (context: ExplainContext) => readonly Hop[],
 ): readonly Hop[] {
-  const start = scene.arrivals.length
-  const hops = followIn(scene)
-  const orders = hops.some(({ stage }) => stage === 'route') ? otherAgeOrders(scene.input, host) : []
+  const start = context.arrivals.length
+  const hops = followIn(context)
+  const orders = hops.some(({ stage }) => stage === 'route') ? otherAgeOrders(context.input, host) : []
   if (orders.length === 0) return hops
   const backendsSince = (at: number): string =>
-    [...new Set(scene.arrivals.slice(at).map((one) => JSON.stringify(one)))].sort().join()
+    [...new Set(context.arrivals.slice(at).map((one) => JSON.stringify(one)))].sort().join()
   const backends = new Set([backendsSince(start)])
   const others = orders.map((input) => {
-    const at = scene.arrivals.length
-    const other = followIn({ ...scene, input, snapshot: input.snapshot, notes: new Set(), unobserved: new Map() })
+    const at = context.arrivals.length
+    const other = followIn({ ...context, input, snapshot: input.snapshot, notes: new Set(), unobserved: new Map() })
     backends.add(backendsSince(at))
     return other
   })
-  const names = undatedContenders(scene.input, host)
+  const names = undatedContenders(context.input, host)
     .map(({ object }) => nameOfObject(object))
     .sort()
   const what = `it depends on which is older of ${names.slice(0, 5).join(', ')}${names.length > 5 ? ', …' : ''}`
@@ -41,6 +41,6 @@ export function atAnyAge(
   const doubt = `another backend may get the request: ${what}`
   if (compared === 'verdict-and-backends' && verdictOf(path) === 'reaches')
     return [...path, unknown('route', { what: doubt, fix })]
-  scene.notes.add(doubt)
+  context.notes.add(doubt)
   return path
 }

@@ -7,7 +7,7 @@ import { simulationOf } from './client-hops.ts'
 import type { Access } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble } from './hop.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 type Field = Pick<Trouble, 'object' | 'field'>
 
@@ -15,7 +15,7 @@ const isIngressNginx = oncePer(runsIngressNginx)
 
 /** A hop if external authentication cannot admit the client. It still counts as a login, since it admits no request. */
 export function authServiceHop(
-  scene: Scene,
+  scene: ExplainContext,
   model: Model,
   { demands = [], protections: { authUrl }, satisfiesAny }: Access,
   request: WebRequest,
@@ -43,7 +43,7 @@ export function authServiceHop(
 }
 
 /** What the input does not decide becomes a note. */
-function serviceError(scene: Scene, url: string): ReturnType<typeof describeAuthError> | undefined {
+function serviceError(scene: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
   const service = authServiceOf(scene.snapshot, url)
   if (service === undefined || (service.error === 'absent' && !scene.knows('Service', service.ref.namespace))) {
     scene.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)

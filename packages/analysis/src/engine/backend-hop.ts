@@ -8,17 +8,17 @@ import { type Edit, withField } from './edit.ts'
 import type { BackendReference } from './entrance.ts'
 import { fails } from './hop.ts'
 import { type Legs, next, type Plan } from './plan.ts'
-import { missing, type Scene } from './scene.ts'
+import { type ExplainContext, missing } from './scene.ts'
 
 /**
  * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop that
  * suggests a similar one.
  */
-export function backendHop(scene: Scene, { from, reference }: Legs['backend']): Plan {
+export function backendHop(context: ExplainContext, { from, reference }: Legs['backend']): Plan {
   const { owner, field, service: ref, port, protocol = 'TCP' } = reference
-  const service = scene.snapshot.services.get(ref.name, ref.namespace)
+  const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) {
-    const similar = similarServices(scene.snapshot.services, ref.name, ref.namespace)
+    const similar = similarServices(context.snapshot.services, ref.name, ref.namespace)
     const neighbour = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
     const close = neighbour ?? similar[0]
     let fix = 'correct the name, or create the Service'
@@ -26,14 +26,14 @@ export function backendHop(scene: Scene, { from, reference }: Legs['backend']): 
     else if (close) fix = `move the ${owner.kind} to namespace ${close.metadata?.namespace}, or create the Service`
     return [
       missing(
-        scene,
+        context,
         'service',
         ref,
         {
           object: owner,
           field,
           fix,
-          edits: neighbour ? editsOf(scene, reference, 'name', neighbour.metadata?.name, fix) : [],
+          edits: neighbour ? editsOf(context, reference, 'name', neighbour.metadata?.name, fix) : [],
         },
         close ? `; there is Service ${keyOf(close)}` : '',
       ),
@@ -53,7 +53,7 @@ export function backendHop(scene: Scene, { from, reference }: Legs['backend']): 
           .filter(({ targetPort }) => targetPort === port || ports.length === 1)
           .flatMap(({ port: number }) =>
             editsOf(
-              scene,
+              context,
               reference,
               'port',
               owner.kind === 'Ingress' ? { number } : number,
@@ -71,7 +71,7 @@ export function backendHop(scene: Scene, { from, reference }: Legs['backend']): 
  * which is a string without fields.
  */
 function editsOf(
-  { input }: Scene,
+  { input }: ExplainContext,
   { owner, field }: BackendReference,
   key: string,
   value: unknown,

@@ -6,7 +6,7 @@ import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { usualDnsPod } from '../policy/network-policy.ts'
 import { type Access, accessOf, type Callee, calleesOf, clientsOf } from './connections.ts'
-import { peerOf, type Scene, sceneOf } from './scene.ts'
+import { createExplainContext, type ExplainContext, peerOf } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */
@@ -43,12 +43,12 @@ const stranger: KnownPod = { ...usualDnsPod, namespace: '(another)', labels: {} 
  * large cluster is slow.
  */
 export function callersOfServices(input: Input): (service: ObjectRef) => ServiceCallers {
-  const scene = sceneOf(input, {})
-  const callees = groupBy(calleesOf(scene).values(), ({ subject }) => subject)
-  const clients = distinctClients(scene)
+  const context = createExplainContext(input, {})
+  const callees = groupBy(calleesOf(context).values(), ({ subject }) => subject)
+  const clients = distinctClients(context)
   return (service) => {
-    const own = callees.get(printRef(service)) ?? addressCallees(scene, service)
-    const each = own.map((callee) => ({ callee, callers: callersOf(scene, clients, callee) }))
+    const own = callees.get(printRef(service)) ?? addressCallees(context, service)
+    const each = own.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
     const pods = own.flatMap(({ ends }) => ends.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])))
     return {
       workloads: [
@@ -63,12 +63,12 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
 }
 
 /** Returns the ports of a Service whose endpoints are not Pods of the input. */
-function addressCallees(scene: Scene, ref: ObjectRef): readonly Callee[] {
-  const service = scene.snapshot.services.get(ref.name, ref.namespace)
+function addressCallees(context: ExplainContext, ref: ObjectRef): readonly Callee[] {
+  const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return []
   return (service.spec?.ports ?? []).flatMap((port) => {
     const { protocol = 'TCP' } = port
-    const ends = endpointsOf(scene, slicesFor(scene, service), port)
+    const ends = endpointsOf(context, slicesFor(context, service), port)
     return ends.length === 0 ? [] : { subject: printRef(ref), name: `${protocol} ${port.port}`, protocol, ends }
   })
 }
@@ -77,19 +77,19 @@ function addressCallees(scene: Scene, ref: ObjectRef): readonly Callee[] {
  * Returns the clients sorted by reference, with one Pod for each set of replicas, because a policy cannot distinguish
  * replicas.
  */
-function distinctClients(scene: Scene): readonly KnownPod[] {
-  const pods = [...clientsOf(scene).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
+function distinctClients(context: ExplainContext): readonly KnownPod[] {
+  const pods = [...clientsOf(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
   const keyOf = ({ ref, object, namespace, labels }: KnownPod): string =>
     ref.kind === 'Pod' && object.metadata?.ownerReferences?.length ? JSON.stringify([namespace, labels]) : printRef(ref)
   return [...groupBy(pods, keyOf).values()].flatMap((alike) => alike.slice(0, 1))
 }
 
-function callersOf(scene: Scene, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
+function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
   const isBackend = (pod: KnownPod): boolean => callee.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
   const decided = clients
     .filter((pod) => !isBackend(pod))
-    .map((pod) => ({ pod, access: accessOf(scene, peerOf(pod), callee) }))
-  const strangers = accessOf(scene, peerOf(stranger), callee)
+    .map((pod) => ({ pod, access: accessOf(context, peerOf(pod), callee) }))
+  const strangers = accessOf(context, peerOf(stranger), callee)
   const [end] = callee.ends
   const nearby = decided.find(({ pod }) => end?.peer.kind === 'pod' && pod.namespace === end.peer.pod.namespace)
   const example = (nearby ?? decided[0])?.pod.ref

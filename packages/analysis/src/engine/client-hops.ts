@@ -11,7 +11,7 @@ import { frontServices, printAddressDoubt, replacingAddress } from './client-add
 import { type Access, forSimulation, withPassword } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** Returns the object and field that configure an access control. */
 export type FieldLocator = (
@@ -72,7 +72,7 @@ export function loginHops(login: Login, { credentials }: WebRequest, fieldOf: Fi
 
 /** Adds a note if source ranges are configured but nginx may see a node's address instead of the client's. */
 export function noteReplacedAddress(
-  { input, notes }: Scene,
+  { input, notes }: ExplainContext,
   model: Model,
   { protections }: Access,
   gateway?: ObjectRef,

@@ -6,7 +6,7 @@ import { deployment, peer, pod, policy, service, slice } from '../testing/object
 import { accessOf, calleesOf, clientsOf, commonCallees } from './connections.ts'
 import { followQuestion } from './diagnosis.ts'
 import { verdictOf } from './hop.ts'
-import { nameOf, peerOf, sceneOf } from './scene.ts'
+import { createExplainContext, nameOf, peerOf } from './scene.ts'
 
 const name = fc.constantFrom('a', 'b', '')
 const peers = fc.array(
@@ -36,7 +36,7 @@ it('says for each client and Service what explain says', async () => {
       service('b'),
       ...specs.map((one, at) => policy(`p${at}`, '', one)),
     ])
-    const scene = sceneOf(input, {})
+    const scene = createExplainContext(input, {})
     for (const client of clientsOf(scene).values())
       for (const to of ['a', 'b']) {
         const access = accessOf(scene, peerOf(client), calleesOf(scene).get(`Service default/${to} TCP 80`))
@@ -50,7 +50,7 @@ it('says for each client and Service what explain says', async () => {
   await fc.assert(property, { numRuns: 15 })
 })
 
-const sceneWith = (...objects) => sceneOf(toInput([deployment('client'), ...objects]), {})
+const sceneWith = (...objects) => createExplainContext(toInput([deployment('client'), ...objects]), {})
 const toPort = (targetPort) => service('web', { ports: [{ port: 80, targetPort }] })
 const idle = (ports) => deployment('web', { spec: { replicas: 0 }, container: { ports } })
 const namedPorts = [

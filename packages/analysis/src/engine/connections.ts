@@ -4,7 +4,7 @@
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { allMatch, type Peer, usualDnsPod } from '../policy/network-policy.ts'
-import { peerOf, type Scene } from './scene.ts'
+import { type ExplainContext, peerOf } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A destination of connections: a Service port, the cluster DNS or the internet. */
@@ -35,19 +35,19 @@ export const commonCallees: ReadonlyMap<string, Callee> = new Map([
 ])
 
 /** Returns the Pods and workloads of the input, keyed by `printRef`. */
-export function clientsOf({ pods }: Scene): ReadonlyMap<string, KnownPod> {
+export function clientsOf({ pods }: ExplainContext): ReadonlyMap<string, KnownPod> {
   return new Map(pods.all.map((pod) => [printRef(pod.ref), pod]))
 }
 
 /** Returns the Service ports that lead to Pods, keyed by Service and port, together with `commonCallees`. */
-export function calleesOf(scene: Scene): ReadonlyMap<string, Callee> {
+export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> {
   const callees = new Map<string, Callee>()
-  for (const service of sortedObjects(scene.snapshot.services)) {
+  for (const service of sortedObjects(context.snapshot.services)) {
     const { ports = [], type } = service.spec ?? {}
     for (const port of ports) {
       const { protocol = 'TCP' } = port
       const [subject, name] = [printRef(refOf(service, 'Service')), `${protocol} ${port.port}`]
-      const ends = endsOf(scene, service, port)
+      const ends = endsOf(context, service, port)
       const isExposed = type === 'LoadBalancer' || type === 'NodePort'
       if (ends.length > 0) callees.set(`${subject} ${name}`, { subject, name, protocol, ends, isExposed, service })
     }
@@ -56,7 +56,7 @@ export function calleesOf(scene: Scene): ReadonlyMap<string, Callee> {
 }
 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
-export function accessOf({ policies }: Scene, from: Peer, { ends, protocol }: Callee): Access {
+export function accessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): Access {
   const matches = ends.map(({ peer: to, port }) => {
     const isElsewhere = to.kind === 'pod' && to.pod === usualDnsPod
     const directions = isElsewhere ? (['egress'] as const) : (['egress', 'ingress'] as const)
@@ -66,9 +66,9 @@ export function accessOf({ policies }: Scene, from: Peer, { ends, protocol }: Ca
   return matches.some((match) => typeof match === 'string') ? 'not known' : matches[0] ? 'allowed' : 'denied'
 }
 
-function endsOf(scene: Scene, service: Service, port: ServicePort): Callee['ends'] {
-  const ready = endpointsOf(scene, slicesFor(scene, service), port).filter(({ peer }) => peer.kind === 'pod')
-  const ends = ready.length > 0 ? ready : expectedEnds(scene, service, port)
+function endsOf(context: ExplainContext, service: Service, port: ServicePort): Callee['ends'] {
+  const ready = endpointsOf(context, slicesFor(context, service), port).filter(({ peer }) => peer.kind === 'pod')
+  const ends = ready.length > 0 ? ready : expectedEnds(context, service, port)
   const keyOf = ({ peer, port: number }: Callee['ends'][number]): string =>
     peer.kind === 'pod' ? JSON.stringify([peer.pod.ref.kind === 'Pod' ? peer.pod.labels : peer.pod.ref, number]) : ''
   return [...new Map(ends.map((end) => [keyOf(end), end])).values()]
@@ -78,7 +78,11 @@ function endsOf(scene: Scene, service: Service, port: ServicePort): Callee['ends
  * Returns the expected endpoints of a Service that has no ready one: the workloads that its selector matches. If there
  * are none, assumes a Pod with the selector's labels, such as an operator would create.
  */
-function expectedEnds({ pods }: Scene, service: Service, { port, targetPort = port }: ServicePort): Callee['ends'] {
+function expectedEnds(
+  { pods }: ExplainContext,
+  service: Service,
+  { port, targetPort = port }: ServicePort,
+): Callee['ends'] {
   const { selector: labels = {}, type } = service.spec ?? {}
   if (Object.keys(labels).length === 0 || type === 'ExternalName') return []
   const ref = refOf(service, 'Service')

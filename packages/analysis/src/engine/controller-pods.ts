@@ -3,7 +3,7 @@
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { oncePer } from '../input/knows.ts'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
 
@@ -29,7 +29,7 @@ const nginxPods = oncePer((pods: readonly KnownPod[]) =>
  * @param name - The name of the Ingress class.
  */
 export function controllerPods(
-  { pods, snapshot }: Pick<Scene, 'pods' | 'snapshot'>,
+  { pods, snapshot }: Pick<ExplainContext, 'pods' | 'snapshot'>,
   name: string,
   isNginx: boolean,
 ): readonly KnownPod[] {
@@ -54,7 +54,10 @@ export function controllerPods(
 }
 
 /** Returns the Services that select a controller's Pods, except its webhook and metrics Services. */
-export function servicesOf({ snapshot }: Pick<Scene, 'snapshot'>, pods: readonly KnownPod[]): readonly Service[] {
+export function servicesOf(
+  { snapshot }: Pick<ExplainContext, 'snapshot'>,
+  pods: readonly KnownPod[],
+): readonly Service[] {
   return [...snapshot.services].filter((service) => {
     const selector = Object.entries(service.spec?.selector ?? {})
     const selects = ({ namespace, labels }: KnownPod): boolean =>

@@ -17,13 +17,13 @@ import { after, type Legs, next, oneOf, type Plan, toEndpoint } from './plan.ts'
 import { requestTo, toService } from './proxy-service.ts'
 import {
   assume,
+  type ExplainContext,
   externalAddresses,
   isNode,
   missing,
   peerAt,
   portOf,
   publishedNames,
-  type Scene,
   servicesAt,
 } from './scene.ts'
 import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
@@ -32,14 +32,17 @@ import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop }
  * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
  * balancer or node port, if the Service has one.
  */
-export function namedServiceHop(scene: Scene, { from, target, namespace: preferred }: Legs['namedService']): Plan {
+export function namedServiceHop(
+  context: ExplainContext,
+  { from, target, namespace: preferred }: Legs['namedService'],
+): Plan {
   const { host, port, protocol } = target
-  const { name, namespace, service } = namedService(scene, from, host, preferred)
+  const { name, namespace, service } = namedService(context, from, host, preferred)
   if (service === undefined) {
-    const close = closestNamed([...scene.snapshot.services], name, namespace)
+    const close = closestNamed([...context.snapshot.services], name, namespace)
     return [
       missing(
-        scene,
+        context,
         'service',
         { kind: 'Service', namespace, name },
         { fix: close ? `use svc/${keyOf(close)}` : 'create the Service, or correct the name' },
@@ -56,14 +59,14 @@ export function namedServiceHop(scene: Scene, { from, target, namespace: preferr
   if (found === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
   const via =
-    from.kind !== 'address' || isNode(scene, from)
+    from.kind !== 'address' || isNode(context, from)
       ? 'clusterIP'
       : type === 'LoadBalancer'
         ? 'loadBalancer'
         : type === 'NodePort'
           ? 'nodePort'
           : 'clusterIP'
-  return toService(scene, target, {
+  return toService(context, target, {
     from,
     service,
     port: found?.port ?? Number(port),
@@ -77,7 +80,7 @@ export function namedServiceHop(scene: Scene, { from, target, namespace: preferr
  * other clients), and then the only Service of that name in any namespace.
  */
 export function namedService(
-  { snapshot }: Scene,
+  { snapshot }: ExplainContext,
   from: Peer,
   text: string,
   preferred: string,
@@ -94,30 +97,30 @@ export function namedService(
 }
 
 /** Handles an IP address, and continues to the Service, node port, controller or Pod that owns it. */
-export function addressHop(scene: Scene, leg: Legs['address']): Plan {
+export function addressHop(context: ExplainContext, leg: Legs['address']): Plan {
   const { from, target, ip, named } = leg
   const isLoopback = ['127.0.0.0/8', '::1/128']
     .flatMap((text) => parseCidr(text) ?? [])
     .some((network) => contains(network, ip))
-  if (isLoopback && from.kind !== 'pod') return throughPortMapping(scene, leg)
+  if (isLoopback && from.kind !== 'pod') return throughPortMapping(context, leg)
   const request = requestTo(from, target)
   const { port, protocol } = request
-  const owners = servicesAt(scene, ip.text)
+  const owners = servicesAt(context, ip.text)
   const listening = owners.find((one) => portOf(one, port, protocol))
   const service = listening ?? owners[0]
   const isInternal = service !== undefined && !externalAddresses(service).includes(ip.text)
-  const isOfNode = isNode(scene, { kind: 'address', ip })
-  const exposed = isOfNode && listening === undefined ? atNodePort(scene, request) : undefined
-  if (exposed !== undefined) return toService(scene, target, { from, ...exposed, ip })
+  const isOfNode = isNode(context, { kind: 'address', ip })
+  const exposed = isOfNode && listening === undefined ? atNodePort(context, request) : undefined
+  if (exposed !== undefined) return toService(context, target, { from, ...exposed, ip })
   const isOfGateway = service !== undefined && gatewayOfService(service) !== undefined
   const byStatus =
-    isInternal || isOfGateway || scene.pods.at(ip.text) !== undefined
+    isInternal || isOfGateway || context.pods.at(ip.text) !== undefined
       ? []
-      : atAddress(entryPointsFor(scene, request), ip.text, port, listening !== undefined || isOfNode)
+      : atAddress(entryPointsFor(context, request), ip.text, port, listening !== undefined || isOfNode)
   if (byStatus.length > 0 && (service === undefined || byStatus.every(({ pods }) => pods.length === 0)))
     return [throughBest(byStatus, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
   if (service !== undefined)
-    return toService(scene, target, {
+    return toService(context, target, {
       from,
       service,
       port,
@@ -125,9 +128,9 @@ export function addressHop(scene: Scene, leg: Legs['address']): Plan {
       ip,
       via: isInternal ? 'clusterIP' : 'loadBalancer',
     })
-  const to = isLoopback ? from : peerAt(scene, ip)
+  const to = isLoopback ? from : peerAt(context, ip)
   const flow = { from, to, port, protocol }
-  const headless = named && scene.snapshot.services.get(named.name, named.namespace)
+  const headless = named && context.snapshot.services.get(named.name, named.namespace)
   if (headless === undefined) return toEndpoint(flow)
   const plan = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
   const entry = portOf(headless, port, protocol)
@@ -147,22 +150,25 @@ export function addressHop(scene: Scene, leg: Legs['address']): Plan {
  * Handles a loopback address on a client that is not a Pod. It reaches the cluster only through a port mapping, as with
  * kind. No object shows such a mapping, so the verdict is `unknown`.
  */
-function throughPortMapping(scene: Scene, { from, target }: Legs['address']): Plan {
+function throughPortMapping(context: ExplainContext, { from, target }: Legs['address']): Plan {
   const request = requestTo(from, target)
   const doubt = unknown('client', {
     what: `${target.host} is the client's own machine; whether port ${request.port} is mapped to the cluster is not known`,
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
   })
-  const exposed = atNodePort(scene, request)
-  const entryPoints = entryPointsFor(scene, request).filter(({ rank }) => rank < noClaim)
+  const exposed = atNodePort(context, request)
+  const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < noClaim)
   const plan = exposed
-    ? toService(scene, target, { from, ...exposed })
+    ? toService(context, target, { from, ...exposed })
     : [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
   return [doubt, oneOf([plan, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
 }
 
 /** Finds the Service port whose node port is the request's port. */
-function atNodePort({ snapshot }: Scene, { port, protocol }: WebRequest): Omit<ServiceCall, 'from'> | undefined {
+function atNodePort(
+  { snapshot }: ExplainContext,
+  { port, protocol }: WebRequest,
+): Omit<ServiceCall, 'from'> | undefined {
   for (const service of snapshot.services) {
     const found = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
     if (found !== undefined) return { service, port: found.port, protocol, via: 'nodePort' }
@@ -192,14 +198,14 @@ function atAddress(
  * Handles a name that the cluster DNS does not answer, and continues to the Ingress class, Gateway or Service that
  * publishes it.
  */
-export function publicNameHop(scene: Scene, { from, target, name }: Legs['publicName']): Plan {
+export function publicNameHop(context: ExplainContext, { from, target, name }: Legs['publicName']): Plan {
   const request = requestTo(from, target)
   const { port, protocol } = request
-  const owners = [...scene.snapshot.services].filter((one) =>
+  const owners = [...context.snapshot.services].filter((one) =>
     [...externalAddresses(one), ...publishedNames(one.metadata?.annotations)].includes(name),
   )
   const published = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
-  const all = entryPointsFor(scene, request)
+  const all = entryPointsFor(context, request)
   const addressed = atAddress(all, name, port, published !== undefined)
   // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
   // not sent to the controller, so such rules are not considered for it.
@@ -210,7 +216,7 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
     addressed.length === 0 &&
     entryPoints[0] &&
     entryPoints.every(({ rank }) => rank >= 2) &&
-    isRouted(scene, name)
+    isRouted(context, name)
   )
     return [
       unknown('route', {
@@ -220,17 +226,18 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
       }),
     ]
   if (entryPoints.length > 0) {
-    assume(scene, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
+    assume(context, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
     const plan = [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
     // If another product's routing object also names the host, public DNS may point at that product instead.
-    const vendor = addressed.length === 0 ? vendorHop(scene, request.host, otherRoutes(scene.input.objects)) : undefined
+    const vendor =
+      addressed.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
-    const closer = entryPoints.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(scene, request.host)
+    const closer = entryPoints.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(context, request.host)
     return closer ? [closer] : plan
   }
   if (published !== undefined)
-    return toService(scene, target, { from, service: published, port, protocol, via: 'loadBalancer' })
-  const unclaimed = isHttp(request) ? unclaimedHost(scene, request.host, from.kind === 'address') : undefined
+    return toService(context, target, { from, service: published, port, protocol, via: 'loadBalancer' })
+  const unclaimed = isHttp(request) ? unclaimedHost(context, request.host, from.kind === 'address') : undefined
   const end =
     unclaimed !== undefined && (from.kind === 'address' || unclaimed.cause?.object !== undefined)
       ? unclaimed

@@ -12,7 +12,7 @@ import { type Leg, next, type Plan, split } from './plan.ts'
 import { requestTo } from './proxy-service.ts'
 import { followPublished } from './publications.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
-import { isOutsider, type Scene } from './scene.ts'
+import { type ExplainContext, isOutsider } from './scene.ts'
 import { mostOpen, publishedPaths } from './ways-in.ts'
 
 /**
@@ -20,35 +20,37 @@ import { mostOpen, publishedPaths } from './ways-in.ts'
  * separately and the results are combined.
  */
 export async function followQuestion(
-  scene: Scene,
+  context: ExplainContext,
   question: Question,
   onLeg?: (leg: Leg) => void,
 ): Promise<readonly Hop[]> {
   const target = readTarget(question)
-  const clients = readClients(scene, question)
+  const clients = readClients(context, question)
   if ('stage' in clients) return [clients]
   const namespace = question.namespace || 'default'
   const plans: Plan[] = []
   for (const from of clients) {
     if (target.isService) plans.push([next('namedService', { from, target, namespace })])
     else if (target.ip !== undefined) plans.push([next('address', { from, target, ip: target.ip })])
-    else plans.push([next('name', { from, target, lookup: await lookUp(scene, from, target.host, namespace) })])
+    else plans.push([next('name', { from, target, lookup: await lookUp(context, from, target.host, namespace) })])
   }
   const [first] = clients
   if (first === undefined) return []
-  const hops = atAnyAge(scene, requestTo(first, target).host, 'verdict-and-backends', (one) =>
-    follow(one, [split(plans, 'client Pods')], one === scene ? onLeg : undefined),
+  const hops = atAnyAge(context, requestTo(first, target).host, 'verdict-and-backends', (one) =>
+    follow(one, [split(plans, 'client Pods')], one === context ? onLeg : undefined),
   )
   const { service } =
-    target.isService && isOutsider(scene, first) && verdictOf(hops) === 'fails'
-      ? namedService(scene, first, target.host, namespace)
+    target.isService && isOutsider(context, first) && verdictOf(hops) === 'fails'
+      ? namedService(context, first, target.host, namespace)
       : {}
   if (service === undefined) return hops
   // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
-  const published = mostOpen(publishedPaths(scene, service, target.port, (one) => followPublished(scene, first, one)))
+  const published = mostOpen(
+    publishedPaths(context, service, target.port, (one) => followPublished(context, first, one)),
+  )
   if (published === undefined || verdictOf(published.hops) === 'fails') return hops
-  scene.notes.add(`from outside, the way to the Service is ${published.name}`)
-  scene.arrivals.push(...published.arrivals)
+  context.notes.add(`from outside, the way to the Service is ${published.name}`)
+  context.arrivals.push(...published.arrivals)
   return published.hops
 }
 
@@ -84,7 +86,7 @@ export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop
  * @param description - A description of the connection, which starts the summary line.
  */
 export function diagnosisOf(
-  { input, notes, unobserved, arrivals }: Scene,
+  { input, notes, unobserved, arrivals }: ExplainContext,
   description: string,
   path: readonly UntriedHop[],
 ): Diagnosis {

@@ -14,7 +14,7 @@ import { withField } from './edit.ts'
 import { decidingHop, fails, type Hop, passes, type UntriedHop, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import { after, type Legs, next, type Plan, split } from './plan.ts'
-import { isNode, isOutsider, isPrivate, missing, peerOf, type Scene } from './scene.ts'
+import { type ExplainContext, isNode, isOutsider, isPrivate, missing, peerOf } from './scene.ts'
 
 /** The API server's Service, which every cluster has even if the input omits it. */
 const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
@@ -22,22 +22,22 @@ const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 /**
  * Resolves the destination's name, and continues to its addresses or, for an external name, to the `publicName` step.
  */
-export function nameHop(scene: Scene, leg: Legs['name']): Plan {
+export function nameHop(context: ExplainContext, leg: Legs['name']): Plan {
   const { from, target, lookup } = leg
   const { host: name } = target
   const pod = from.kind === 'pod' ? from.pod : undefined
-  const meant = serviceMeant(scene, name, lookup.namespace, lookup.zone)
+  const meant = serviceMeant(context, name, lookup.namespace, lookup.zone)
   const outside = next('publicName', { from, target, name })
   const pinned = (
     pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
   )?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
-  const isLocal = name === 'localhost' && (pod !== undefined || !isRouted(scene, name))
+  const isLocal = name === 'localhost' && (pod !== undefined || !isRouted(context, name))
   const ip = parseIp(isLocal ? '127.0.0.1' : (pinned?.ip ?? ''))
   if (ip !== undefined)
     return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
-  const isFromNode = isNode(scene, from)
-  if (isFromNode || isOutsider(scene, from)) {
-    if (meant === undefined || isRouted(scene, name)) return [outside]
+  const isFromNode = isNode(context, from)
+  if (isFromNode || isOutsider(context, from)) {
+    if (meant === undefined || isRouted(context, name)) return [outside]
     if (isFromNode) {
       const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
       return [unknown('dns', { what, object: meant, fix: 'use the cluster IP, or ask with --from a Pod' })]
@@ -50,27 +50,27 @@ export function nameHop(scene: Scene, leg: Legs['name']): Plan {
       }),
     ]
   }
-  if (pod === undefined) return answered(scene, leg, meant)
-  if (!usesClusterDns(pod.spec, scene.snapshot))
+  if (pod === undefined) return answered(context, leg, meant)
+  if (!usesClusterDns(pod.spec, context.snapshot))
     return meant
       ? [withoutClusterDns(pod)]
       : [passes('dns', `${name} is left to resolvers outside the cluster`), outside]
-  return [...pathToDns(scene, pod), after([], () => answered(scene, leg, meant))]
+  return [...pathToDns(context, pod), after([], () => answered(context, leg, meant))]
 }
 
 /**
  * Turns the result of the lookup into a hop and the next step. `meant` is the Service that the name appears to refer
  * to.
  */
-function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: ObjectRef | undefined): Plan {
+function answered(context: ExplainContext, { from, target, lookup }: Legs['name'], meant: ObjectRef | undefined): Plan {
   const { steps, addresses, found, openAlias, isForwarded, names, namespace, zone } = lookup
   const { host: name } = target
-  const serviceOf = (full: string): ObjectRef | undefined => serviceMeant(scene, full, namespace, zone)
+  const serviceOf = (full: string): ObjectRef | undefined => serviceMeant(context, full, namespace, zone)
   const done = (hop: Hop, ...rest: Plan): Plan => [{ ...hop, steps }, ...rest]
   const outside = (full: string): Plan => [next('publicName', { from, target, name: full.replace(/\.$/, '') })]
   if (addresses.length > 0) {
     const service = serviceOf(found)
-    const isAssumed = !scene.input.isCluster && service !== undefined
+    const isAssumed = !context.input.isCluster && service !== undefined
     const result = isAssumed
       ? printRef(service)
       : addresses
@@ -86,7 +86,7 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
     )
   }
   const alias = openAlias === undefined ? undefined : serviceOf(openAlias)
-  const service = meant && scene.snapshot.services.get(meant.name, meant.namespace)
+  const service = meant && context.snapshot.services.get(meant.name, meant.namespace)
   if (meant && service?.spec?.type === 'ExternalName') {
     const { externalName = '' } = service.spec
     const trouble = { object: meant, field: 'spec.externalName' }
@@ -101,11 +101,11 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
     const inside = alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
     if (inside === undefined)
       return done(passes('dns', `${name} is an alias of ${externalName}`, [meant]), ...outside(externalName))
-    const real = scene.snapshot.services.get(inside.name, inside.namespace)
+    const real = context.snapshot.services.get(inside.name, inside.namespace)
     return done(
       real
-        ? whyNoBackend(scene, real)
-        : missing(scene, 'dns', inside, {
+        ? whyNoBackend(context, real)
+        : missing(context, 'dns', inside, {
             ...trouble,
             message: `it names ${printRef(inside)}, which does not exist`,
             fix: 'correct the name',
@@ -113,12 +113,12 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
     )
   }
   if (meant === undefined) {
-    const misnamed = openAlias === undefined && inOtherDomain(scene, name, zone)
+    const misnamed = openAlias === undefined && inOtherDomain(context, name, zone)
     if (misnamed) return done(misnamed)
     if (isForwarded || openAlias !== undefined)
       return done(passes('dns', `${name} is left to the upstream resolvers`), ...outside(openAlias ?? name))
     const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
-    if (steps.some(isDeniedByGateway)) return done(withoutGatewayAddress(scene, name, object))
+    if (steps.some(isDeniedByGateway)) return done(withoutGatewayAddress(context, name, object))
     return done(
       fails('dns', {
         what: `the Corefile neither answers nor forwards ${name}`,
@@ -128,11 +128,11 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
       }),
     )
   }
-  return done(whyNoRecord(scene, name, meant, names, zone, from.kind === 'pod' ? from.pod : undefined))
+  return done(whyNoRecord(context, name, meant, names, zone, from.kind === 'pod' ? from.pod : undefined))
 }
 
 /** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */
-function inOtherDomain({ snapshot, options }: Scene, name: string, zone: string): Hop | undefined {
+function inOtherDomain({ snapshot, options }: ExplainContext, name: string, zone: string): Hop | undefined {
   const [, service = '', namespace, domain = ''] = /([^.]+)\.([^.]+)\.svc\.(.+?)\.?$/.exec(name) ?? []
   const isKnown =
     snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiService)
@@ -161,7 +161,7 @@ export function isDeniedByGateway({ name, result, steps = [] }: Explanation): bo
  * Returns the hop for a name that k8s_gateway cannot resolve. The plugin reads addresses from `status`, which manifest
  * files lack, so the failure is certain only for a live cluster.
  */
-function withoutGatewayAddress({ input }: Scene, name: string, object: ObjectRef): Hop {
+function withoutGatewayAddress({ input }: ExplainContext, name: string, object: ObjectRef): Hop {
   const trouble = { what: `k8s_gateway has no object with an address for ${name}`, object, field: 'data.Corefile' }
   return input.isCluster
     ? fails('dns', { ...trouble, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
@@ -173,22 +173,22 @@ function withoutGatewayAddress({ input }: Scene, name: string, object: ObjectRef
  * list produced.
  */
 function whyNoRecord(
-  scene: Scene,
+  context: ExplainContext,
   name: string,
   meant: ObjectRef,
   names: readonly string[],
   zone: string,
   pod: KnownPod | undefined,
 ): Hop {
-  const service = scene.snapshot.services.get(meant.name, meant.namespace)
+  const service = context.snapshot.services.get(meant.name, meant.namespace)
   const full = `${meant.name}.${meant.namespace}.svc.${zone}`
   if (service === undefined) {
     const isApi = keyOf({ metadata: meant }) === keyOf(apiService)
-    const all = [...scene.snapshot.services, ...(isApi ? [] : [apiService])]
+    const all = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
     const [close] = similarServices(all, meant.name, meant.namespace)
     const better = close && `${close.metadata?.name}.${close.metadata?.namespace}`
     return missing(
-      scene,
+      context,
       'dns',
       meant,
       { fix: better ? `use the name ${better}` : 'create the Service, or correct the name' },
@@ -203,10 +203,10 @@ function whyNoRecord(
       fix: `use the name ${full}`,
     })
   if (service.spec?.clusterIP === 'None') {
-    const ready = scene.pods
+    const ready = context.pods
       .select(meant.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
       .filter(({ isReady }) => isReady)
-    if (names.includes(full) || ready.length === 0) return whyNoBackend(scene, service)
+    if (names.includes(full) || ready.length === 0) return whyNoBackend(context, service)
     const [hostname] = name.split('.')
     const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
     const trouble = {
@@ -248,8 +248,8 @@ function whyNoRecord(
  * Guesses which Service a name refers to, even if that Service does not exist. Returns undefined for a name outside the
  * cluster.
  */
-function serviceMeant(scene: Scene, name: string, namespace: string, zone: string): ObjectRef | undefined {
-  const { snapshot, pods } = scene
+function serviceMeant(context: ExplainContext, name: string, namespace: string, zone: string): ObjectRef | undefined {
+  const { snapshot, pods } = context
   const bare = name.toLowerCase().replace(/\.$/, '')
   const suffix = [`.svc.${zone.slice(0, -1)}`, '.svc'].find((one) => bare.endsWith(one))
   const labels = bare.slice(0, bare.length - (suffix?.length ?? 0)).split('.')
@@ -266,19 +266,19 @@ function serviceMeant(scene: Scene, name: string, namespace: string, zone: strin
     (labels.length <= 3 && snapshot.services.get(before, last) !== undefined)
   )
     return ref(before, last)
-  if (labels.length > 2 || isRouted(scene, bare)) return undefined
+  if (labels.length > 2 || isRouted(context, bare)) return undefined
   if (snapshot.services.get(last, namespace)?.spec?.clusterIP === 'None') return ref(last, namespace)
   // The last label may be a top-level domain, even if a namespace has that name.
   if (/^(?:com|org|net|dev|app|cloud|info|[a-z]{2})$/.test(last)) return undefined
   const isNamespace = snapshot.namespaces.get(last) !== undefined || pods.select(last, {}).length > 0
-  const isHidden = scene.input.partial?.['Namespace'] !== undefined
+  const isHidden = context.input.partial?.['Namespace'] !== undefined
   return isNamespace || isHidden || [...snapshot.services].some(({ metadata }) => metadata?.name === before)
     ? ref(before, last)
     : undefined
 }
 
 /** Reports whether an Ingress or route lists exactly this host. */
-export function isRouted({ snapshot }: Pick<Scene, 'snapshot'>, host: string): boolean {
+export function isRouted({ snapshot }: Pick<ExplainContext, 'snapshot'>, host: string): boolean {
   return (
     [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
     routesOf(snapshot).some(({ spec }) => spec?.hostnames?.includes(host))
@@ -308,21 +308,21 @@ export function withoutClusterDns(pod: KnownPod): Hop {
 }
 
 /** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */
-function pathToDns(scene: Scene, pod: KnownPod): Plan {
+function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
   const from = peerOf(pod)
-  const service = scene.snapshot.services.get('kube-dns', 'kube-system')
+  const service = context.snapshot.services.get('kube-dns', 'kube-system')
   const isKnown =
     service?.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP') &&
-    (scene.pods.select('kube-system', { matchLabels: service.spec.selector ?? { '': '' } }).length > 0 ||
-      (scene.input.isCluster &&
-        slicesOf(scene.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0) &&
-        scene.knows('Pod', 'kube-system')))
+    (context.pods.select('kube-system', { matchLabels: service.spec.selector ?? { '': '' } }).length > 0 ||
+      (context.input.isCluster &&
+        slicesOf(context.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0) &&
+        context.knows('Pod', 'kube-system')))
   const flow = { from, to: peerOf(usualDnsPod), port: 53, protocol: 'UDP' }
   const query =
     service && isKnown
       ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
       : next('policy', { flow, directions: ['egress'] })
-  return [after([query], (hops) => queryHops(scene, pod, decidingHop(hops), isKnown === true))]
+  return [after([query], (hops) => queryHops(context, pod, decidingHop(hops), isKnown === true))]
 }
 
 /**
@@ -330,18 +330,18 @@ function pathToDns(scene: Scene, pod: KnownPod): Plan {
  *
  * @param isKnown - True if the input shows the DNS Pods, so that their labels need not be assumed.
  */
-function queryHops(scene: Scene, pod: KnownPod, hop: Hop | undefined, isKnown: boolean): readonly Hop[] {
+function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined, isKnown: boolean): readonly Hop[] {
   if (hop === undefined) return []
   const lookup = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
   const doubt = (fix: string): UntriedHop => ({ ...lookup, verdict: 'unknown', fix, edits: [] })
   if (
     hop.verdict === 'fails' &&
-    scene.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0
+    context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0
   )
     return [doubt('NodeLocal DNSCache may answer it instead; try the lookup')]
   if (isKnown || hop.verdict !== 'fails') return [lookup]
   // An egress rule that allows a DNS port to other peers may match this cluster's real DNS Pods.
-  const isElsewhere = scene.policies
+  const isElsewhere = context.policies
     .isolating(pod, 'egress')
     .flatMap((policy) => rulesOf(policy, 'egress') ?? [])
     .some(

@@ -10,17 +10,17 @@ import { type Hop, passes, type Trouble, unknown } from './hop.ts'
 import { stateOf } from './no-backend.ts'
 import type { Legs, Plan, ServiceCall } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
-import { assume, nameOf, portOf, type Scene } from './scene.ts'
+import { assume, type ExplainContext, nameOf, portOf } from './scene.ts'
 
 /**
  * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Records a final destination in
  * `scene.arrivals`.
  */
-export function endpointHop(scene: Scene, { flow, call }: Legs['endpoint']): Plan {
+export function endpointHop(context: ExplainContext, { flow, call }: Legs['endpoint']): Plan {
   const { to, port, protocol } = flow
   const pod = to.kind === 'pod' ? to.pod : undefined
-  const doubts = to.kind === 'unseen' && call ? unseenHops(scene, flow, call) : []
-  const onward = beyondEndpoint(scene, pod, call?.purpose)
+  const doubts = to.kind === 'unseen' && call ? unseenHops(context, flow, call) : []
+  const onward = beyondEndpoint(context, pod, call?.purpose)
   if (onward !== undefined) return [...doubts, ...onward]
   if (pod === undefined && call === undefined)
     return [
@@ -29,20 +29,20 @@ export function endpointHop(scene: Scene, { flow, call }: Legs['endpoint']): Pla
         fix: 'try the connection; if it is served by this cluster, add its manifests to the input',
       }),
     ]
-  scene.arrivals.push({
+  context.arrivals.push({
     ...(call && { service: refOf(call.service, 'Service') }),
     ...(pod && { workload: pod.ref }),
     port,
   })
-  if (pod !== undefined) return [podHop(scene, pod, flow, call)]
+  if (pod !== undefined) return [podHop(context, pod, flow, call)]
   return doubts.length > 0 ? doubts : [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
 }
 
 /** Returns an `unknown` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
-function unseenHops(scene: Scene, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
+function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
   const { namespace } = refOf(service)
-  const policy = scene.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
-  if (policy === undefined && (!scene.input.isCluster || scene.knows('NetworkPolicy', namespace))) return []
+  const policy = context.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
+  if (policy === undefined && (!context.input.isCluster || context.knows('NetworkPolicy', namespace))) return []
   return [
     unknown('ingress', {
       what: `${policy ? printRef(refOf(policy)) : 'a NetworkPolicy'} may select ${nameOf(to)}, whose labels are not known`,
@@ -52,7 +52,12 @@ function unseenHops(scene: Scene, { to }: Flow, { service }: ServiceCall): reado
   ]
 }
 
-function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, call: ServiceCall | undefined): Hop {
+function podHop(
+  context: ExplainContext,
+  pod: KnownPod,
+  { from, port, protocol }: Flow,
+  call: ServiceCall | undefined,
+): Hop {
   const name = printRef(pod.ref)
   if (!pod.isReady && pod.ref.kind === 'Pod' && (call === undefined || call.service.spec?.publishNotReadyAddresses))
     return unknown('backend', {
@@ -75,10 +80,10 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
-  const wide = call && wideSelector(scene, pod, port, call)
+  const wide = call && wideSelector(context, pod, port, call)
   if (wide === undefined && !lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
-      assume(scene, 'backend', [pod.ref], `${name} does not declare port ${port}; it is assumed to listen there`)
+      assume(context, 'backend', [pod.ref], `${name} does not declare port ${port}; it is assumed to listen there`)
     return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
@@ -101,7 +106,7 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
  * selectors.
  */
 function wideSelector(
-  { pods }: Scene,
+  { pods }: ExplainContext,
   stray: KnownPod,
   port: number,
   { service }: ServiceCall,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { deployment, service } from '../testing/objects.ts'
 import { frontService, isHttp } from './entrance.ts'
-import { sceneOf } from './scene.ts'
+import { createExplainContext } from './scene.ts'
 
 it.each([
   [false, 'TCP', 8080, true],
@@ -26,6 +26,6 @@ it.each([
   ['has it for TCP', [own('a', { ports: [{ port: 80, protocol: 'UDP' }] })], undefined],
   ['is not that of its webhook or metrics', [own('edge-admission'), own('edge-metrics')], undefined],
 ])('the Service in front of a controller %s', (_, services, name) => {
-  const scene = sceneOf(toInput([deployment('edge'), deployment('old-edge'), ...services]), {})
+  const scene = createExplainContext(toInput([deployment('edge'), deployment('old-edge'), ...services]), {})
   expect(frontService(scene, scene.pods.all, 80)?.metadata.name).toBe(name)
 })

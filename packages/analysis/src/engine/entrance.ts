@@ -6,7 +6,7 @@ import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Credential } from './client.ts'
 import { servicesOf } from './controller-pods.ts'
-import { portOf, type Scene } from './scene.ts'
+import { type ExplainContext, portOf } from './scene.ts'
 
 /** A connection, with the HTTP request that it carries or may carry. `host` does not include a port. */
 export interface WebRequest extends SimulatedRequest {
@@ -58,11 +58,11 @@ export interface BackendReference {
  * Returns the Service through which clients reach these controller Pods on a port, preferring one of type LoadBalancer.
  */
 export function frontService(
-  scene: Scene,
+  context: ExplainContext,
   pods: readonly KnownPod[],
   port: number,
   protocol = 'TCP',
 ): Service | undefined {
-  const selecting = servicesOf(scene, pods).filter((service) => portOf(service, port, protocol))
+  const selecting = servicesOf(context, pods).filter((service) => portOf(service, port, protocol))
   return selecting.find(({ spec }) => spec?.type === 'LoadBalancer') ?? selecting[0]
 }

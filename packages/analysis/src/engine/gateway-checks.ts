@@ -21,7 +21,7 @@ import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.t
 import { isListed } from './client.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
-import { missing, type Scene } from './scene.ts'
+import { type ExplainContext, missing } from './scene.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */
 export interface Parent {
@@ -39,13 +39,13 @@ export interface Parent {
  * GatewayClass or TLS Secret.
  */
 export function listenerHops(
-  scene: Scene,
+  context: ExplainContext,
   { gateway, model, routes, isAssumed }: Parent,
   listener: ResolvedListener,
 ): readonly Hop[] {
   if (isAssumed)
     return [
-      missing(scene, 'route', gateway.ref, {
+      missing(context, 'route', gateway.ref, {
         object: routes[0]?.ref,
         field: 'spec.parentRefs',
         fix: 'correct the reference, or create the Gateway',
@@ -53,7 +53,7 @@ export function listenerHops(
     ]
   const { fault, ref, object } = listener
   if (fault !== undefined && (model !== undefined || isSpecReason(fault.reason))) {
-    const isOpen = fault.reason === 'RefNotPermitted' && !scene.knows('ReferenceGrant')
+    const isOpen = fault.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
     return [
       (isOpen ? unknown : fails)('route', {
         what: `listener ${object.name} is invalid: ${fault.message}`,
@@ -69,30 +69,34 @@ export function listenerHops(
     name,
   }))
   const [absent] = secrets.filter(
-    ({ name, namespace }) => name !== vendorCertificate && !scene.snapshot.secrets.get(name, namespace),
+    ({ name, namespace }) => name !== vendorCertificate && !context.snapshot.secrets.get(name, namespace),
   )
   // A Secret that is missing from manifest files may still be created by cert-manager or a secret store.
-  if (absent !== undefined && scene.input.isCluster && scene.knows('Secret', absent.namespace))
-    return [missing(scene, 'route', absent, { object: ref, field: 'spec.listeners', fix: 'create the TLS Secret' })]
+  if (absent !== undefined && context.input.isCluster && context.knows('Secret', absent.namespace))
+    return [missing(context, 'route', absent, { object: ref, field: 'spec.listeners', fix: 'create the TLS Secret' })]
   const className = gateway.object.spec?.gatewayClassName ?? ''
   if (
-    scene.input.isCluster &&
-    scene.knows('GatewayClass') &&
-    !(scene.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
+    context.input.isCluster &&
+    context.knows('GatewayClass') &&
+    !(context.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
   )
     return [
       missing(
-        scene,
+        context,
         'route',
         { kind: 'GatewayClass', name: className },
         { object: gateway.ref, field: 'spec.gatewayClassName', fix: 'use a class that exists' },
       ),
     ]
-  return statusHops(scene, gateway.ref, listener)
+  return statusHops(context, gateway.ref, listener)
 }
 
 /** Returns a hop if the Gateway's status says that it, or the listener, is not accepted or not programmed. */
-function statusHops({ snapshot }: Scene, gateway: ObjectRef, { ref, object }: ResolvedListener): readonly Hop[] {
+function statusHops(
+  { snapshot }: ExplainContext,
+  gateway: ObjectRef,
+  { ref, object }: ResolvedListener,
+): readonly Hop[] {
   type Status = { readonly conditions?: readonly Condition[] }
   const { status } = ((snapshot as GatewaySnapshot).gateways?.get(gateway.name, gateway.namespace) ?? {}) as {
     readonly status?: Status & { readonly listeners?: readonly (Status & { readonly name: string })[] }
@@ -124,7 +128,7 @@ function statusHops({ snapshot }: Scene, gateway: ObjectRef, { ref, object }: Re
  * @param hasService - True if the Gateway has a Service, whose step has already applied the load balancer's ranges.
  */
 export function sourceRangeHops(
-  { snapshot }: Scene,
+  { snapshot }: ExplainContext,
   { gateway, model }: Parent,
   { clientIp, path }: WebRequest,
   hasService: boolean,
@@ -185,7 +189,7 @@ export function sourceRangeHops(
 /**
  * Returns an `unknown` hop for each authentication setting in the Gateway's parameters or the ConfigMap of ingress-ts.
  */
-export function authenticationHops({ snapshot }: Scene, { gateway, model }: Parent): readonly Hop[] {
+export function authenticationHops({ snapshot }: ExplainContext, { gateway, model }: Parent): readonly Hop[] {
   if (model === undefined) return []
   const doubt = (setting: string, origin: Pick<Trouble, 'object' | 'field'>): Hop =>
     unknown('route', {
@@ -202,7 +206,12 @@ export function authenticationHops({ snapshot }: Scene, { gateway, model }: Pare
 }
 
 /** Returns the hop for a connection that matches no listener. `wanted` is the listener protocol that it needs. */
-export function noListener(scene: Scene, parent: Parent, { port, protocol, host }: WebRequest, wanted: string): Hop {
+export function noListener(
+  context: ExplainContext,
+  parent: Parent,
+  { port, protocol, host }: WebRequest,
+  wanted: string,
+): Hop {
   const { ref: object, listeners } = parent.gateway
   const foreign = listeners.find(
     (one) => one.object.port === port && !/^(?:HTTPS?|TLS|TCP|UDP)$/.test(one.object.protocol),
@@ -217,7 +226,7 @@ export function noListener(scene: Scene, parent: Parent, { port, protocol, host 
   const has = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
   const what = `${printRef(object)} has no ${wanted} listener on port ${port}${wanted === protocol ? '' : ` for ${host}`}`
   return (
-    parent.routes.map((route) => notAttached(scene, parent, route)).find(Boolean) ??
+    parent.routes.map((route) => notAttached(context, parent, route)).find(Boolean) ??
     fails('route', {
       what,
       object,
@@ -229,7 +238,11 @@ export function noListener(scene: Scene, parent: Parent, { port, protocol, host 
 }
 
 /** Returns a hop if the Gateway does not accept the route, and undefined otherwise. */
-export function notAttached(scene: Scene, { gateway, model }: Parent, route: ResolvedRoute): Hop | undefined {
+export function notAttached(
+  context: ExplainContext,
+  { gateway, model }: Parent,
+  route: ResolvedRoute,
+): Hop | undefined {
   const keys = [gateway, ...gateway.listenerSets].map(({ ref }) => printRef(ref))
   const accepted = route.parents
     .filter(({ parentRef }) => keys.includes(parentKey(route.ref, parentRef)))
@@ -245,11 +258,11 @@ export function notAttached(scene: Scene, { gateway, model }: Parent, route: Res
   const bySelector =
     fault.reason === 'NotAllowedByListeners' &&
     gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
-  if (bySelector && scene.policies.facts.namespaceLabels(route.ref.namespace ?? '') === undefined)
+  if (bySelector && context.policies.facts.namespaceLabels(route.ref.namespace ?? '') === undefined)
     return unknown('route', {
       ...trouble,
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
-      fix: howToKnow(scene.input, 'Namespace'),
+      fix: howToKnow(context.input, 'Namespace'),
     })
   return (model !== undefined || isSpecReason(fault.reason) ? fails : unknown)('route', trouble)
 }
@@ -286,10 +299,10 @@ export function reportedFault(route: GatewayRoute | undefined, gateway: ObjectRe
  * Checks the vendor-specific policies attached to `targets`, which are not evaluated. A policy that looks like access
  * control yields an `unknown` hop. Other policies and vendor annotations only add a note.
  */
-export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): readonly Hop[] {
-  const annotations = targets.flatMap((ref) => vendorAnnotations(writtenTarget(scene.snapshot, ref)))
-  if (annotations.length > 0) scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)
-  return [...new Set(targets.flatMap((ref) => attachedPolicies(scene.input, ref)))]
+export function vendorPolicies(context: ExplainContext, targets: readonly ObjectRef[]): readonly Hop[] {
+  const annotations = targets.flatMap((ref) => vendorAnnotations(writtenTarget(context.snapshot, ref)))
+  if (annotations.length > 0) context.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)
+  return [...new Set(targets.flatMap((ref) => attachedPolicies(context.input, ref)))]
     .filter(isVendorNetworking)
     .flatMap((policy) => {
       const what = `not evaluated: ${printRef(refOf(policy))}`
@@ -298,7 +311,7 @@ export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): rea
       )
       if (mayDeny)
         return [unknown('route', { what, object: refOf(policy), fix: 'check that policy, or try the request' })]
-      scene.notes.add(what)
+      context.notes.add(what)
       return []
     })
 }

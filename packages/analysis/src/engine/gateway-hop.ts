@@ -23,7 +23,7 @@ import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
 import { andThen } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import type { EntryPoint, RouteResult } from './plan.ts'
-import { publishedNames, type Scene } from './scene.ts'
+import { type ExplainContext, publishedNames } from './scene.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 
 /** The rank of a Gateway that does not serve the host. It gets only connections that are sent to its own address. */
@@ -40,10 +40,10 @@ const underUpstreamChart = {
 const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
-export function gatewayEntryPoints(scene: Scene, model: Model, request: WebRequest): readonly EntryPoint[] {
+export function gatewayEntryPoints(context: ExplainContext, model: Model, request: WebRequest): readonly EntryPoint[] {
   const own = model.gateway?.resolution
-  const others = resolveOtherGateways(scene.snapshot, own)
-  const services = groupBy([...scene.snapshot.services], (service) => {
+  const others = resolveOtherGateways(context.snapshot, own)
+  const services = groupBy([...context.snapshot.services], (service) => {
     const gateway = gatewayOfService(service)
     return gateway && printRef(gateway)
   })
@@ -62,15 +62,20 @@ export function gatewayEntryPoints(scene: Scene, model: Model, request: WebReque
         model: resolution === own ? model : undefined,
         isAssumed: others.assumed.has(keyOf(gateway.object)),
       }
-      return entryPointOf(scene, parent, services.get(printRef(gateway.ref)) ?? [], request)
+      return entryPointOf(context, parent, services.get(printRef(gateway.ref)) ?? [], request)
     })
   }
   return [...entryPoints(own), ...entryPoints(others.resolution)]
 }
 
-function entryPointOf(scene: Scene, parent: Parent, services: readonly Service[], request: WebRequest): EntryPoint {
+function entryPointOf(
+  context: ExplainContext,
+  parent: Parent,
+  services: readonly Service[],
+  request: WebRequest,
+): EntryPoint {
   const { gateway, model, isAssumed } = parent
-  const snapshot: GatewaySnapshot = scene.snapshot
+  const snapshot: GatewaySnapshot = context.snapshot
   const written = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const className = written?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
@@ -85,7 +90,7 @@ function entryPointOf(scene: Scene, parent: Parent, services: readonly Service[]
     model !== undefined || isTraefik
       ? [{ 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }]
       : nameLabels.map((key) => ({ [key]: gateway.ref.name }))
-  const pods = selectors.flatMap((matchLabels) => scene.pods.select(undefined, { matchLabels }))
+  const pods = selectors.flatMap((matchLabels) => context.pods.select(undefined, { matchLabels }))
   const port = portUse(parent, atListener(request))
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
@@ -93,7 +98,7 @@ function entryPointOf(scene: Scene, parent: Parent, services: readonly Service[]
     isShared:
       model !== undefined && services.length === 0 && !written?.spec?.addresses?.length && port.carries === 'requests',
     rank: rankOf(parent, port, request),
-    pods: pods.length === 0 && model !== undefined ? scene.pods.select(undefined, underUpstreamChart) : pods,
+    pods: pods.length === 0 && model !== undefined ? context.pods.select(undefined, underUpstreamChart) : pods,
     addresses: [
       ...[...(status?.addresses ?? []), ...(written?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
       ...[written?.metadata, written?.spec?.infrastructure, ...streams.map(({ object }) => object.metadata)].flatMap(
@@ -111,32 +116,32 @@ function entryPointOf(scene: Scene, parent: Parent, services: readonly Service[]
       // If the credentials are known, the request is simulated, and the simulation applies nginx's source ranges.
       const isSimulated = next.credentials !== undefined && port.carries === 'requests'
       const access = sourceRangeHops(
-        scene,
+        context,
         isSimulated ? { ...parent, model: undefined } : parent,
         next,
         services.length > 0,
       )
-      const result = throughListener(scene, parent, from, atListener(next))
+      const result = throughListener(context, parent, from, atListener(next))
       return { ...result, hops: andThen(access, () => result.hops) }
     },
   }
 }
 
-function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+function throughListener(context: ExplainContext, parent: Parent, from: Peer, request: WebRequest): RouteResult {
   const { host, protocol, isOpaque } = request
   const { carries, listener } = portUse(parent, request)
   if (carries === 'streams') {
     const routes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
-    return { hops: throughStreamRoutes(scene, { ...parent, routes }, listener, from, request) }
+    return { hops: throughStreamRoutes(context, { ...parent, routes }, listener, from, request) }
   }
   if (carries === undefined && !isHttp(request))
-    return { hops: [noListener(scene, { ...parent, routes: [] }, request, protocol)] }
+    return { hops: [noListener(context, { ...parent, routes: [] }, request, protocol)] }
   const web = routesForHost(parent, host, ['HTTPRoute', 'GRPCRoute'])
   // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
   const routes = web.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : web
   const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
   const scheme = isOpaque && listener ? ofListener : request.scheme
-  return throughHttpRoutes(scene, { ...parent, routes }, from, { ...request, scheme })
+  return throughHttpRoutes(context, { ...parent, routes }, from, { ...request, scheme })
 }
 
 /** What a Gateway does on the port of a connection. */

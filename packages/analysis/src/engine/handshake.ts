@@ -6,7 +6,7 @@ import { type Ingress, parseIp, refOf } from '@kubewire/kube-model'
 import type { WebRequest } from './entrance.ts'
 import type { Trouble } from './hop.ts'
 import { hostRank } from './ingress-rules.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** Returns the explanation and fix for a client whose URL has a different host than its Host header. */
 export function otherServerName(serverName: string, host: string, port: number): Pick<Trouble, 'what' | 'fix'> {
@@ -22,7 +22,7 @@ export function otherServerName(serverName: string, host: string, port: number):
  * Adds a note if the URL's host differs from the Host header. The simulation uses the Host header as the TLS server
  * name, but most clients use the URL's host.
  */
-export function noteServerName({ notes }: Scene, { serverName, host, port, publicPort }: WebRequest): void {
+export function noteServerName({ notes }: ExplainContext, { serverName, host, port, publicPort }: WebRequest): void {
   if (serverName === undefined) return
   const { what, fix } = otherServerName(serverName, host, publicPort ?? port)
   notes.add(`the TLS server name is taken to be ${host}. With curl, ${what}; ${fix}`)
@@ -31,7 +31,11 @@ export function noteServerName({ notes }: Scene, { serverName, host, port, publi
 /**
  * Returns a failure if the Ingress's TLS Secret for the host is known not to exist. Only the names of Secrets are read.
  */
-export function missingTlsSecret({ snapshot, knows }: Scene, ingress: Ingress, host: string): Trouble | undefined {
+export function missingTlsSecret(
+  { snapshot, knows }: ExplainContext,
+  ingress: Ingress,
+  host: string,
+): Trouble | undefined {
   const object = refOf(ingress, 'Ingress')
   const { namespace } = object
   const entries = ingress.spec?.tls ?? []

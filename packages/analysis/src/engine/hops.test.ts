@@ -5,9 +5,10 @@ import { followQuestion } from './diagnosis.ts'
 import { fails, passes, unknown } from './hop.ts'
 import { follow } from './hops.ts'
 import { after, oneOf, split } from './plan.ts'
-import { sceneOf } from './scene.ts'
+import { createExplainContext } from './scene.ts'
 
-const scene = () => sceneOf(toInput([deployment('client'), ...app('web'), ingress('x', ['/ Prefix web'])]), {})
+const scene = () =>
+  createExplainContext(toInput([deployment('client'), ...app('web'), ingress('x', ['/ Prefix web'])]), {})
 const trouble = (kind) => ({ what: 'first', fix: 'repair it', object: kind && { kind, name: 'x' } })
 const ok = (what) => passes('service', what)
 const names = (plan) => follow(scene(), plan).map(({ what }) => what)

@@ -7,7 +7,7 @@ import { endpointHop } from './endpoint-hop.ts'
 import type { Hop } from './hop.ts'
 import type { Leg, Legs, Plan } from './plan.ts'
 import { policyHop } from './policy-hop.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 import { serviceHop } from './service-hop.ts'
 import { entryPointHop, routeHop } from './web-hops.ts'
 
@@ -15,7 +15,7 @@ import { entryPointHop, routeHop } from './web-hops.ts'
  * The steps, in the order in which a connection reaches them. After `backend`, the connection goes through `service`
  * and the later steps again.
  */
-const hops: { readonly [Name in keyof Legs]: (scene: Scene, given: Legs[Name]) => Plan } = {
+const hops: { readonly [Name in keyof Legs]: (context: ExplainContext, given: Legs[Name]) => Plan } = {
   /** Chooses the address that the client would use for `svc/NAMESPACE/NAME`. */
   namedService: namedServiceHop,
   /** Evaluates the DNS query, the search list and the Corefile. */
@@ -39,7 +39,7 @@ const hops: { readonly [Name in keyof Legs]: (scene: Scene, given: Legs[Name]) =
 }
 
 /** Runs a plan depth first until it ends or fails, and returns the hops. `onLeg` is called before each step. */
-export function follow(scene: Scene, plan: Plan, onLeg?: (leg: Leg) => void): readonly Hop[] {
+export function follow(context: ExplainContext, plan: Plan, onLeg?: (leg: Leg) => void): readonly Hop[] {
   const path: Hop[] = []
   const ahead = [...plan]
   for (let item = ahead.shift(); item !== undefined; item = ahead.shift()) {
@@ -47,14 +47,14 @@ export function follow(scene: Scene, plan: Plan, onLeg?: (leg: Leg) => void): re
     else if (path.some(endsPath)) break
     else if ('hop' in item) {
       onLeg?.(item)
-      ahead.unshift(...take(scene, item))
-    } else ahead.unshift(...item.join(item.branches.map((branch) => follow(scene, branch, onLeg))))
+      ahead.unshift(...take(context, item))
+    } else ahead.unshift(...item.join(item.branches.map((branch) => follow(context, branch, onLeg))))
   }
   return path
 }
 
-function take<Name extends keyof Legs>(scene: Scene, { hop, given }: Leg<Name>): Plan {
-  return hops[hop](scene, given)
+function take<Name extends keyof Legs>(context: ExplainContext, { hop, given }: Leg<Name>): Plan {
+  return hops[hop](context, given)
 }
 
 /**

@@ -29,11 +29,16 @@ import { andThen, fails, type Hop, passes, shared, unknown } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 import { modifiedPath, sentByRule } from './sent-request.ts'
 
 /** Picks the listener and the matching rule, checks access, and continues to the rule's redirect or backends. */
-export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+export function throughHttpRoutes(
+  context: ExplainContext,
+  parent: Parent,
+  from: Peer,
+  request: WebRequest,
+): RouteResult {
   const { gateway, routes, isAssumed, model } = parent
   const object = gateway.ref
   const names = coveringHostnames(request.host)
@@ -45,12 +50,12 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
   const [listener] = listeners
   const [firstRoute] = routes
-  if (listener === undefined) return { hops: [noListener(scene, parent, request, request.scheme.toUpperCase())] }
-  const before = listenerHops(scene, parent, listener)
+  if (listener === undefined) return { hops: [noListener(context, parent, request, request.scheme.toUpperCase())] }
+  const before = listenerHops(context, parent, listener)
   if (before[0]?.verdict === 'fails') return { hops: before }
   const winner = chooseRule(listeners, request, model, object)
   if (winner === undefined) {
-    const unattached = routes.map((route) => notAttached(scene, parent, route)).find(Boolean)
+    const unattached = routes.map((route) => notAttached(context, parent, route)).find(Boolean)
     if (unattached !== undefined) return { hops: [...before, unattached] }
     const attached = routes.find((route) => listeners.some((one) => one.routes.includes(route)))
     const trouble = attached
@@ -67,21 +72,21 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
           fix: 'attach a route to that listener, or use another scheme',
         }
     // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.
-    const isCertain = attached !== undefined || scene.knows('HTTPRoute')
+    const isCertain = attached !== undefined || context.knows('HTTPRoute')
     return {
       hops: [
         ...before,
         isCertain
           ? fails('route', trouble)
-          : unknown('route', { ...trouble, fix: `${trouble.fix}; or ${howToKnow(scene.input, 'HTTPRoute')}` }),
+          : unknown('route', { ...trouble, fix: `${trouble.fix}; or ${howToKnow(context.input, 'HTTPRoute')}` }),
       ],
     }
   }
   const { route, rule, isRegex } = winner
   const field = `spec.rules[${rule.index}]`
-  const original = writtenRoute(scene.snapshot, route.ref)
+  const original = writtenRoute(context.snapshot, route.ref)
   const written = original?.spec?.rules?.[rule.index] ?? {}
-  const admission = isRegex ? undefined : admissionHops(scene, parent, request, { object: route.ref, field }, written)
+  const admission = isRegex ? undefined : admissionHops(context, parent, request, { object: route.ref, field }, written)
   const doubts = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
     ...(admission ? [] : vendorFilters(written)),
@@ -97,7 +102,7 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     ...before,
     ...reportedFault(original, object),
     ...doubts,
-    ...vendorPolicies(scene, [route.ref, object]),
+    ...vendorPolicies(context, [route.ref, object]),
   ]
   const redirect = rule.targets[0]?.filters.redirect
   if (redirect !== undefined) {
@@ -115,8 +120,8 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     [object, route.ref],
   )
   return {
-    hops: andThen([matched, ...checks, ...(admission ?? authenticationHops(scene, parent))], () =>
-      references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(scene, parent, from, route, [rule]),
+    hops: andThen([matched, ...checks, ...(admission ?? authenticationHops(context, parent))], () =>
+      references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
     sends: (service) => sentByRule(rule, written, service, request),
   }
@@ -127,7 +132,7 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
  * credentials or the effect of a filter are not known.
  */
 function admissionHops(
-  scene: Scene,
+  context: ExplainContext,
   { gateway, model }: Parent,
   request: WebRequest,
   origin: { readonly object: ObjectRef; readonly field: string },
@@ -143,7 +148,7 @@ function admissionHops(
   const answer = simulateController(...simulationOf(model, request), keyOf(gateway.object))
   const paths = answer.branches.map((branch) => {
     const access = accessOf(model, request, branch, answer.gateway)
-    noteReplacedAddress(scene, model, access, gateway.ref)
+    noteReplacedAddress(context, model, access, gateway.ref)
     const hops = clientHops(access, branch.decision, request, () => origin)
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })

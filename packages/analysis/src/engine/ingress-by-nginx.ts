@@ -17,7 +17,7 @@ import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingres
 import { accessHops, problemHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 import { limitsOf, sentByNginx } from './sent-request.ts'
 
 /**
@@ -27,7 +27,7 @@ import { limitsOf, sentByNginx } from './sent-request.ts'
  * @param first - The Ingress with the closest host match, which is reported if no location belongs to an Ingress.
  */
 export function throughNginx(
-  scene: Scene,
+  context: ExplainContext,
   controller: Controller,
   ingresses: readonly Ingress[],
   first: Ingress,
@@ -42,7 +42,7 @@ export function throughNginx(
   const { targets, location } = decision
   const steps = explainAnswer(simulatedRequest, trace, model).steps ?? []
   const owner = location?.route.ingress
-  const ingress = (owner && scene.snapshot.ingresses.get(owner.name, owner.namespace)) ?? first
+  const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? first
   const object = refOf(ingress)
   if (decision.kind === 'redirected')
     return {
@@ -57,22 +57,22 @@ export function throughNginx(
     return {
       hops: [
         {
-          ...(rejectedHop(scene, controller, ingresses) ??
+          ...(rejectedHop(context, controller, ingresses) ??
             displacedHop(controller, simulatedRequest) ??
             noServedPath(controller, ingresses, first, request)),
           steps,
         },
       ],
     }
-  const access = accessHops(scene, model, ingress, branch, request)
+  const access = accessHops(context, model, ingress, branch, request)
   if (verdictOf(access) === 'fails' || hasNoRule || targets.length === 0) {
     const fix = 'see the steps of this hop with -v'
     const [hop = unknown('route', { what: 'the location has no backend', object, fix }), ...more] = access
     return { hops: [{ ...hop, steps }, ...more] }
   }
   const isPassed = decision.kind === 'proxied' && decision.isPassthrough
-  const missing = request.scheme === 'https' && !isPassed && missingTlsSecret(scene, ingress, request.host)
-  if (missing) scene.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
+  const missing = request.scheme === 'https' && !isPassed && missingTlsSecret(context, ingress, request.host)
+  if (missing) context.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
   const shares = targets.map((target) => ({
     ...target,
     rule: ruleNaming(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
@@ -90,7 +90,7 @@ export function throughNginx(
       passes('route', what, [object], steps),
       ...access,
       split(
-        shares.map(({ backend, rule }) => toTarget(scene, from, object, backend, rule)),
+        shares.map(({ backend, rule }) => toTarget(context, from, object, backend, rule)),
         'backends',
       ),
     ],
@@ -118,21 +118,21 @@ function ruleNaming(
 }
 
 function toTarget(
-  scene: Scene,
+  context: ExplainContext,
   from: Peer,
   owner: ObjectRef,
   { service, port }: Backend,
   rule: Rule | undefined,
 ): Plan {
   // ingress-nginx also accepts the Service's `targetPort` as the backend port.
-  const ports = (service && scene.snapshot.services.get(service.name, service.namespace)?.spec?.ports) ?? []
+  const ports = (service && context.snapshot.services.get(service.name, service.namespace)?.spec?.ports) ?? []
   const servicePort =
     ports.find((one) => String(one.port) === port || one.name === port) ??
     ports.find((one) => String(one.targetPort) === port)
   if (rule !== undefined) return toBackend(from, rule, servicePort?.port)
   // A backend that no rule refers to can only come from the `default-backend` annotation.
   const field = `metadata.annotations["${nginx}default-backend"]`
-  scene.notes.add(`the backend of ${printRef(owner)} has no endpoint, so its default-backend annotation applies`)
+  context.notes.add(`the backend of ${printRef(owner)} has no endpoint, so its default-backend annotation applies`)
   return [
     next('backend', {
       from,
@@ -145,7 +145,11 @@ function toTarget(
  * Returns a hop if the controller rejects one of the host's Ingresses. Prefers an `unknown` hop, because an Ingress
  * that the real settings accept may serve the path.
  */
-function rejectedHop(scene: Scene, { translation }: Controller, ingresses: readonly Ingress[]): Hop | undefined {
+function rejectedHop(
+  context: ExplainContext,
+  { translation }: Controller,
+  ingresses: readonly Ingress[],
+): Hop | undefined {
   const names = new Set(ingresses.map((one) => printRef(refOf(one))))
   const hops = translation.refused
     .map(printRef)
@@ -154,7 +158,7 @@ function rejectedHop(scene: Scene, { translation }: Controller, ingresses: reado
       const own = translation.problems.filter(({ object, effect }) => effect === 'rejects' && printRef(object) === name)
       return (
         decidingHop(
-          own.map((problem) => problemHop(scene, translation.value, problem, `the controller rejects ${name}`)),
+          own.map((problem) => problemHop(context, translation.value, problem, `the controller rejects ${name}`)),
         ) ?? []
       )
     })

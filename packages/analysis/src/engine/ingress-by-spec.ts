@@ -8,14 +8,14 @@ import type { WebRequest } from './entrance.ts'
 import { andThen, passes, unknown } from './hop.ts'
 import { hostRank, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
 import type { RouteResult } from './plan.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /**
  * Follows the request to the backend of the matching rule. Implementation-specific paths, and annotations that may
  * affect routing or access, yield `unknown` hops.
  */
 export function bySpecification(
-  scene: Scene,
+  context: ExplainContext,
   ingresses: readonly Ingress[],
   first: Ingress,
   from: Peer,
@@ -28,7 +28,7 @@ export function bySpecification(
   const object = refOf(ingress)
   const annotations = vendorAnnotations(ingress)
   if (annotations.length > 0)
-    scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')} of ${printRef(object)}`)
+    context.notes.add(`not evaluated: the annotations ${annotations.join(', ')} of ${printRef(object)}`)
   if (rule === undefined) {
     const hop = noPath(first, rules, request)
     // Some controllers match more than the specification does. Traefik, for example, compares a Prefix path as a string

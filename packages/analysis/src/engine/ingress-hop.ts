@@ -17,16 +17,16 @@ import { bySpecification } from './ingress-by-spec.ts'
 import { nginx } from './ingress-rules.ts'
 import { withOwnDefaults } from './older-nginx.ts'
 import type { EntryPoint } from './plan.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host. */
-export function ingressEntryPoints(scene: Scene, main: Controller, host: string): readonly EntryPoint[] {
-  const index = ingressesByName(scene.snapshot.ingresses)
+export function ingressEntryPoints(context: ExplainContext, main: Controller, host: string): readonly EntryPoint[] {
+  const index = ingressesByName(context.snapshot.ingresses)
   const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
   const claims = [...new Set(candidates.map(({ ingress }) => ingress))].filter((one) => rankOf(one, host) !== undefined)
   return [...groupBy(claims, (ingress) => classOf(ingress) ?? '')].map(([name, ingresses]) => {
-    const controller = nginxController(scene, main, name, ingresses)
-    const pods = controllerPods(scene, name, controller !== undefined)
+    const controller = nginxController(context, main, name, ingresses)
+    const pods = controllerPods(context, name, controller !== undefined)
     const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
     const first = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
     const mostPublic = ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? first
@@ -42,11 +42,11 @@ export function ingressEntryPoints(scene: Scene, main: Controller, host: string)
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),
       route: (from, request) => {
-        const unserved = [...classHop(scene, name, first, main), ...statusHop(scene, name, first, pods)].slice(0, 1)
+        const unserved = [...classHop(context, name, first, main), ...statusHop(context, name, first, pods)].slice(0, 1)
         if (unserved[0]?.verdict === 'fails') return { hops: unserved }
         const result = controller
-          ? throughNginx(scene, withOwnDefaults(scene, controller, pods), ingresses, first, from, request)
-          : bySpecification(scene, ingresses, first, from, request)
+          ? throughNginx(context, withOwnDefaults(context, controller, pods), ingresses, first, from, request)
+          : bySpecification(context, ingresses, first, from, request)
         return { ...result, hops: [...unserved, ...result.hops] }
       },
     }
@@ -57,7 +57,7 @@ export function ingressEntryPoints(scene: Scene, main: Controller, host: string)
  * Indexes Ingresses by exact host name. Wildcards, regular expressions and rules without a host are under the key
  * `undefined`.
  */
-const ingressesByName = oncePer((ingresses: Scene['snapshot']['ingresses']) =>
+const ingressesByName = oncePer((ingresses: ExplainContext['snapshot']['ingresses']) =>
   groupBy(
     sortedObjects(ingresses).flatMap((ingress, order) => claimsOf(ingress).map((claim) => ({ ingress, order, claim }))),
     ({ claim }) => (claim.match === 'exact' ? claim.name : undefined),
@@ -77,7 +77,7 @@ function rankOf(ingress: Ingress, host: string): number | undefined {
 
 /** Returns the simulated controller for a class, or undefined if the class belongs to another product. */
 function nginxController(
-  scene: Scene,
+  context: ExplainContext,
   main: Controller,
   name: string,
   ingresses: readonly Ingress[],
@@ -85,24 +85,24 @@ function nginxController(
   const names = new Set(main.others.map((one) => printRef(refOf(one))))
   if (ingresses.some((one) => !names.has(printRef(refOf(one))))) return main
   if (nginxClasses(main).includes(name))
-    return findController(scene.input, { ...scene.options.ingress, ingressClass: name })
+    return findController(context.input, { ...context.options.ingress, ingressClass: name })
   const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginx)))
   return name === '' && isAnnotated
-    ? findController(scene.input, { ...scene.options.ingress, watchWithoutClass: true })
+    ? findController(context.input, { ...context.options.ingress, watchWithoutClass: true })
     : undefined
 }
 
 /** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
-function statusHop(scene: Scene, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
-  if (!scene.input.isCluster || pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length) return []
+function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
+  if (!context.input.isCluster || pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length) return []
   const isMentioned = (pod: KnownPod): boolean => [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(name))
   // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
   const isCertain =
-    scene.knows('Pod') &&
-    scene.knows('IngressClass') &&
-    !scene.snapshot.ingressClasses.get(name) &&
+    context.knows('Pod') &&
+    context.knows('IngressClass') &&
+    !context.snapshot.ingressClasses.get(name) &&
     !name.startsWith('gce') &&
-    !scene.pods.all.some(isMentioned)
+    !context.pods.all.some(isMentioned)
   const object = refOf(ingress)
   return [
     (isCertain ? fails : unknown)('route', {
@@ -117,15 +117,15 @@ function statusHop(scene: Scene, name: string, ingress: Ingress, pods: readonly 
 /**
  * Returns a hop if the Ingress has no class or names a missing IngressClass, so that possibly no controller serves it.
  */
-function classHop(scene: Scene, name: string, ingress: Ingress, main: Controller): readonly Hop[] {
-  const classes = scene.input.objects
+function classHop(context: ExplainContext, name: string, ingress: Ingress, main: Controller): readonly Hop[] {
+  const classes = context.input.objects
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
   const isTaken = ingress.status?.loadBalancer?.ingress?.length || !main.others.includes(ingress)
   if (isTaken || classes.includes(name) || ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined)
     return []
-  if (!scene.knows('IngressClass') || (classes.length === 0 && !scene.input.isCluster)) {
-    scene.notes.add(
+  if (!context.knows('IngressClass') || (classes.length === 0 && !context.input.isCluster)) {
+    context.notes.add(
       name === ''
         ? `${printRef(refOf(ingress))} has no class; a default controller is assumed`
         : `a controller for class ${name} is assumed`,
@@ -145,10 +145,10 @@ function classHop(scene: Scene, name: string, ingress: Ingress, main: Controller
     return [
       fails('route', { ...trouble, what: `IngressClass ${name} does not exist, so no controller serves the Ingress` }),
     ]
-  const isOnlyNginx = [...scene.snapshot.ingressClasses].every(
+  const isOnlyNginx = [...context.snapshot.ingressClasses].every(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
   )
-  const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(scene, 'nginx', true).length > 0)
+  const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', true).length > 0)
   return [
     (isIgnored ? fails : unknown)('route', {
       ...trouble,

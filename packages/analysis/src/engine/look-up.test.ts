@@ -5,13 +5,13 @@ import { configMap, deployment, node, object, pod, service } from '../testing/ob
 import { runningCluster } from '../testing/outcome.ts'
 import { lookUp } from './look-up.ts'
 import { readClients } from './read-question.ts'
-import { sceneOf } from './scene.ts'
+import { createExplainContext } from './scene.ts'
 
 const base = [pod('shop/client', '10.1.0.2'), service('shop/web', { clusterIP: '10.96.0.5' })]
 const corefile = (text) => configMap('kube-system/coredns', { Corefile: text })
 const block = (...lines) => corefile(`. {\n  ${lines.join('\n  ')}\n}`)
 const ask = async (objects, name, { from = 'pod/client', options = {}, inputOf = toInput } = {}) => {
-  const scene = sceneOf(inputOf([...base, ...objects]), options)
+  const scene = createExplainContext(inputOf([...base, ...objects]), options)
   const lookup = await lookUp(scene, readClients(scene, { from })[0], name, 'fallback')
   return { ...lookup, addresses: lookup.addresses.map(({ text }) => text), notes: [...scene.notes] }
 }

@@ -15,7 +15,7 @@ import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns
 import { podResolver, usesClusterDns } from '../layers/pod-resolver.ts'
 import { searchNames } from '../layers/search-list.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { isNode, isOutsider, type Scene } from './scene.ts'
+import { type ExplainContext, isNode, isOutsider } from './scene.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
 export interface Lookup extends Walk {
@@ -32,17 +32,17 @@ export interface Lookup extends Walk {
  *
  * @param fallback - The namespace to use if the client is not a Pod.
  */
-export async function lookUp(scene: Scene, from: Peer, name: string, fallback: string): Promise<Lookup> {
-  const corefile = scene.options.corefile ?? corefileOf(scene.snapshot)
+export async function lookUp(context: ExplainContext, from: Peer, name: string, fallback: string): Promise<Lookup> {
+  const corefile = context.options.corefile ?? corefileOf(context.snapshot)
   const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
     zone.replace(/\.?$/, '.'),
   )
   const zone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
   const { spec = {}, namespace = fallback } = from.kind === 'pod' ? from.pod : {}
-  if (isNode(scene, from) || isOutsider(scene, from) || !usesClusterDns(spec, scene.snapshot))
+  if (isNode(context, from) || isOutsider(context, from) || !usesClusterDns(spec, context.snapshot))
     return { zone, namespace, names: [], steps: [], addresses: [], found: '', isForwarded: false }
   const names = searchNames(name, podResolver(spec, namespace, zone))
-  return { zone, namespace, names, ...(await walk(scene, names, corefile, from)) }
+  return { zone, namespace, names, ...(await walk(context, names, corefile, from)) }
 }
 
 interface Walk {
@@ -57,18 +57,18 @@ interface Walk {
 
 /** Queries each name in turn, until one has an address or an unresolved CNAME. */
 async function walk(
-  scene: Scene,
+  context: ExplainContext,
   names: readonly string[],
   corefile: ReturnType<typeof corefileOf>,
   from: Peer,
 ): Promise<Walk> {
-  const snapshot = withNamespaces(scene.snapshot)
+  const snapshot = withNamespaces(context.snapshot)
   let dns: ReturnType<typeof startClusterDns>
   try {
     dns = startClusterDns(snapshot, corefile)
   } catch (error) {
-    if (!(error instanceof InputError) || scene.options.corefile !== undefined) throw error
-    scene.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
+    if (!(error instanceof InputError) || context.options.corefile !== undefined) throw error
+    context.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
     dns = startClusterDns(snapshot, corefileOf(emptySnapshot))
   }
   try {

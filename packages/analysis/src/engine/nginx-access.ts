@@ -10,11 +10,11 @@ import { accessOf } from './demands.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
 import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginx } from './ingress-rules.ts'
-import { missing, type Scene } from './scene.ts'
+import { type ExplainContext, missing } from './scene.ts'
 
 /** Returns the hops at which nginx denies the request or might. Empty if the request continues to its backends. */
 export function accessHops(
-  scene: Scene,
+  context: ExplainContext,
   model: Model,
   ingress: Ingress,
   branch: Branch,
@@ -25,19 +25,19 @@ export function accessHops(
   const { status } = decision
   if (decision.kind === 'denied' && decision.by === 'problem') {
     const what = `the controller denies the request with ${status ?? 503}`
-    const hops = decision.problems.map((problem) => problemHop(scene, model, problem, what))
+    const hops = decision.problems.map((problem) => problemHop(context, model, problem, what))
     return [decidingHop(hops) ?? fails('route', { what, object, fix: 'see kubewire lint' })]
   }
   if (decision.kind === 'proxied' && decision.isPassthrough) return []
   const access = accessOf(model, request, branch)
-  noteReplacedAddress(scene, model, access)
+  noteReplacedAddress(context, model, access)
   // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
   const placeOf = fieldLocatorFor(model, ingress)
   const hops = isUncertain ? [] : clientHops(access, decision, request, placeOf)
   const url = placeOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
-  const ofAuthService = isUncertain ? undefined : authServiceHop(scene, model, access, request, { url, signIn })
+  const ofAuthService = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
   // nginx checks the client's address before it sends the auth subrequest.
   if (ofAuthService) return [...hops.filter(({ ranges }) => ranges !== undefined), ofAuthService]
   if (hops.length > 0 || (decision.kind === 'needs-credentials' && request.credentials)) return hops
@@ -102,11 +102,11 @@ const sources = {
  * Returns the hop for a configuration problem that denies requests or rejects an Ingress. The verdict is `unknown` if
  * objects that are not in the input could resolve the problem, and `fails` otherwise.
  */
-export function problemHop(scene: Scene, model: Model, problem: Problem, what: string): Hop {
+export function problemHop(context: ExplainContext, model: Model, problem: Problem, what: string): Hop {
   const { object, path: field, message } = problem
   if (problem.missing !== undefined)
-    return missing(scene, 'route', problem.missing, { object, field, fix: `create the ${problem.missing.kind}` })
-  if (problem.needsSetting !== undefined && !scene.knows('ConfigMap') && model.options.configMap === undefined)
+    return missing(context, 'route', problem.missing, { object, field, fix: `create the ${problem.missing.kind}` })
+  if (problem.needsSetting !== undefined && !context.knows('ConfigMap') && model.options.configMap === undefined)
     return unknown('route', {
       what: `${what} under its default settings (${settingsFor(problem)}; see controller.config of kubewire.yaml)`,
       object,
@@ -117,7 +117,7 @@ export function problemHop(scene: Scene, model: Model, problem: Problem, what: s
   // Manifest files often contain placeholders for credentials or for the URL of the auth service.
   const mayBeStandIn =
     problem.effect === 'denies' &&
-    !scene.knows('Secret', object.namespace) &&
+    !context.knows('Secret', object.namespace) &&
     Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
   return (mayBeStandIn ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }

@@ -8,15 +8,15 @@ import { printLabels, selectorMiss } from '../input/selector-miss.ts'
 import { readyEndpoints, slicesOf } from '../input/slices-of.ts'
 import { withField } from './edit.ts'
 import { fails, type Hop, unknown } from './hop.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** Returns a failing hop with the cause, or an `unknown` hop if the input may lack the Pods or EndpointSlices. */
-export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort): Hop {
+export function whyNoBackend(context: ExplainContext, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')
   const { namespace = 'default' } = object
   const { selector = {}, ports = [] } = service.spec ?? {}
   const subject: UnservedPort = {
-    scene,
+    context,
     service,
     port,
     object,
@@ -25,9 +25,9 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
     portField: `spec.ports[${port === undefined ? 0 : ports.indexOf(port)}]`,
   }
   if (Object.keys(selector).length === 0) return explainWithoutSelector(subject)
-  if (areSlicesUnreadable(subject) && !scene.knows('Pod', namespace))
+  if (areSlicesUnreadable(subject) && !context.knows('Pod', namespace))
     return notKnown(subject, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
-  const selected = scene.pods.select(namespace, { matchLabels: selector })
+  const selected = context.pods.select(namespace, { matchLabels: selector })
   const ready = selected.find(({ isReady }) => isReady)
   if (ready !== undefined) return explainReadyPod(subject, ready)
   return explainUnreadyPods(subject, selected) ?? explainSelector(subject, selected.length > 0)
@@ -35,7 +35,7 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
 
 /** The Service port to explain, with the values that the hops of all causes share. */
 interface UnservedPort {
-  readonly scene: Scene
+  readonly context: ExplainContext
   readonly service: Service
   readonly port: ServicePort | undefined
   readonly object: ObjectRef
@@ -46,25 +46,25 @@ interface UnservedPort {
   readonly portField: string
 }
 
-function notKnown({ scene, object, namespace }: UnservedPort, kind: string, message: string): Hop {
+function notKnown({ context, object, namespace }: UnservedPort, kind: string, message: string): Hop {
   return unknown('backend', {
     what: `the endpoints of ${printRef(object)} are not known`,
     object,
     field: kind === 'Pod' ? 'spec.selector' : '',
     message,
-    fix: howToKnow(scene.input, kind, namespace),
+    fix: howToKnow(context.input, kind, namespace),
   })
 }
 
-function areSlicesUnreadable({ scene, namespace }: UnservedPort): boolean {
-  return scene.input.isCluster === true && !scene.knows('EndpointSlice', namespace)
+function areSlicesUnreadable({ context, namespace }: UnservedPort): boolean {
+  return context.input.isCluster === true && !context.knows('EndpointSlice', namespace)
 }
 
 /** Explains a Service whose EndpointSlices are written by the user. */
 function explainWithoutSelector(subject: UnservedPort): Hop {
-  const { scene, service, port, object, namespace, what, portField } = subject
-  const slices = slicesOf(scene.snapshot, service)
-  if (slices.length === 0 && !scene.knows('EndpointSlice', namespace))
+  const { context, service, port, object, namespace, what, portField } = subject
+  const slices = slicesOf(context.snapshot, service)
+  if (slices.length === 0 && !context.knows('EndpointSlice', namespace))
     return notKnown(subject, 'EndpointSlice', 'it has no selector, and its EndpointSlices are not in the input')
   return readyEndpoints(slices).length > 0
     ? fails('backend', {
@@ -126,7 +126,10 @@ function explainReadyPod(subject: UnservedPort, ready: KnownPod): Hop {
 }
 
 /** Explains selected Pods that are not ready, or a selected workload without Pods. Returns undefined for other causes. */
-function explainUnreadyPods({ scene, namespace, what }: UnservedPort, selected: readonly KnownPod[]): Hop | undefined {
+function explainUnreadyPods(
+  { context, namespace, what }: UnservedPort,
+  selected: readonly KnownPod[],
+): Hop | undefined {
   const pod = selected.find(({ ref }) => ref.kind === 'Pod')
   if (pod !== undefined)
     return fails('backend', {
@@ -145,7 +148,7 @@ function explainUnreadyPods({ scene, namespace, what }: UnservedPort, selected: 
       message: 'it is scaled to 0',
       fix: 'scale it up',
     })
-  if (workload !== undefined && scene.input.isCluster && scene.knows('Pod', namespace))
+  if (workload !== undefined && context.input.isCluster && context.knows('Pod', namespace))
     return fails('backend', {
       what,
       object: workload.ref,
@@ -157,9 +160,9 @@ function explainUnreadyPods({ scene, namespace, what }: UnservedPort, selected: 
 
 /** Explains a selector that matches no Pod, and suggests the labels of a Pod that it nearly matches. */
 function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
-  const { scene, service, object, namespace, what } = subject
+  const { context, service, object, namespace, what } = subject
   const { selector = {} } = service.spec ?? {}
-  const miss = selectorMiss(scene.pods, service)
+  const miss = selectorMiss(context.pods, service)
   const message = `the selector ${printLabels(selector)} matches no Pod${miss ? `; ${miss.text}` : ''}`
   const isUnlabelled = miss?.selector !== undefined && Object.keys(miss.selector).length === 0
   const edits =
@@ -168,7 +171,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
   const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
   // The missing label may be set at run time. Only a real Pod object, and not a template, would show it.
-  if (isSetLater && !scene.input.isCluster && !(miss.pod.ref.kind === 'Pod' && scene.knows('Pod', namespace)))
+  if (isSetLater && !context.input.isCluster && !(miss.pod.ref.kind === 'Pod' && context.knows('Pod', namespace)))
     return unknown('backend', {
       what: `the endpoints of ${printRef(object)} are not known`,
       object,
@@ -176,7 +179,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       message: `${message}, but such labels are often set at run time`,
       fix: 'ask a cluster',
     })
-  if (scene.knows('Pod', namespace) || (miss?.isCertain && !selectsWorkload)) {
+  if (context.knows('Pod', namespace) || (miss?.isCertain && !selectsWorkload)) {
     const fix = isUnlabelled
       ? `label ${printRef(miss.pod.ref)} with ${printLabels(selector)}`
       : isSetLater
@@ -184,12 +187,12 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
         : 'correct the selector, or deploy the Pods'
     return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
   }
-  if (scene.input.isCluster && slicesOf(scene.snapshot, service).length > 0)
+  if (context.input.isCluster && slicesOf(context.snapshot, service).length > 0)
     return fails('backend', {
       what,
       object,
       field: 'spec.selector',
-      fix: `to see why, ${howToKnow(scene.input, 'Pod', namespace)}`,
+      fix: `to see why, ${howToKnow(context.input, 'Pod', namespace)}`,
     })
   return notKnown(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }

@@ -5,7 +5,7 @@ import { oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { withSettings } from '../versions/ingress-changes.ts'
 import { changesSince, runningVersions } from '../versions/running-version.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
@@ -17,7 +17,7 @@ const olderOf = oncePer((_: Controller) => new Map<number, Controller>())
  * from the current ones.
  */
 export function withOwnDefaults(
-  { input, notes }: Scene,
+  { input, notes }: ExplainContext,
   controller: Controller,
   pods: readonly KnownPod[],
 ): Controller {

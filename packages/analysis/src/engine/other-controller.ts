@@ -9,7 +9,7 @@ import type { Input } from '../input/input.ts'
 import { diagnosisOf } from './diagnosis.ts'
 import type { Diagnosis } from './hop.ts'
 import { follow } from './hops.ts'
-import { sceneOf } from './scene.ts'
+import { createExplainContext } from './scene.ts'
 import { entryPointsFor, throughBest, toRoutes } from './web-hops.ts'
 
 /**
@@ -25,14 +25,14 @@ export function explainOtherController(
   const { scheme = 'http', path = '/', port = scheme === 'https' ? 443 : 80 } = request
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
-  const scene = sceneOf(input, { ingress })
+  const context = createExplainContext(input, { ingress })
   const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
-  const entryPoints = entryPointsFor(scene, webRequest).filter(({ rank }) => rank < 2)
+  const entryPoints = entryPointsFor(context, webRequest).filter(({ rank }) => rank < 2)
   if (entryPoints.length === 0 || entryPoints.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
     return undefined
-  const hops = follow(scene, [
+  const hops = follow(context, [
     throughBest(entryPoints, (entryPoint) => toRoutes(entryPoint, entryPoint.pods[0], webRequest)),
   ])
   const { gateway, name } = entryPoints[0] ?? {}
-  return diagnosisOf(scene, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
+  return diagnosisOf(context, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
 }

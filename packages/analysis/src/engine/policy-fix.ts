@@ -6,7 +6,7 @@ import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, NetworkPolicy, Peer, PolicyPeer } from '../policy/network-policy.ts'
 import { printFlowYaml, withField } from './edit.ts'
 import type { Trouble } from './hop.ts'
-import { nameOf, type Scene } from './scene.ts'
+import { type ExplainContext, nameOf } from './scene.ts'
 
 /**
  * Returns a fix that allows only this connection. It adds a rule to `policy` if that selects only the Pod's workload,
@@ -15,7 +15,7 @@ import { nameOf, type Scene } from './scene.ts'
  * @param serviceSelector - The selector of the destination's Service, so that the fix covers all its endpoints.
  */
 export function allowOnly(
-  scene: Scene,
+  context: ExplainContext,
   { from, to, port, protocol }: Flow,
   direction: Direction,
   policy: NetworkPolicy | undefined,
@@ -28,7 +28,7 @@ export function allowOnly(
       fix: `give ${bare[0]?.namespace}/${bare[0]?.name} a label, and allow ${protocol} ${port} by that label; an empty selector matches every Pod`,
     }
   const labelsOf = (end: Peer, pod: KnownPod): Labels =>
-    end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : labelsFor(scene, pod)
+    end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : labelsFor(context, pod)
   const { namespace } = own.pod
   const peer = peerFor(other, namespace, (pod) => labelsOf(other, pod))
   // DNS clients retry over TCP after a truncated response.
@@ -39,8 +39,8 @@ export function allowOnly(
   }
   const matchLabels = labelsOf(own, own.pod)
   const { podSelector = {} } = policy?.spec ?? {}
-  const meant = new Set(scene.pods.select(namespace, { matchLabels }))
-  const selected = scene.pods.select(namespace, podSelector)
+  const meant = new Set(context.pods.select(namespace, { matchLabels }))
+  const selected = context.pods.select(namespace, podSelector)
   const isNarrow = Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => meant.has(one))
   const spec = {
     podSelector: { matchLabels },
@@ -87,7 +87,7 @@ function stableLabels({ labels }: KnownPod): readonly (readonly [string, string]
 }
 
 /** Picks the stable labels that are needed to distinguish the Pod from the others in its namespace. */
-function labelsFor({ pods }: Scene, pod: KnownPod): Labels {
+function labelsFor({ pods }: ExplainContext, pod: KnownPod): Labels {
   let chosen: Labels = {}
   let count = Number.POSITIVE_INFINITY
   for (const [key, value] of stableLabels(pod)) {

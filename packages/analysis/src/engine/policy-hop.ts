@@ -18,27 +18,32 @@ import { type Edit, withField } from './edit.ts'
 import { fails, type Hop, passes, type Trouble, unknown } from './hop.ts'
 import type { Legs, ServiceCall } from './plan.ts'
 import { allowOnly } from './policy-fix.ts'
-import { nameOf, type Scene } from './scene.ts'
+import { type ExplainContext, nameOf } from './scene.ts'
 
 /**
  * Checks egress from the client, then ingress to the destination. Both results are reported, because both may need a
  * fix.
  */
-export function policyHop(scene: Scene, { flow, directions, call }: Legs['policy']): readonly Hop[] {
-  return directions.flatMap((direction) => oneSide(scene, flow, direction, call))
+export function policyHop(context: ExplainContext, { flow, directions, call }: Legs['policy']): readonly Hop[] {
+  return directions.flatMap((direction) => oneSide(context, flow, direction, call))
 }
 
 /** Checks one direction. Returns no hop if the end that the policies would select is not a Pod of the input. */
-function oneSide(scene: Scene, flow: Flow, direction: Direction, call: ServiceCall | undefined): readonly Hop[] {
+function oneSide(
+  context: ExplainContext,
+  flow: Flow,
+  direction: Direction,
+  call: ServiceCall | undefined,
+): readonly Hop[] {
   const [own, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
   if (own.kind !== 'pod') return []
-  const decision = scene.policies.decide(flow, direction)
+  const decision = context.policies.decide(flow, direction)
   const { isAllowed, isolating, rules, doubted } = decision
   const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(other)}`
   const steps = stepsOf(decision)
   if (typeof isAllowed === 'string') {
     const fix =
-      scene.input.isCluster && doubted === undefined
+      context.input.isCluster && doubted === undefined
         ? 'run it as a user with that permission'
         : 'check that object, or try the connection'
     return [
@@ -51,7 +56,7 @@ function oneSide(scene: Scene, flow: Flow, direction: Direction, call: ServiceCa
     ]
   }
   if (!isAllowed)
-    return [fails(direction, { ...denial(scene, flow, direction, decision, own.pod, traffic, call), steps })]
+    return [fails(direction, { ...denial(context, flow, direction, decision, own.pod, traffic, call), steps })]
   if (isolating.length === 0) return [passes(direction, `no NetworkPolicy restricts ${direction} of ${nameOf(own)}`)]
   const allowing = rules.find(({ peers, ports }) => peers === true && ports === true)
   if (allowing === undefined) return [passes(direction, `${traffic} is allowed, since that is the Pod's own node`)]
@@ -64,7 +69,7 @@ function oneSide(scene: Scene, flow: Flow, direction: Direction, call: ServiceCa
  * the wrong peer, or no rule at all.
  */
 function denial(
-  scene: Scene,
+  context: ExplainContext,
   flow: Flow,
   direction: Direction,
   { isolating, rules }: PolicyDecision,
@@ -76,17 +81,17 @@ function denial(
   const servicePort = call?.port
   // Corrections to an existing policy come before a new rule, because they are probably what the author intended.
   const fixes = (policy: NetworkPolicy | undefined, ...first: readonly Edit[]): Pick<Trouble, 'fix' | 'edits'> => {
-    const { fix, edits = [] } = allowOnly(scene, flow, direction, policy, call?.service.spec?.selector)
+    const { fix, edits = [] } = allowOnly(context, flow, direction, policy, call?.service.spec?.selector)
     return { fix, edits: [...first, ...edits] }
   }
   const what = `NetworkPolicy denies ${traffic} for ${printRef(pod.ref)}`
   const other = direction === 'egress' ? flow.to : flow.from
-  for (const policy of scene.policies.all) {
+  for (const policy of context.policies.all) {
     if (policy.metadata?.namespace !== pod.namespace) continue
     const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
     const wouldAllow = (rulesOf(policy, direction) ?? []).some(
       (rule) =>
-        allMatch([matchPeers(rule, other, pod.namespace, scene.policies.facts), matchPorts(rule, flow)]) === true,
+        allMatch([matchPeers(rule, other, pod.namespace, context.policies.facts), matchPorts(rule, flow)]) === true,
     )
     const [key = '', value] = label?.split('=') ?? []
     const matching = Object.entries(policy.spec?.podSelector?.matchLabels ?? {}).filter(

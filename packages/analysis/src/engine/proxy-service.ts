@@ -11,7 +11,7 @@ import { fails, passes, verdictOf } from './hop.ts'
 import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
 import type { Target } from './read-question.ts'
-import { peerOf, portOf, type Scene } from './scene.ts'
+import { type ExplainContext, peerOf, portOf } from './scene.ts'
 import { entryPointsFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
@@ -34,14 +34,14 @@ export function requestTo(from: Peer, target: Target): WebRequest {
 }
 
 /** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
-export function toService(scene: Scene, target: Target, call: ServiceCall): Plan {
+export function toService(context: ExplainContext, target: Target, call: ServiceCall): Plan {
   const { from, service, port, protocol, via } = call
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
   const hasHost = !target.isService || target.hostHeader !== undefined
   const entryPoint =
     gatewayOfService(service) &&
-    entryPointsOf(scene, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
+    entryPointsOf(context, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
   if (entryPoint === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
   const plan = [
     next(
@@ -59,7 +59,7 @@ export function toService(scene: Scene, target: Target, call: ServiceCall): Plan
 
 /** Returns the plan that continues from an endpoint, or undefined if the endpoint is the final destination. */
 export function beyondEndpoint(
-  scene: Scene,
+  context: ExplainContext,
   pod: KnownPod | undefined,
   purpose: Purpose | undefined,
 ): Plan | undefined {
@@ -67,16 +67,21 @@ export function beyondEndpoint(
   if (purpose?.kind === 'entrance') return [toRoutes(purpose.entrance, pod, purpose.request)]
   if (purpose === undefined || pod === undefined || !isController(pod)) return undefined
   return (
-    throughConfigMap(scene, pod, purpose.request) ?? throughController(scene, pod, purpose.request, purpose.hasHost)
+    throughConfigMap(context, pod, purpose.request) ?? throughController(context, pod, purpose.request, purpose.hasHost)
   )
 }
 
-function entryPointsOf(scene: Scene, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
-  return entryPointsFor(scene, request).filter(({ carries }) => hasHost || carries !== 'requests')
+function entryPointsOf(context: ExplainContext, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
+  return entryPointsFor(context, request).filter(({ carries }) => hasHost || carries !== 'requests')
 }
 
-function throughController(scene: Scene, pod: KnownPod, request: WebRequest, hasHost: boolean): Plan | undefined {
-  const entryPoints = entryPointsOf(scene, request, hasHost)
+function throughController(
+  context: ExplainContext,
+  pod: KnownPod,
+  request: WebRequest,
+  hasHost: boolean,
+): Plan | undefined {
+  const entryPoints = entryPointsOf(context, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
   const candidates = entryPoints.filter(
     ({ rank, carries }) => rank < unmatchedRank && (isWebPort || carries !== undefined),
@@ -89,7 +94,7 @@ function throughController(scene: Scene, pod: KnownPod, request: WebRequest, has
   if (here.length > 0)
     return [throughBest(own.length > 0 ? own : here, (entryPoint) => toRoutes(entryPoint, pod, request))]
   const { ref, services: [service] = [] } = elsewhere.find(({ rank }) => rank < 2)?.gateway ?? {}
-  if (ref === undefined) return [unclaimedHost(scene, request.host, true)]
+  if (ref === undefined) return [unclaimedHost(context, request.host, true)]
   return [
     fails('route', {
       what: `${request.host} is served by ${printRef(ref)}, which has its own address`,
@@ -104,14 +109,14 @@ function throughController(scene: Scene, pod: KnownPod, request: WebRequest, has
  * Follows a TCP or UDP port that ingress-nginx or ingress-ts forwards through its `tcp-services` or `udp-services`
  * ConfigMap. Entries have the form `PORT: NAMESPACE/SERVICE:PORT`.
  */
-function throughConfigMap(scene: Scene, pod: KnownPod, request: WebRequest): Plan | undefined {
+function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRequest): Plan | undefined {
   const { port, protocol } = request
   const flag = `--${protocol.toLowerCase()}-services-configmap=`
   const [configMapNamespace = '', name = ''] = (commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? '')
     .slice(flag.length)
     .replace('$(POD_NAMESPACE)', pod.namespace)
     .split('/')
-  const entry = scene.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
+  const entry = context.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
   const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
   if (namespace === undefined || isHttp({ ...request, isOpaque: true })) return undefined
   const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }

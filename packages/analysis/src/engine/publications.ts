@@ -20,7 +20,7 @@ import { follow } from './hops.ts'
 import { nginx, rulesIn } from './ingress-rules.ts'
 import { next } from './plan.ts'
 import { type Question, readTarget } from './read-question.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** One backend of an Ingress or route rule, with a sample request (`question`) for it. */
 export interface Publication {
@@ -51,9 +51,9 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 ])
 
 /** Follows a connection to a public name, skipping the client's DNS lookup. */
-export function followPublished(scene: Scene, from: Peer, question: Question): Followed {
+export function followPublished(context: ExplainContext, from: Peer, question: Question): Followed {
   const target = readTarget(question)
-  const own: Scene = { ...scene, arrivals: [] }
+  const own: ExplainContext = { ...context, arrivals: [] }
   const hops = atAnyAge(own, target.host, 'verdict', (one) =>
     follow(one, [next('publicName', { from, target, name: target.host })]),
   )

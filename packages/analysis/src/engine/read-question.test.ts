@@ -4,7 +4,7 @@ import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, deployment, node, object, pod, withMetadata } from '../testing/objects.ts'
 import { readClients, readTarget } from './read-question.ts'
-import { nameOf, sceneOf } from './scene.ts'
+import { createExplainContext, nameOf } from './scene.ts'
 
 const longest = `${'a'.repeat(63)}.`.repeat(3) + `${'a'.repeat(61)}.`
 
@@ -44,7 +44,7 @@ it.each([
 })
 
 const clientsIn = (input, from, namespace) =>
-  readClients(sceneOf(input, {}), { from, namespace }).map((peer) =>
+  readClients(createExplainContext(input, {}), { from, namespace }).map((peer) =>
     peer.kind === 'pod' ? `${peer.pod.namespace}/${peer.pod.name}` : nameOf(peer),
   )
 
@@ -130,7 +130,7 @@ describe('the clients of a Deployment on a cluster', () => {
   it('are at most 20, and a note says so', () => {
     const members = Array.from({ length: 21 }, (_, at) => member(at + 1, on(`node-${at}`)))
     const notesFor = (pods) => {
-      const scene = sceneOf(clusterInput([live(), ...pods]), {})
+      const scene = createExplainContext(clusterInput([live(), ...pods]), {})
       expect(readClients(scene, { from: 'deploy/web' })).toHaveLength(20)
       return [...scene.notes]
     }
@@ -161,6 +161,6 @@ describe('a client that the input lacks', () => {
     ['in complete files', { ...toInput([]), skipped: skipped('release') }, { isComplete: true }],
     ['in a namespace whose Pods were read', { ...clusterInput([]), partial: { Pod: ['default'] } }, {}],
   ])('is a mistake %s', (_, input, options) => {
-    expect(() => readClients(sceneOf(input, options), { from: 'deploy/web' })).toThrow(ArgumentError)
+    expect(() => readClients(createExplainContext(input, options), { from: 'deploy/web' })).toThrow(ArgumentError)
   })
 })

@@ -10,7 +10,7 @@ import { parsePlace } from '../layers/proxy-place.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Credential, parseCredentials } from './client.ts'
 import type { Hop } from './hop.ts'
-import { missing, peerAt, peerOf, type Scene } from './scene.ts'
+import { type ExplainContext, missing, peerAt, peerOf } from './scene.ts'
 
 /** The connection that `explain` follows. */
 export interface Question {
@@ -126,7 +126,7 @@ const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig'
  * @throws ArgumentError if the name is malformed, ambiguous or not in the input
  */
 export function readClients(
-  scene: Scene,
+  context: ExplainContext,
   { from = '', namespace: preferred, credentials }: Question,
   mostClients = 20,
 ): readonly Peer[] | Hop {
@@ -140,12 +140,12 @@ export function readClients(
       throw new ArgumentError(
         `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
       )
-    const { ip } = parsePlace(from, scene.snapshot)
-    const peer = peerAt(scene, ip)
+    const { ip } = parsePlace(from, context.snapshot)
+    const peer = peerAt(context, ip)
     // If credentials are given, treat the address as an external visitor, although an unknown Pod might have it.
     return [peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer]
   }
-  const named = scene.pods.all.filter((pod) => isNamed(pod, kind, name))
+  const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]
   const fallback = preferred || 'default'
   if (written === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
@@ -156,8 +156,8 @@ export function readClients(
     own.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
   )?.spec?.selector
   const selected =
-    scene.input.isCluster && (selector?.matchLabels || selector?.matchExpressions)
-      ? scene.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
+    context.input.isCluster && (selector?.matchLabels || selector?.matchExpressions)
+      ? context.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
       : []
   const candidates = [...own, ...selected]
   const [pods = []] = [
@@ -167,17 +167,19 @@ export function readClients(
   ].filter(({ length }) => length > 0)
   if (pods.length > 0) {
     const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
-    if (distinct.size > mostClients) scene.notes.add(`only ${mostClients} of ${distinct.size} client Pods are followed`)
+    if (distinct.size > mostClients)
+      context.notes.add(`only ${mostClients} of ${distinct.size} client Pods are followed`)
     return [...distinct.values()].slice(0, mostClients).map(peerOf)
   }
-  const isHidden = scene.input.isCluster
-    ? !scene.knows('Pod', namespace)
-    : !scene.knows('Pod') && scene.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
-  const all = [...new Set(scene.pods.all.map(({ object }) => object))]
+  const isHidden = context.input.isCluster
+    ? !context.knows('Pod', namespace)
+    : !context.knows('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
+  const all = [...new Set(context.pods.all.map(({ object }) => object))]
   const ofKind = all.filter((object) => object.kind === kind)
   const close = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
   const hint = close && `; did you mean ${printObjectName(close)}?`
-  if (isHidden) return missing({ ...scene, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
+  if (isHidden)
+    return missing({ ...context, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
   const there = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(
     `${kind} ${written === undefined ? name : `${written}/${name}`} is not in the input${hint ?? `; there is ${there}`}`,

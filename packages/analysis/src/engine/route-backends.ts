@@ -6,7 +6,7 @@ import type { Peer } from '../policy/network-policy.ts'
 import type { Parent } from './gateway-checks.ts'
 import { fails, unknown } from './hop.ts'
 import { after, next, type Plan, split } from './plan.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** Lists the backends that receive traffic, with their percentages if there are several. */
 export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string {
@@ -22,7 +22,7 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
 
 /** Returns a plan that follows every backend of these rules and combines the results. */
 export function toRouteBackends(
-  scene: Scene,
+  context: ExplainContext,
   { model }: Parent,
   from: Peer,
   { ref, object }: ResolvedRoute,
@@ -40,8 +40,8 @@ export function toRouteBackends(
         ]
       if (failure !== undefined && target?.lacksGrant) {
         const isCertain =
-          scene.knows('ReferenceGrant', namespace) ||
-          (!scene.input.isCluster && scene.snapshot.services.get(name, namespace) !== undefined)
+          context.knows('ReferenceGrant', namespace) ||
+          (!context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined)
         const fix = `add a ReferenceGrant in namespace ${namespace} from ${ref.kind}s of namespace ${ref.namespace} to Service ${name}`
         const grant = {
           apiVersion: `${gatewayGroup}/v1beta1`,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { deployment, node, pod } from '../testing/objects.ts'
-import { externalAddresses, isOutsider, nameOf, peerAt, publishedNames, sceneOf } from './scene.ts'
+import { createExplainContext, externalAddresses, isOutsider, nameOf, peerAt, publishedNames } from './scene.ts'
 
 describe('a Service that the input lacks', () => {
   const [fails, unknown] = ['fails at service: Service', 'unknown at service: Service']
@@ -58,7 +58,7 @@ describe('an address', () => {
     ['in a private range', '172.16.0.1', toInput, 'address 172.16.0.1', false],
     ['on the internet', '203.0.113.2', toInput, 'address 203.0.113.2', true],
   ])('%s', (_, address, inputOf, owner, isOutside) => {
-    const scene = sceneOf(inputOf(objects), {})
+    const scene = createExplainContext(inputOf(objects), {})
     const peer = peerAt(scene, parseIp(address))
     expect([`${peer.kind} ${nameOf(peer)}`, isOutsider(scene, peer)]).toEqual([owner, isOutside])
   })

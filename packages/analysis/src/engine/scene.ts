@@ -1,4 +1,4 @@
-// Defines `Scene`, the context that every step of `explain` receives, and helpers that look up addresses, Pods and
+// Defines `ExplainContext`, the context that every step of `explain` receives, and helpers that look up addresses, Pods and
 // Services in it.
 
 import {
@@ -44,7 +44,7 @@ export interface ExplainOptions {
  * The context for explaining one connection: the input, its indexes, and the notes and backends that the steps collect.
  * `knows(kind, namespace)` reports whether the input has all such objects, so that a missing one does not exist.
  */
-export interface Scene {
+export interface ExplainContext {
   readonly input: Input
   readonly snapshot: ClusterSnapshot
   readonly options: ExplainOptions
@@ -64,11 +64,11 @@ export interface Scene {
  * Creates the context. If `question` has credentials and the input is an incomplete set of files, missing
  * authentication Secrets are assumed to exist.
  */
-export function sceneOf(
+export function createExplainContext(
   given: Input,
   options: ExplainOptions,
   question: { readonly credentials?: unknown } = {},
-): Scene {
+): ExplainContext {
   const isComplete = options.isComplete === true
   const input = question.credentials && !given.isCluster && !isComplete ? withAssumedSecrets(given) : given
   return {
@@ -85,9 +85,14 @@ export function sceneOf(
 }
 
 /** Records an assumption as a note. `--probe` can confirm or refute it by observing this stage. */
-export function assume(scene: Scene, stage: Hop['stage'], objects: readonly ObjectRef[], note: string): void {
-  scene.notes.add(note)
-  scene.unobserved.set(note, { stage, objects })
+export function assume(
+  context: ExplainContext,
+  stage: Hop['stage'],
+  objects: readonly ObjectRef[],
+  note: string,
+): void {
+  context.notes.add(note)
+  context.unobserved.set(note, { stage, objects })
 }
 
 /**
@@ -95,24 +100,27 @@ export function assume(scene: Scene, stage: Hop['stage'], objects: readonly Obje
  * otherwise.
  */
 export function missing(
-  scene: Scene,
+  context: ExplainContext,
   stage: Hop['stage'],
   ref: ObjectRef,
   trouble: Partial<Trouble> & { readonly fix: string },
   hint = '',
 ): Hop {
-  if (!scene.input.isCluster && ['Service default/kubernetes', 'Service kube-system/kube-dns'].includes(printRef(ref)))
+  if (
+    !context.input.isCluster &&
+    ['Service default/kubernetes', 'Service kube-system/kube-dns'].includes(printRef(ref))
+  )
     return unknown(stage, {
       what: `${printRef(ref)} belongs to the cluster, and is not in the files`,
       object: ref,
       fix: 'ask a cluster',
     })
-  if (scene.knows(ref.kind, ref.namespace))
+  if (context.knows(ref.kind, ref.namespace))
     return fails(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...trouble })
   return unknown(stage, {
-    what: `${printRef(ref)} ${scene.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
+    what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
     object: ref,
-    fix: howToKnow(scene.input, ref.kind, ref.namespace),
+    fix: howToKnow(context.input, ref.kind, ref.namespace),
   })
 }
 
@@ -122,7 +130,7 @@ export function isPrivate(ip: Ip): boolean {
 }
 
 /** Reports whether a client has the address of a Node. A node has kube-proxy's rules, so it can reach cluster IPs. */
-export function isNode({ snapshot }: Scene, peer: Peer): boolean {
+export function isNode({ snapshot }: ExplainContext, peer: Peer): boolean {
   const text = peer.kind === 'address' ? peer.ip?.text : undefined
   return (
     text !== undefined &&
@@ -134,24 +142,24 @@ export function isNode({ snapshot }: Scene, peer: Peer): boolean {
  * Reports whether a client is certainly outside the cluster. A public address is not enough, because nodes and Pod
  * ranges can have public addresses.
  */
-export function isOutsider(scene: Scene, peer: Peer): boolean {
+export function isOutsider(context: ExplainContext, peer: Peer): boolean {
   if (peer.kind !== 'address') return false
   const { ip } = peer
   if (ip === undefined) return true
-  const { podNetworks } = scene.policies.facts
-  return !isPrivate(ip) && !isNode(scene, peer) && !podNetworks.some((network) => contains(network, ip))
+  const { podNetworks } = context.policies.facts
+  return !isPrivate(ip) && !isNode(context, peer) && !podNetworks.some((network) => contains(network, ip))
 }
 
 /**
  * Returns the owner of an address: a known Pod, a possible Pod that is not in the input (`unseen`), or a plain address.
  */
-export function peerAt(scene: Scene, ip: Ip): Peer {
-  const pod = scene.pods.at(ip.text)
+export function peerAt(context: ExplainContext, ip: Ip): Peer {
+  const pod = context.pods.at(ip.text)
   if (pod !== undefined) return { kind: 'pod', pod, ip }
   const mayBePod =
-    !isNode(scene, { kind: 'address', ip }) &&
-    !scene.knows('Pod') &&
-    scene.policies.facts.podNetworks.some((network) => contains(network, ip))
+    !isNode(context, { kind: 'address', ip }) &&
+    !context.knows('Pod') &&
+    context.policies.facts.podNetworks.some((network) => contains(network, ip))
   return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
 }
 
@@ -189,7 +197,7 @@ export function portOf({ spec }: Service, port: number, protocol: string): Servi
 }
 
 /** Returns the Services whose cluster IP, external IP or load balancer has this address or host name. */
-export function servicesAt({ snapshot }: Scene, address: string): readonly Service[] {
+export function servicesAt({ snapshot }: ExplainContext, address: string): readonly Service[] {
   return sortedObjects(snapshot.services).filter((service) =>
     [service.spec?.clusterIP, ...(service.spec?.clusterIPs ?? []), ...externalAddresses(service)].includes(address),
   )

@@ -3,12 +3,12 @@ import { toInput } from '../input/to-input.ts'
 import { app, gateway, ingress, object, route, service } from '../testing/objects.ts'
 import { requestTo } from './proxy-service.ts'
 import { readTarget } from './read-question.ts'
-import { sceneOf } from './scene.ts'
+import { createExplainContext } from './scene.ts'
 import { entryPointsFor } from './web-hops.ts'
 
 /** What Service `web` gets, as a URL. */
 function sent(objects, to) {
-  const scene = sceneOf(toInput([...app('other'), ...app('web'), ...objects]), {})
+  const scene = createExplainContext(toInput([...app('other'), ...app('web'), ...objects]), {})
   const client = { kind: 'address' }
   const request = requestTo(client, readTarget({ to }))
   const [entrance] = entryPointsFor(scene, request)

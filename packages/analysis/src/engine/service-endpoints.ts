@@ -12,7 +12,7 @@ import {
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { slicesOf, usableEndpoints } from '../input/slices-of.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { peerAt, type Scene } from './scene.ts'
+import { type ExplainContext, peerAt } from './scene.ts'
 
 /** An endpoint that receives connections to a Service port. */
 export interface Backend {
@@ -23,10 +23,10 @@ export interface Backend {
 }
 
 /** Returns a Service's EndpointSlices. If RBAC hides them, derives them from the Pods. */
-export function slicesFor(scene: Scene, service: Service): readonly EndpointSlice[] {
+export function slicesFor(context: ExplainContext, service: Service): readonly EndpointSlice[] {
   const { namespace } = service.metadata ?? {}
-  if (!scene.input.isCluster || scene.knows('EndpointSlice', namespace)) return slicesOf(scene.snapshot, service)
-  const pods = [...scene.snapshot.pods].filter(({ metadata }) => metadata?.namespace === namespace)
+  if (!context.input.isCluster || context.knows('EndpointSlice', namespace)) return slicesOf(context.snapshot, service)
+  const pods = [...context.snapshot.pods].filter(({ metadata }) => metadata?.namespace === namespace)
   return [...manifestSnapshot([service, ...pods]).snapshot.endpointSlices]
 }
 
@@ -35,7 +35,7 @@ export function slicesFor(scene: Scene, service: Service): readonly EndpointSlic
  * gets a peer of kind `unseen`.
  */
 export function endpointsOf(
-  scene: Scene,
+  context: ExplainContext,
   slices: readonly EndpointSlice[],
   { name = '', protocol = 'TCP' }: ServicePort,
 ): readonly Backend[] {
@@ -49,13 +49,13 @@ export function endpointsOf(
         if (ip === undefined || port === undefined) return []
         const isPod = targetRef?.kind === 'Pod'
         const pod = isPod
-          ? scene.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
+          ? context.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
           : undefined
-        const found = pod === undefined ? peerAt(scene, ip) : ({ kind: 'pod', pod, ip } as const)
+        const found = pod === undefined ? peerAt(context, ip) : ({ kind: 'pod', pod, ip } as const)
         const isOutside =
           found.kind === 'address' &&
           !isPod &&
-          !scene.policies.facts.podNetworks.some((network) => contains(network, ip))
+          !context.policies.facts.podNetworks.some((network) => contains(network, ip))
         const peer: Peer =
           found.kind === 'pod' || isOutside
             ? found

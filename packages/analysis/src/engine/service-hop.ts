@@ -10,7 +10,7 @@ import { fails, type Hop, passes, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import type { ServiceCall } from './plan.ts'
 import { oneOf, type Plan, split, toEndpoint } from './plan.ts'
-import { externalAddresses, isOutsider, portOf, type Scene } from './scene.ts'
+import { type ExplainContext, externalAddresses, isOutsider, portOf } from './scene.ts'
 import { type Backend, endpointsOf, printBackends, slicesFor } from './service-endpoints.ts'
 import { nodeIpOf, throughRules } from './service-rules.ts'
 
@@ -18,7 +18,7 @@ import { nodeIpOf, throughRules } from './service-rules.ts'
  * Follows a connection from a Service to its endpoints. Headless Services, and clients that connect to endpoints
  * directly, skip kube-proxy.
  */
-export function serviceHop(scene: Scene, call: ServiceCall): Plan {
+export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
   const { service, via, from } = call
   const object = refOf(service, 'Service')
   const { clusterIP, type, externalName } = service.spec ?? {}
@@ -32,8 +32,8 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
       }),
     ]
   const port = portOf(service, call.port, call.protocol)
-  if (port === undefined) return [noSuchPort(scene, service, call)]
-  if (via === 'clusterIP' && call.node === undefined && isOutsider(scene, from))
+  if (port === undefined) return [noSuchPort(context, service, call)]
+  if (via === 'clusterIP' && call.node === undefined && isOutsider(context, from))
     return [
       fails('service', {
         what: 'a cluster IP cannot be reached from outside the cluster',
@@ -42,17 +42,17 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
         fix: 'use an Ingress, a route or a LoadBalancer Service, or ask with --from a Pod',
       }),
     ]
-  const before = [...balancerHops(scene, call), ...meshHops(scene, call)]
+  const before = [...balancerHops(context, call), ...meshHops(context, call)]
   if (before[0]?.verdict === 'fails') return before
-  const slices = slicesFor(scene, service)
-  const backends = endpointsOf(scene, slices, port)
+  const slices = slicesFor(context, service)
+  const backends = endpointsOf(context, slices, port)
   if (backends.length === 0)
     return [
       ...before,
       passes('service', `${printRef(object)} has port ${port.port}`, [object]),
-      whyNoBackend(scene, service, port),
+      whyNoBackend(context, service, port),
     ]
-  const probe = scene.input.isCluster ? undefined : neverReady(scene.pods, service)
+  const probe = context.input.isCluster ? undefined : neverReady(context.pods, service)
   if (probe !== undefined)
     return [
       ...before,
@@ -83,11 +83,11 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
       }),
       ...toEach(backends),
     ]
-  const { hop, reached, isSnat } = throughRules(scene, call, port, slices, backends)
+  const { hop, reached, isSnat } = throughRules(context, call, port, slices, backends)
   if (!isSnat) return [...before, hop, ...toEach(reached)]
   // After SNAT, some network plugins apply policies to the client's address and others to the forwarding node's. Follow
   // both cases.
-  const node: Peer = { kind: 'address', ip: nodeIpOf(scene, call, reached), isMasquerade: true }
+  const node: Peer = { kind: 'address', ip: nodeIpOf(context, call, reached), isMasquerade: true }
   return [
     ...before,
     hop,
@@ -100,10 +100,10 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
 }
 
 /** Returns a hop if the load balancer is still pending, or is internal while the client is on the internet. */
-function balancerHops(scene: Scene, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
+function balancerHops(context: ExplainContext, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
-  if (ip === undefined && isOutsider(scene, from) && isInternalBalancer(service))
+  if (ip === undefined && isOutsider(context, from) && isInternalBalancer(service))
     return [
       fails('service', {
         what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,
@@ -114,7 +114,7 @@ function balancerHops(scene: Scene, { service, via, from, purpose, ip }: Service
     ]
   // Ignore `spec.loadBalancerIP`, which requests an address but does not show that one was assigned.
   const { loadBalancerIP: _, ...spec } = service.spec
-  if (!scene.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
+  if (!context.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
   // An ingress controller may still be reachable through host ports or node ports, as with kind.
   return [
     (purpose?.kind === 'entrance' ? unknown : fails)('service', {
@@ -127,17 +127,17 @@ function balancerHops(scene: Scene, { service, via, from, purpose, ip }: Service
 }
 
 /** Returns an `unknown` hop if a service mesh may route the client's requests elsewhere. */
-function meshHops({ input }: Scene, { service, from, via }: ServiceCall): readonly Hop[] {
+function meshHops({ input }: ExplainContext, { service, from, via }: ServiceCall): readonly Hop[] {
   const route = from.kind === 'pod' && via === 'clusterIP' ? meshRouteFor(input.objects, service) : undefined
   if (route === undefined) return []
   const what = `${printRef(route)} routes the requests of mesh clients for this Service, and is not evaluated`
   return [unknown('route', { what, object: route, fix: 'check it with istioctl analyze, or try the request' })]
 }
 
-function noSuchPort(scene: Scene, service: Service, { port, protocol }: ServiceCall): Hop {
+function noSuchPort(context: ExplainContext, service: Service, { port, protocol }: ServiceCall): Hop {
   const object = refOf(service, 'Service')
   const { ports = [] } = service.spec ?? {}
-  const targets = slicesOf(scene.snapshot, service).flatMap((slice) => slice.ports ?? [])
+  const targets = slicesOf(context.snapshot, service).flatMap((slice) => slice.ports ?? [])
   const meant = ports.find(
     ({ targetPort, name = '' }) => targetPort === port || targets.some((one) => one.port === port && one.name === name),
   )

@@ -20,7 +20,7 @@ import { hostPrefix } from '../layers/place-on-node.ts'
 import { withField } from './edit.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import type { ServiceCall } from './plan.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 import { type Backend, printBackends } from './service-endpoints.ts'
 
 const mostNodes = 20
@@ -30,7 +30,7 @@ const mostNodes = 20
  * endpoint, `reached` lists all of them and `hop` says why.
  */
 export function throughRules(
-  scene: Scene,
+  context: ExplainContext,
   call: ServiceCall,
   port: ServicePort,
   slices: readonly EndpointSlice[],
@@ -40,7 +40,7 @@ export function throughRules(
   const { spec = {} } = service
   const object = refOf(service, 'Service')
   const field = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
-  const addressed = [...scene.snapshot.nodes].find(({ status }) =>
+  const addressed = [...context.snapshot.nodes].find(({ status }) =>
     status?.addresses?.some(({ address }) => address === call.ip?.text),
   )
   const ofClient = from.kind === 'pod' ? from.pod.nodeName : undefined
@@ -49,11 +49,14 @@ export function throughRules(
   const node = isBalanced ? backends[0]?.nodeName : first
   const isNodeKnown =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
-  const trace = traceService(scene, call, port, slices, isNodeKnown ? node : undefined)
+  const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const others =
     isBalanced && isNodeKnown && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
-  const traces = [trace, ...[...others].slice(1, mostNodes).map((one) => traceService(scene, call, port, slices, one))]
+  const traces = [
+    trace,
+    ...[...others].slice(1, mostNodes).map((one) => traceService(context, call, port, slices, one)),
+  ]
   const steps = explainPacket(trace).steps ?? []
   const accepted = traces
     .flatMap(({ outcomes }) => outcomes)
@@ -135,7 +138,11 @@ export function throughRules(
  * Returns a node address to use as the source after SNAT: the node port's address, or else preferably a node other than
  * the endpoint's.
  */
-export function nodeIpOf({ snapshot }: Scene, { via, ip }: ServiceCall, reached: readonly Backend[]): Ip | undefined {
+export function nodeIpOf(
+  { snapshot }: ExplainContext,
+  { via, ip }: ServiceCall,
+  reached: readonly Backend[],
+): Ip | undefined {
   if (via === 'nodePort' && ip !== undefined) return ip
   const nodes = [...snapshot.nodes]
   const node = nodes.find((one) => keyOf(one) !== reached[0]?.nodeName) ?? nodes[0]
@@ -143,7 +150,7 @@ export function nodeIpOf({ snapshot }: Scene, { via, ip }: ServiceCall, reached:
 }
 
 function traceService(
-  scene: Scene,
+  context: ExplainContext,
   call: ServiceCall,
   port: ServicePort,
   slices: readonly EndpointSlice[],
@@ -165,7 +172,7 @@ function traceService(
   const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
   const alone = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
   const clusterCidrs = [`${(from.kind === 'address' ? example(253) : source).text}/${familyBits(family)}`]
-  const options = proxyOptionsOf(scene.snapshot, { ...scene.options.proxy, node: node ?? '', clusterCidrs }, family)
+  const options = proxyOptionsOf(context.snapshot, { ...context.options.proxy, node: node ?? '', clusterCidrs }, family)
   const isNodePort = via === 'nodePort'
   const packet = {
     entry: 'arriving',

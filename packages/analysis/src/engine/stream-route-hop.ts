@@ -11,14 +11,14 @@ import { listenerHops, noListener, notAttached, type Parent, reportedFault, vend
 import { andThen, fails, type Hop, passes, unknown } from './hop.ts'
 import { oneOf, type Plan } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /**
  * Picks the route and continues to its backends. `listener` is undefined if the port has TLS listeners but none matches
  * the server name.
  */
 export function throughStreamRoutes(
-  scene: Scene,
+  context: ExplainContext,
   parent: Parent,
   listener: ResolvedListener | undefined,
   from: Peer,
@@ -27,7 +27,7 @@ export function throughStreamRoutes(
   const object = parent.gateway.ref
   const isTls = (listener?.object.protocol ?? 'TLS') === 'TLS'
   const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
-  if (isTls && !request.isOpaque && request.scheme === 'http') return [noListener(scene, parent, request, 'HTTP')]
+  if (isTls && !request.isOpaque && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
   const names = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
   if (isTls && request.isOpaque && parseIp(request.host) !== undefined && (routes.length === 0 || names.length > 0))
     return [
@@ -38,17 +38,17 @@ export function throughStreamRoutes(
         fix: `pass it with -H 'Host: ${names[0] ?? 'NAME'}'`,
       }),
     ]
-  if (listener === undefined) return [noListener(scene, parent, request, 'TLS')]
-  return andThen(listenerHops(scene, parent, listener), (): Plan => {
+  if (listener === undefined) return [noListener(context, parent, request, 'TLS')]
+  return andThen(listenerHops(context, parent, listener), (): Plan => {
     const [oldest] = routes
-    if (oldest === undefined) return [noRoute(scene, parent, listener, request)]
+    if (oldest === undefined) return [noRoute(context, parent, listener, request)]
     // The oldest route wins, but manifest files have no `creationTimestamp`.
     const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
     const rivals = routes.map(({ ref }) => printRef(ref)).join(' and ')
-    if (routes.length > 1) scene.notes.add(`${rivals} claim the same connections; the oldest gets them`)
+    if (routes.length > 1) context.notes.add(`${rivals} claim the same connections; the oldest gets them`)
     return [
       oneOf(
-        (isOrdered ? [oldest] : routes).map((route) => throughRoute(scene, parent, listener, from, route)),
+        (isOrdered ? [oldest] : routes).map((route) => throughRoute(context, parent, listener, from, route)),
         `it is not known which of ${rivals} is the oldest`,
         'remove one of the routes, or ask a cluster',
       ),
@@ -67,7 +67,7 @@ function bestRoutes({ object, routes }: ResolvedListener, serverName: string): r
 }
 
 function throughRoute(
-  scene: Scene,
+  context: ExplainContext,
   parent: Parent,
   listener: ResolvedListener,
   from: Peer,
@@ -79,14 +79,19 @@ function throughRoute(
   return andThen(
     [
       passes('route', `${printRef(route.ref)} on ${parentName} leads to ${backends}`, [object, route.ref]),
-      ...reportedFault(writtenRoute(scene.snapshot, route.ref), object),
-      ...vendorPolicies(scene, [route.ref, object]),
+      ...reportedFault(writtenRoute(context.snapshot, route.ref), object),
+      ...vendorPolicies(context, [route.ref, object]),
     ],
-    () => toRouteBackends(scene, parent, from, route, route.rules),
+    () => toRouteBackends(context, parent, from, route, route.rules),
   )
 }
 
-function noRoute(scene: Scene, parent: Parent, { object: listener }: ResolvedListener, { host }: WebRequest): Hop {
+function noRoute(
+  context: ExplainContext,
+  parent: Parent,
+  { object: listener }: ResolvedListener,
+  { host }: WebRequest,
+): Hop {
   const { ref: object, listeners } = parent.gateway
   const kind = `${listener.protocol}Route`
   const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean =>
@@ -96,7 +101,7 @@ function noRoute(scene: Scene, parent: Parent, { object: listener }: ResolvedLis
     }) && hostnames.some((name) => coveringHostnames(host).includes(name))
   const unattached = parent.routes
     .filter(isMeant)
-    .map((route) => notAttached(scene, parent, route))
+    .map((route) => notAttached(context, parent, route))
     .find(Boolean)
   if (unattached !== undefined) return unattached
   const trouble = {
@@ -105,7 +110,7 @@ function noRoute(scene: Scene, parent: Parent, { object: listener }: ResolvedLis
     field: 'spec.listeners',
     fix: `attach a ${kind} to that listener`,
   }
-  return scene.knows(kind)
+  return context.knows(kind)
     ? fails('route', trouble)
-    : unknown('route', { ...trouble, fix: howToKnow(scene.input, kind) })
+    : unknown('route', { ...trouble, fix: howToKnow(context.input, kind) })
 }

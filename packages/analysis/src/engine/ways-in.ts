@@ -8,7 +8,7 @@ import { decidingHop, unknown, verdictOf } from './hop.ts'
 import { nginx } from './ingress-rules.ts'
 import { type Followed, type Publication, publicationsOf } from './publications.ts'
 import type { Question } from './read-question.ts'
-import type { Scene } from './scene.ts'
+import type { ExplainContext } from './scene.ts'
 
 /** One network path that a client could try, with its result. */
 export interface NetworkPath extends Followed {
@@ -39,20 +39,20 @@ export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
  * @param port - The name or number of one Service port, or an empty string for all ports.
  */
 export function publishedPaths(
-  scene: Scene,
+  context: ExplainContext,
   service: Service,
   port: string,
   send: (question: Question) => Followed,
 ): readonly NetworkPath[] {
   const name = printRef(refOf(service, 'Service'))
   const entry = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
-  const rules = publicationsOf(scene.input).filter((one) => printRef(one.service) === name)
+  const rules = publicationsOf(context.input).filter((one) => printRef(one.service) === name)
   const paths = rules
     .filter(
       (one) => port === '' || (entry !== undefined && [entry.port, entry.name, entry.targetPort].includes(one.port)),
     )
     .map((one) => conclusivePath(one, send(one.question)))
-  return port === '' || entry !== undefined ? [...paths, ...otherPaths(scene, service, rules.length > 0)] : paths
+  return port === '' || entry !== undefined ? [...paths, ...otherPaths(context, service, rules.length > 0)] : paths
 }
 
 /**
@@ -79,7 +79,7 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   )
 }
 
-function otherPaths({ input, options }: Scene, service: Service, hasRules: boolean): readonly NetworkPath[] {
+function otherPaths({ input, options }: ExplainContext, service: Service, hasRules: boolean): readonly NetworkPath[] {
   const ref = refOf(service, 'Service')
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)

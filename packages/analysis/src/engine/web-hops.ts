@@ -17,19 +17,19 @@ import { fails, type Hop, unknown } from './hop.ts'
 import { ingressEntryPoints } from './ingress-hop.ts'
 import type { EntryPoint } from './plan.ts'
 import { after, type Fork, type Leg, type Legs, next, oneOf, type Plan, split } from './plan.ts'
-import { isOutsider, peerOf, portOf, type Scene } from './scene.ts'
+import { type ExplainContext, isOutsider, peerOf, portOf } from './scene.ts'
 
-const controllerOf = oncePer(({ input, options }: Scene) => findController(input, options.ingress))
+const controllerOf = oncePer(({ input, options }: ExplainContext) => findController(input, options.ingress))
 
 /** Returns the Ingress classes that serve the host, and all Gateways. Callers choose among them by `rank`. */
-export function entryPointsFor(scene: Scene, request: WebRequest): readonly EntryPoint[] {
-  const snapshot: GatewaySnapshot = scene.snapshot
+export function entryPointsFor(context: ExplainContext, request: WebRequest): readonly EntryPoint[] {
+  const snapshot: GatewaySnapshot = context.snapshot
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
   if (!hasIngresses && !snapshot.gateways?.size && routesOf(snapshot).length === 0) return []
-  const main = controllerOf(scene)
+  const main = controllerOf(context)
   const { value: model } = main.translation
-  const ofIngresses = hasIngresses ? ingressEntryPoints(scene, main, request.host) : []
-  const ofGateways = gatewayEntryPoints(scene, model, request)
+  const ofIngresses = hasIngresses ? ingressEntryPoints(context, main, request.host) : []
+  const ofGateways = gatewayEntryPoints(context, model, request)
   const isOwn = ({ isShared }: EntryPoint): boolean => isShared
   if (!ofIngresses.some(isOwn) || !ofGateways.some(isOwn)) return [...ofIngresses, ...ofGateways]
   // An Ingress and a Gateway share the controller's address, so the simulation decides which gets the request.
@@ -65,23 +65,26 @@ export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, requ
  * Takes a client that did not address a specific controller Service or Pod to the controller, through its load balancer
  * if it has one.
  */
-export function entryPointHop(scene: Scene, { from, entrance: entryPoint, request }: Legs['entrance']): Plan {
+export function entryPointHop(
+  context: ExplainContext,
+  { from, entrance: entryPoint, request }: Legs['entrance'],
+): Plan {
   const { pods, name, gateway, privacy } = entryPoint
-  if (privacy?.isInternal && !scene.isOnPrivateNetwork && isOutsider(scene, from)) {
+  if (privacy?.isInternal && !context.isOnPrivateNetwork && isOutsider(context, from)) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
     // Existing assertions use the default client, which has no address, to mean any external client. Do not fail them
     // when only a name suggests an internal load balancer.
     if (privacy.isDeclared || from.ip !== undefined)
       return [fails('service', { what: `${what}, and the client is on the internet`, object: privacy.object, fix })]
-    scene.notes.add(`${what}; the client is taken to be on its network`)
+    context.notes.add(`${what}; the client is taken to be on its network`)
   }
   const flow = { from, port: request.port, protocol: request.protocol }
   const service = gateway?.services.length
     ? gateway.services.find((one) => portOf(one, request.port, request.protocol))
     : entryPoint.carries === undefined
       ? undefined
-      : frontService(scene, pods, request.port, request.protocol)
+      : frontService(context, pods, request.port, request.protocol)
   const running = pods.filter(({ isReady }) => isReady)
   if (service !== undefined && (service.spec?.type === 'LoadBalancer' || running.length === 0)) {
     const via = service.spec?.type === 'LoadBalancer' ? 'loadBalancer' : 'endpoints'
@@ -108,13 +111,13 @@ const mostRedirects = 10
 /**
  * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
  */
-export function routeHop(scene: Scene, leg: Legs['route']): Plan {
+export function routeHop(context: ExplainContext, leg: Legs['route']): Plan {
   const { entrance: entryPoint, controller, request, visited = [] } = leg
-  noteServerName(scene, request)
+  noteServerName(context, request)
   const { hops, location = '' } = entryPoint.route(controller, request)
   const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
   if (host !== request.host) return hops
-  scene.notes.add('redirects within the host are followed')
+  context.notes.add('redirects within the host are followed')
   const isSecure = scheme === 'https'
   const redirected: WebRequest = {
     ...request,
@@ -139,7 +142,7 @@ export function routeHop(scene: Scene, leg: Legs['route']): Plan {
 
 /** Returns an `unknown` hop if an object of another routing API, which is not evaluated, names the host. */
 export function vendorHop(
-  { input }: Scene,
+  { input }: ExplainContext,
   host: string,
   among: readonly KubeObject[] = input.objects,
 ): Hop | undefined {
@@ -158,7 +161,7 @@ export function vendorHop(
  * Returns an `unknown` hop if a custom resource or unrendered input names the host. It may create an Ingress or route
  * that takes precedence over a wildcard.
  */
-export function closerClaimHop({ input }: Scene, host: string): Hop | undefined {
+export function closerClaimHop({ input }: ExplainContext, host: string): Hop | undefined {
   // In a live cluster, the objects that operators and Helm releases create are already in the input.
   if (input.isCluster) return undefined
   const custom = input.objects
@@ -179,14 +182,14 @@ export function closerClaimHop({ input }: Scene, host: string): Hop | undefined 
  * Returns the hop for a host that no Ingress or route serves. It fails for a route without a Gateway. Otherwise it
  * fails only if `isCertain` is set and nothing outside the input could serve the host.
  */
-export function unclaimedHost(scene: Scene, host: string, isCertain: boolean): Hop {
-  const vendor = vendorHop(scene, host) ?? closerClaimHop(scene, host)
+export function unclaimedHost(context: ExplainContext, host: string, isCertain: boolean): Hop {
+  const vendor = vendorHop(context, host) ?? closerClaimHop(context, host)
   if (vendor !== undefined) return vendor
   const claims = [
-    ...[...scene.snapshot.ingresses].flatMap((object) =>
+    ...[...context.snapshot.ingresses].flatMap((object) =>
       (object.spec?.rules ?? []).map((rule) => ({ object, field: 'spec.rules', name: rule.host ?? '' })),
     ),
-    ...routesOf(scene.snapshot).flatMap((object) =>
+    ...routesOf(context.snapshot).flatMap((object) =>
       (object.spec?.hostnames ?? []).map((name) => ({ object, field: 'spec.hostnames', name })),
     ),
   ]
@@ -204,9 +207,9 @@ export function unclaimedHost(scene: Scene, host: string, isCertain: boolean): H
     object: close && refOf(close.object),
     field: close?.field ?? '',
   }
-  if (!scene.knows('Ingress')) return unknown('route', { ...trouble, fix: howToKnow(scene.input, 'Ingress') })
+  if (!context.knows('Ingress')) return unknown('route', { ...trouble, fix: howToKnow(context.input, 'Ingress') })
   // Routes of other APIs may match the host by a pattern, and a cluster may have such objects that were not read.
-  const { input, snapshot } = scene
+  const { input, snapshot } = context
   const mayBeElsewhere =
     otherRoutes(input.objects).length > 0 ||
     otherRouteKinds.some(({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined) ||

@@ -4,7 +4,7 @@
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
-import type { Scene } from '../engine/scene.ts'
+import type { ExplainContext } from '../engine/scene.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { shellArg } from '../report/escape.ts'
 
@@ -13,12 +13,12 @@ import { shellArg } from '../report/escape.ts'
  * that the objects do not show are in the backend's process.
  */
 export function assumptionsOf(
-  scene: Scene,
+  context: ExplainContext,
   question: Question,
   { hops, backends = [] }: Diagnosis,
 ): readonly Assumption[] {
   const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
-  const clients = readClients(scene, question)
+  const clients = readClients(context, question)
   const client = 'stage' in clients ? undefined : clients[0]
   const asClient = (...args: readonly string[]): string =>
     client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)
@@ -35,7 +35,7 @@ export function assumptionsOf(
       what: `${printRef(workload)} listens on port ${podPort}, and not on loopback only`,
       check: inPod(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
     },
-    readiness(scene, clients, backends[0]),
+    readiness(context, clients, backends[0]),
     request && {
       what: `it answers ${request.path ?? '/'}${isRouted ? ' in the protocol that the controller uses' : isTls ? ' over TLS' : ' without TLS'}${isTls ? ', and the client accepts the certificate' : ''}`,
       check: asClient(...connect),
@@ -53,7 +53,7 @@ export function assumptionsOf(
  * peer of the backend, it adds a warning: Pods that must reach each other to become ready never start.
  */
 function readiness(
-  { input, snapshot, pods }: Scene,
+  { input, snapshot, pods }: ExplainContext,
   clients: ReturnType<typeof readClients>,
   { service: ref, workload }: Partial<Arrival> = {},
 ): Assumption | undefined {

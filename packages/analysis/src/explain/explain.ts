@@ -6,7 +6,7 @@ import { type KubeObject, printRef } from '@kubewire/kube-model'
 import { diagnosisOf, followQuestion, withUnread } from '../engine/diagnosis.ts'
 import { type Diagnosis, either, type Hop } from '../engine/hop.ts'
 import { type Question, readTarget } from '../engine/read-question.ts'
-import { type ExplainOptions, type Scene, sceneOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
@@ -25,10 +25,10 @@ import { withTriedFixes } from './try-fixes.ts'
  * const { verdict, cause, fix } = await explain(manifests, { from: 'deploy/shop/web', to: 'http://api/cups' })
  */
 export async function explain(source: Source, question: Question, options: ExplainOptions = {}): Promise<Diagnosis> {
-  const { scene, deciding, hops } = await followEverywhere(source, question, options)
+  const { context, deciding, hops } = await followEverywhere(source, question, options)
   const tried = await withTriedFixes(deciding, question, hops)
-  for (const note of lintNotes(deciding, hops)) scene.notes.add(note)
-  const diagnosis = conclude(scene, question, tried)
+  for (const note of lintNotes(deciding, hops)) context.notes.add(note)
+  const diagnosis = conclude(context, question, tried)
   if (diagnosis.verdict !== 'reaches') return diagnosis
   return { ...diagnosis, assumptions: assumptionsOf(deciding, question, diagnosis) }
 }
@@ -41,12 +41,12 @@ export async function explainVerdict(
   question: Question,
   options: ExplainOptions = {},
 ): Promise<Diagnosis> {
-  const { scene, hops } = await followEverywhere(source, question, options)
-  return conclude(scene, question, hops)
+  const { context, hops } = await followEverywhere(source, question, options)
+  return conclude(context, question, hops)
 }
 
-function conclude(scene: Scene, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
-  return diagnosisOf(scene, `${from || 'a client outside'} → ${to}`, withUnread(scene.input, hops))
+function conclude(context: ExplainContext, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
+  return diagnosisOf(context, `${from || 'a client outside'} → ${to}`, withUnread(context.input, hops))
 }
 
 /**
@@ -57,31 +57,35 @@ async function followEverywhere(
   source: Source,
   question: Question,
   options: ExplainOptions,
-): Promise<{ readonly scene: Scene; readonly deciding: Scene; readonly hops: readonly Hop[] }> {
+): Promise<{ readonly context: ExplainContext; readonly deciding: ExplainContext; readonly hops: readonly Hop[] }> {
   const { host, hostHeader } = readTarget(question)
-  const scene = sceneOf(toInput(source), options, question)
-  const first = await followQuestion(scene, question)
-  const followed: { readonly scene: Scene; readonly hops: readonly Hop[] }[] = []
-  for (const input of environmentsOf(scene, first, hostHeader ?? host)) {
-    const own = { ...sceneOf(input, options, question), notes: scene.notes, unobserved: scene.unobserved }
+  const context = createExplainContext(toInput(source), options, question)
+  const first = await followQuestion(context, question)
+  const followed: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
+  for (const input of environmentsOf(context, first, hostHeader ?? host)) {
+    const own = {
+      ...createExplainContext(input, options, question),
+      notes: context.notes,
+      unobserved: context.unobserved,
+    }
     try {
-      followed.push({ scene: own, hops: await followQuestion(own, question) })
+      followed.push({ context: own, hops: await followQuestion(own, question) })
     } catch (error) {
       // Skips an environment that does not contain the client.
       if (!(error instanceof ArgumentError)) throw error
     }
   }
   if (followed.length > 1)
-    scene.notes.add(`${followed.length} directories define these objects; each was followed on its own`)
-  if (followed.length === 0) followed.push({ scene, hops: first })
+    context.notes.add(`${followed.length} directories define these objects; each was followed on its own`)
+  if (followed.length === 0) followed.push({ context, hops: first })
   const hops = either(
     followed.map((one) => one.hops),
     'the directories that define these objects differ',
     'name one of them with -f or -k',
   )
   // If the environments disagree, the combined hops belong to none of them and have no fix to verify.
-  const deciding = followed.find((one) => one.hops === hops)?.scene ?? scene
-  return { scene: { ...scene, arrivals: followed.flatMap((one) => one.scene.arrivals) }, deciding, hops }
+  const deciding = followed.find((one) => one.hops === hops)?.context ?? context
+  return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, deciding, hops }
 }
 
 const mostEnvironments = 20
@@ -90,7 +94,7 @@ const mostEnvironments = 20
  * Returns one input per environment if several directories define an object on the path or for the host. Otherwise
  * returns an empty list.
  */
-function environmentsOf({ input, notes }: Scene, hops: readonly Hop[], host: string): readonly Input[] {
+function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], host: string): readonly Input[] {
   const repeated = repeatedNames(input)
   if (repeated.size === 0) return []
   const namesHost = (object: KubeObject): boolean =>

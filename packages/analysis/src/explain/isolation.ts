@@ -9,7 +9,14 @@ import { next, type Plan } from '../engine/plan.ts'
 import { requestTo } from '../engine/proxy-service.ts'
 import { type Followed, followPublished } from '../engine/publications.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
-import { type ExplainOptions, isOutsider, nameOf, peerOf, type Scene, sceneOf } from '../engine/scene.ts'
+import {
+  createExplainContext,
+  type ExplainContext,
+  type ExplainOptions,
+  isOutsider,
+  nameOf,
+  peerOf,
+} from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/ways-in.ts'
 import { entryPointsFor, toRoutes } from '../engine/web-hops.ts'
@@ -31,48 +38,48 @@ export function explainAnyPath(
   { from = '', to }: Pick<Question, 'from' | 'to'>,
   options: ExplainOptions = {},
 ): Diagnosis {
-  const scene = sceneOf(toInput(source), options)
+  const context = createExplainContext(toInput(source), options)
   if (!/^\w+\/(?:[\w.-]+\/)?[\w.-]+$/.test(to) || to.startsWith('node/'))
     throw new ArgumentError(
       `expected svc/NAMESPACE/NAME or a workload such as deploy/NAMESPACE/NAME, without a port, found ${quoteFound(to)}`,
     )
-  const paths = peersNamed(scene, from).flatMap((client) => {
-    const { ends, services } = destinationOf(scene, client, to)
+  const paths = peersNamed(context, from).flatMap((client) => {
+    const { ends, services } = destinationOf(context, client, to)
     return [
-      ...ends.flatMap((end) => directPaths(scene, client, end)),
-      ...services.flatMap((service) => servicePaths(scene, client, service)),
+      ...ends.flatMap((end) => directPaths(context, client, end)),
+      ...services.flatMap((service) => servicePaths(context, client, service)),
     ]
   })
-  const open = mostOpen([...paths, ...unreadPaths(scene)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
+  const open = mostOpen([...paths, ...unreadPaths(context)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
   const description = `${from || 'a client outside'} → ${to}`
   if (open !== undefined)
-    return diagnosisOf({ ...scene, arrivals: [...open.arrivals] }, `${description} by ${open.name}`, open.hops)
-  return diagnosisOf(scene, description, [
+    return diagnosisOf({ ...context, arrivals: [...open.arrivals] }, `${description} by ${open.name}`, open.hops)
+  return diagnosisOf(context, description, [
     fails('client', { what: 'no port or route is open', fix: 'ask kubewire explain about one connection' }),
   ])
 }
 
-function peersNamed(scene: Scene, name: string): readonly Peer[] {
-  const peers = readClients(scene, { from: name, to: '' }, Number.POSITIVE_INFINITY)
+function peersNamed(context: ExplainContext, name: string): readonly Peer[] {
+  const peers = readClients(context, { from: name, to: '' }, Number.POSITIVE_INFINITY)
   if ('stage' in peers) throw new ArgumentError(peers.what)
   return peers
 }
 
 /** Resolves `to` into Pods or addresses, and finds every Service that leads to one of them. */
 function destinationOf(
-  scene: Scene,
+  context: ExplainContext,
   client: Peer,
   to: string,
 ): { readonly ends: readonly Peer[]; readonly services: readonly Service[] } {
   const [, name] = /^(?:svc|services?)\/(.*)$/.exec(to) ?? []
-  const service = name === undefined ? undefined : namedService(scene, client, name, 'default').service
+  const service = name === undefined ? undefined : namedService(context, client, name, 'default').service
   if (name !== undefined && service === undefined) throw new ArgumentError(`Service ${name} is not in the input`)
   if (service?.spec?.type === 'ExternalName')
     throw new ArgumentError(`Service ${name} is only a name for ${service.spec.externalName}; name what it stands for`)
-  const ends = service ? endsOf(scene, service) : peersNamed(scene, to)
+  const ends = service ? endsOf(context, service) : peersNamed(context, to)
   const names = new Set(ends.map(nameOf))
-  const all = [...scene.snapshot.services]
-  const direct = all.filter((one) => one === service || endsOf(scene, one).some((end) => names.has(nameOf(end))))
+  const all = [...context.snapshot.services]
+  const direct = all.filter((one) => one === service || endsOf(context, one).some((end) => names.has(nameOf(end))))
   const aliases = all.filter(({ spec }) =>
     direct.some(({ metadata }) => `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)),
   )
@@ -82,38 +89,38 @@ function destinationOf(
 /**
  * Returns the Pods or addresses behind a Service. Pods that are not ready are included, because they may become ready.
  */
-function endsOf(scene: Scene, service: Service): readonly Peer[] {
+function endsOf(context: ExplainContext, service: Service): readonly Peer[] {
   const { selector = {}, ports = [] } = service.spec ?? {}
   const selected =
-    Object.keys(selector).length === 0 ? [] : scene.pods.select(refOf(service).namespace, { matchLabels: selector })
+    Object.keys(selector).length === 0 ? [] : context.pods.select(refOf(service).namespace, { matchLabels: selector })
   const ends =
     selected.length > 0
       ? selected.map(peerOf)
-      : ports.flatMap((port) => endpointsOf(scene, slicesFor(scene, service), port)).map(({ peer }) => peer)
+      : ports.flatMap((port) => endpointsOf(context, slicesFor(context, service), port)).map(({ peer }) => peer)
   return ends.length > 0 ? ends : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
 }
 
-function followed(scene: Scene, plan: Plan): Followed {
-  const own: Scene = { ...scene, arrivals: [] }
+function followed(context: ExplainContext, plan: Plan): Followed {
+  const own: ExplainContext = { ...context, arrivals: [] }
   return { hops: follow(own, plan), arrivals: own.arrivals }
 }
 
 /** Returns the paths directly to a Pod's address or, with `hostNetwork` or host ports, to its node. */
-function directPaths(scene: Scene, from: Peer, to: Peer): readonly NetworkPath[] {
+function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly NetworkPath[] {
   const pod = to.kind === 'pod' ? to.pod : undefined
   const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
-  if (isOutsider(scene, from) && !isOnNode) return []
+  if (isOutsider(context, from) && !isOnNode) return []
   if (pod === undefined && to.kind === 'unseen')
     return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
   const isSelf = from.kind === 'pod' && from.pod === pod
-  return openPorts(scene, from, to, isSelf)
+  return openPorts(context, from, to, isSelf)
 }
 
 /**
  * Returns a path for each port worth testing. Each end's policies allow a union of port ranges, and two ranges that
  * overlap do so at the start of one, so the listed start ports, the declared ports and port 80 are enough.
  */
-function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly NetworkPath[] {
+function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false): readonly NetworkPath[] {
   const listed = (
     [
       [from, 'egress'],
@@ -121,7 +128,7 @@ function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly
     ] as const
   ).flatMap(([peer, direction]) =>
     peer.kind === 'pod'
-      ? scene.policies
+      ? context.policies
           .isolating(peer.pod, direction)
           .flatMap((policy) => rulesOf(policy, direction) ?? [])
           .flatMap(({ ports }) => ports)
@@ -133,7 +140,7 @@ function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly
   return ['TCP', 'UDP', 'SCTP'].flatMap((protocol) =>
     [...new Set([...numbers, 80])].map((port) => ({
       name: `${protocol} port ${port}`,
-      ...followed(scene, [
+      ...followed(context, [
         next('policy', { flow: { from, to, port, protocol }, directions: isSelf ? [] : ['egress', 'ingress'] }),
         passes('backend', `nothing keeps it from ${nameOf(to)}`),
       ]),
@@ -141,7 +148,7 @@ function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly
   )
 }
 
-function servicePaths(scene: Scene, from: Peer, service: Service): readonly NetworkPath[] {
+function servicePaths(context: ExplainContext, from: Peer, service: Service): readonly NetworkPath[] {
   const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
   const addresses = [
     ...(type === 'LoadBalancer' ? [{ name: 'the load balancer', via: 'loadBalancer' } as const] : []),
@@ -156,11 +163,11 @@ function servicePaths(scene: Scene, from: Peer, service: Service): readonly Netw
   const exposed = addresses.flatMap(({ name, ...address }) =>
     ports.map(({ port, protocol = 'TCP' }) => ({
       name: `${name} of Service ${keyOf(service)}`,
-      ...followed(scene, [next('service', { from, service, port, protocol, ...address })]),
+      ...followed(context, [next('service', { from, service, port, protocol, ...address })]),
     })),
   )
-  const published = [followPublished, ...(isOutsider(scene, from) ? [] : [throughControllerPods])].flatMap((send) =>
-    publishedPaths(scene, service, '', (question) => send(scene, from, question)),
+  const published = [followPublished, ...(isOutsider(context, from) ? [] : [throughControllerPods])].flatMap((send) =>
+    publishedPaths(context, service, '', (question) => send(context, from, question)),
   )
   return [...exposed, ...published].map((path) => {
     const hop = decidingHop(path.hops)
@@ -174,27 +181,27 @@ function servicePaths(scene: Scene, from: Peer, service: Service): readonly Netw
  * Follows a request sent directly to the ingress controller's Pods. A client inside the cluster can bypass the load
  * balancer this way.
  */
-function throughControllerPods(scene: Scene, from: Peer, question: Question): Followed {
+function throughControllerPods(context: ExplainContext, from: Peer, question: Question): Followed {
   const request = requestTo(from, readTarget(question))
-  const entryPoints = entryPointsFor(scene, request)
+  const entryPoints = entryPointsFor(context, request)
   const rank = Math.min(...entryPoints.map((one) => one.rank))
   const paths = entryPoints
     .filter((one) => one.rank === rank)
     .flatMap((entryPoint) =>
       (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
         const { hops = [] } =
-          mostOpen(openPorts(scene, from, pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name })) ?? {}
-        return followed(scene, [...hops, toRoutes(entryPoint, pod, request)])
+          mostOpen(openPorts(context, from, pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name })) ?? {}
+        return followed(context, [...hops, toRoutes(entryPoint, pod, request)])
       }),
     )
-  return mostOpen(paths) ?? followPublished(scene, from, question)
+  return mostOpen(paths) ?? followPublished(context, from, question)
 }
 
 /**
  * Returns a path with the verdict `unknown` if part of the input is unrendered or overridden by another definition.
  * That part may contain a route or policy that allows more.
  */
-function unreadPaths({ input, options }: Scene): readonly NetworkPath[] {
+function unreadPaths({ input, options }: ExplainContext): readonly NetworkPath[] {
   const unread = options.isComplete
     ? undefined
     : input.skipped?.find(

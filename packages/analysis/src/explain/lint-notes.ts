@@ -2,7 +2,7 @@
 // that none of its hops detects.
 import { printRef, refOf, snapshotOf } from '@kubewire/kube-model'
 import type { Hop } from '../engine/hop.ts'
-import type { Scene } from '../engine/scene.ts'
+import type { ExplainContext } from '../engine/scene.ts'
 import { lint } from '../lint/lint.ts'
 
 /** The lint rules that give correct results with only the Ingresses on the connection's path. */
@@ -19,7 +19,7 @@ const only = [
 ]
 
 /** Returns one note for each unsuppressed finding about an object in `hops`. */
-export function lintNotes({ input, snapshot, options }: Scene, hops: readonly Hop[]): readonly string[] {
+export function lintNotes({ input, snapshot, options }: ExplainContext, hops: readonly Hop[]): readonly string[] {
   const names = new Set(hops.flatMap(({ objects }) => objects.map(printRef)))
   const near = [...snapshot.ingresses, ...snapshot.services].filter((object) => names.has(printRef(refOf(object))))
   if (near.length === 0) return []

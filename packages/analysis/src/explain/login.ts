@@ -8,7 +8,7 @@ import { type Diagnosis, type Hop, unknown, verdictOf } from '../engine/hop.ts'
 import { follow } from '../engine/hops.ts'
 import { next, split } from '../engine/plan.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
-import { type ExplainOptions, sceneOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainOptions } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
 import { repeatedNames } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -27,8 +27,8 @@ export interface LoginAnswer {
 export function explainLogin(source: Source, request: Question, options: ExplainOptions = {}): LoginAnswer {
   const question = { ...request, credentials: ['none'] }
   const target = readTarget(question)
-  const scene = sceneOf(toInput(source), options, question)
-  const clients = readClients(scene, question)
+  const context = createExplainContext(toInput(source), options, question)
+  const clients = readClients(context, question)
   if ('stage' in clients) throw new ArgumentError(clients.what)
   const plan = [
     split(
@@ -37,19 +37,19 @@ export function explainLogin(source: Source, request: Question, options: Explain
     ),
   ]
   const path = withUnread(
-    scene.input,
-    atAnyAge(scene, target.host, 'verdict', (one) => follow(one, plan)),
+    context.input,
+    atAnyAge(context, target.host, 'verdict', (one) => follow(one, plan)),
   )
   const repeated = path
     .filter(({ stage }) => stage === 'route')
     .flatMap(({ objects }) => objects.map(printRef))
-    .find((name) => repeatedNames(scene.input).has(name))
+    .find((name) => repeatedNames(context.input).has(name))
   const hops = repeated
     ? [unknown('route', { what: `${repeated} has several definitions`, fix: 'name one environment' })]
     : path
   return {
     login: loginOf(hops),
-    diagnosis: diagnosisOf(scene, `${request.from || 'a client outside'} → ${request.to}`, hops),
+    diagnosis: diagnosisOf(context, `${request.from || 'a client outside'} → ${request.to}`, hops),
   }
 }
 

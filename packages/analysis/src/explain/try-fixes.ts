@@ -11,7 +11,7 @@ import { followQuestion } from '../engine/diagnosis.ts'
 import type { Edit } from '../engine/edit.ts'
 import type { Hop, UntriedHop } from '../engine/hop.ts'
 import type { Question } from '../engine/read-question.ts'
-import { type Scene, sceneOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainContext } from '../engine/scene.ts'
 import { nameOfObject } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
@@ -21,7 +21,7 @@ import { clusterInput, toInput } from '../input/to-input.ts'
  * prefixed with the reason why it failed.
  */
 export async function withTriedFixes(
-  scene: Scene,
+  context: ExplainContext,
   question: Question,
   hops: readonly UntriedHop[],
 ): Promise<readonly Hop[]> {
@@ -29,7 +29,7 @@ export async function withTriedFixes(
   for (const hop of hops) {
     let fix: string | undefined
     for (const edit of hop.edits ?? []) {
-      const objection = await objectionTo(edit, scene, question, hop)
+      const objection = await objectionTo(edit, context, question, hop)
       if (objection === undefined) {
         fix = edit.text
         break
@@ -44,7 +44,7 @@ export async function withTriedFixes(
 /** Applies an edit in memory. Returns why it is harmful or insufficient, or `undefined` if it works. */
 async function objectionTo(
   edit: Edit,
-  { input, options }: Scene,
+  { input, options }: ExplainContext,
   question: Question,
   hop: Hop,
 ): Promise<string | undefined> {
@@ -60,7 +60,7 @@ async function objectionTo(
   if (cut.length > 0) return `this would cut ${listed(cut)}`
   if (doubtful.length > 0) return `this may cut ${listed(doubtful)}`
   if (lostIsolation.length > 0) return `this would no longer restrict ${listed(lostIsolation)}`
-  const hops = await followQuestion(sceneOf(changed, options, question), question)
+  const hops = await followQuestion(createExplainContext(changed, options, question), question)
   // Only this hop's stage is checked. A failure at a later stage is a separate problem, which appears once this one is
   // fixed.
   const left = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')

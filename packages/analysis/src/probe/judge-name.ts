@@ -2,12 +2,12 @@
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
-import type { Scene } from '../engine/scene.ts'
+import type { ExplainContext } from '../engine/scene.ts'
 import type { PathObservations } from './observe.ts'
 import { isConnected, isGood } from './read-output.ts'
 
 /** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
-export function diagnoseName(scene: Scene, seen: PathObservations): Hop | undefined {
+export function diagnoseName(context: ExplainContext, seen: PathObservations): Hop | undefined {
   const { clientPath, lookup, exchanges, clusterIp } = seen
   const name = clientPath.lookup?.address
   if (name === undefined) return undefined
@@ -29,7 +29,7 @@ export function diagnoseName(scene: Scene, seen: PathObservations): Hop | undefi
   const what = isSilent
     ? `the lookup of ${name} gets no answer from ${servers}`
     : `${name} does not resolve with ${servers}`
-  const dnsIp = scene.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
+  const dnsIp = context.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
   // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
   const isForeign = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
   if (dnsIp !== undefined && isForeign && clientPath.addresses.length > 0)

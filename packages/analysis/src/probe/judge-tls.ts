@@ -4,13 +4,13 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 import { missingTlsSecret, otherServerName } from '../engine/handshake.ts'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
-import type { Scene } from '../engine/scene.ts'
+import type { ExplainContext } from '../engine/scene.ts'
 import { hostNameOf } from './commands.ts'
 import type { Exchange } from './observe.ts'
 
 /** Returns a hop for the first certificate that the client rejected, or undefined if it accepted them all. */
 export function diagnoseCertificate(
-  scene: Scene,
+  context: ExplainContext,
   exchanges: readonly Exchange[],
   route: ObjectRef | undefined,
 ): Hop | undefined {
@@ -26,10 +26,10 @@ export function diagnoseCertificate(
     const other = otherServerName(check.serverName, host, check.port)
     return hop('client', { what: `${what}; ${other.what}`, fix: `${other.fix}; or pass --insecure` })
   }
-  const ingress = route?.kind === 'Ingress' ? scene.snapshot.ingresses.get(route.name, route.namespace) : undefined
-  const missing = ingress && missingTlsSecret(scene, ingress, host.toLowerCase())
+  const ingress = route?.kind === 'Ingress' ? context.snapshot.ingresses.get(route.name, route.namespace) : undefined
+  const missing = ingress && missingTlsSecret(context, ingress, host.toLowerCase())
   if (missing !== undefined) return hop(stage, { ...missing, what: `${what}; ${missing.what}` })
-  const isHidden = ingress !== undefined && !scene.knows('Secret', route?.namespace)
+  const isHidden = ingress !== undefined && !context.knows('Secret', route?.namespace)
   return hop(stage, {
     what: `${what}${isHidden ? `; there is no permission to list the Secrets of namespace ${route?.namespace}` : ''}`,
     object: route,

@@ -4,7 +4,7 @@
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import { fails, type Hop, shared, unknown, verdictOf } from '../engine/hop.ts'
 import { stateOf } from '../engine/no-backend.ts'
-import type { Scene } from '../engine/scene.ts'
+import type { ExplainContext } from '../engine/scene.ts'
 import type { Check } from './commands.ts'
 import { diagnoseBackend, diagnoseReply, type Suspects } from './judge-backend.ts'
 import { diagnoseLimits, type OwnAnswer } from './judge-limits.ts'
@@ -62,7 +62,7 @@ export function diagnosePath(
   // intended route.
   const proxy = clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
-  const name = diagnoseName(plan.scene, seen)
+  const name = diagnoseName(plan.context, seen)
   const connection = diagnoseConnection(plan, seen, name, behind, backends, suspects)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
   // cluster DNS.
@@ -99,7 +99,7 @@ function isEndToEnd(seen: PathObservations, { check, reply }: Exchange): boolean
 }
 
 function diagnoseConnection(
-  { scene, settings }: ProbePlan,
+  { context, settings }: ProbePlan,
   seen: PathObservations,
   name: Hop | undefined,
   behind: readonly Hop[],
@@ -114,7 +114,7 @@ function diagnoseConnection(
   }))
   const answer = (exchange: Exchange): Hop | undefined => diagnoseAnswer(seen, exchange, behind, own, suspects)
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
-    const certificate = settings.isInsecure ? undefined : diagnoseCertificate(scene, exchanges, suspects.route)
+    const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, suspects.route)
     const hops = [answer(last) ?? diagnoseRedirect(exchanges, suspects), diagnoseProxy(seen)].flatMap(
       (hop) => hop ?? [],
     )
@@ -126,7 +126,7 @@ function diagnoseConnection(
   const attempt = name?.verdict === 'fails' ? byAddress : last
   const { check, name: controller, pod } = clientPath.front ?? {}
   const unconnected =
-    attempt && !isConnected(attempt.reply) ? diagnoseUnconnected(scene, seen, attempt, behind, suspects) : undefined
+    attempt && !isConnected(attempt.reply) ? diagnoseUnconnected(context, seen, attempt, behind, suspects) : undefined
   if (seen.front?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {
@@ -143,7 +143,7 @@ function diagnoseConnection(
  * it.
  */
 function diagnoseUnconnected(
-  scene: Scene,
+  context: ExplainContext,
   { clientPath, direct, front, exchanges }: PathObservations,
   { check, reply }: Exchange,
   behind: readonly Hop[],
@@ -158,7 +158,7 @@ function diagnoseUnconnected(
     replies.length > 0 ? !replies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
   if (isFaultBehind && isExplained) return undefined
   if (replies.length > 0 && replies.length === clientPath.backendCount && client !== 'here' && client && service) {
-    const proxy = scene.pods.all.find(
+    const proxy = context.pods.all.find(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
     )
     const state = proxy && !proxy.isReady ? `; ${printRef(proxy.ref)} is not ready: ${stateOf(proxy.object)}` : ''

@@ -7,7 +7,7 @@ import { frontService } from '../engine/entrance.ts'
 import type { Leg, Legs, ResponseLimits, ServiceCall } from '../engine/plan.ts'
 import { beyondEndpoint, requestTo } from '../engine/proxy-service.ts'
 import { type Question, readTarget, type Target } from '../engine/read-question.ts'
-import { type ExplainOptions, externalAddresses, type Scene, sceneOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainContext, type ExplainOptions, externalAddresses } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
@@ -71,7 +71,7 @@ export interface ClientPath {
 
 /** The clients and backends that one probe may contact, with its settings. */
 export interface ProbePlan {
-  readonly scene: Scene
+  readonly context: ExplainContext
   readonly asked: string
   readonly settings: Settings
   readonly clientPaths: readonly ClientPath[]
@@ -113,13 +113,13 @@ export async function planProbe(
   checkProbe(question)
   const target = readTarget(question)
   const legs: AnyLeg[] = []
-  const scene = sceneOf(input, options)
-  await followQuestion(scene, question, (leg) => legs.push(leg as AnyLeg))
+  const context = createExplainContext(input, options)
+  await followQuestion(context, question, (leg) => legs.push(leg as AnyLeg))
   const clients = byClient(legs)
   const gaps = new Set<string>()
   const known = new Map<string, Backend>()
   const clientPaths = [...clients].slice(0, mostClients).map(([from, own]) => {
-    const clientPath = clientPathOf(scene, target, from, own)
+    const clientPath = clientPathOf(context, target, from, own)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
     const backends = clientPath.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
@@ -136,7 +136,7 @@ export async function planProbe(
   if (clients.size > mostClients) gaps.add(`only ${mostClients} of ${clients.size} client Pods are probed`)
   const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
   return {
-    scene,
+    context,
     asked: `${question.from || 'this machine'} → ${question.to}`,
     settings: { ...options, method: (question.method ?? 'GET').toUpperCase(), headers },
     clientPaths,
@@ -178,7 +178,7 @@ function byClient(legs: readonly AnyLeg[]): ReadonlyMap<Peer, readonly AnyLeg[]>
   return clients
 }
 
-function clientPathOf(scene: Scene, target: Target, from: Peer, legs: readonly AnyLeg[]): ClientPath {
+function clientPathOf(context: ExplainContext, target: Target, from: Peer, legs: readonly AnyLeg[]): ClientPath {
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
   const routeAt = legs.findIndex(({ hop }) => hop === 'route')
   const before = routeAt < 0 ? legs : legs.slice(0, routeAt)
@@ -196,8 +196,8 @@ function clientPathOf(scene: Scene, target: Target, from: Peer, legs: readonly A
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
   const inner = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
-  const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(scene, call) : inner
-  const backends = backendsOf(scene, request, legs)
+  const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(context, call) : inner
+  const backends = backendsOf(context, request, legs)
   const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
   const resolved = before.flatMap((leg) => (leg.hop === 'address' ? leg.given.ip.text : []))
   return {
@@ -207,7 +207,7 @@ function clientPathOf(scene: Scene, target: Target, from: Peer, legs: readonly A
     destination: isTcp && hostPort ? { ...request, ...hostPort } : undefined,
     service: call?.service,
     clusterIp: isTcp && isName && inner ? { ...request, ...inner, kind: 'tcp' } : undefined,
-    front: route && frontOf(scene, route, request, before),
+    front: route && frontOf(context, route, request, before),
     caller: caller && !isMeshed(caller) ? caller : undefined,
     backends,
     backendCount: backends.length,
@@ -226,7 +226,7 @@ function serviceAddress({ service, port }: ServiceCall): HostPort | undefined {
 }
 
 /** Returns the load balancer address or node port through which an external client reaches a Service. */
-function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall): HostPort | undefined {
+function outerAddress({ snapshot }: ExplainContext, { service, port, via }: ServiceCall): HostPort | undefined {
   const nodePort = service.spec?.ports?.find((one) => one.port === port)?.nodePort
   const nodes = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
   const ofType = (wanted: string): string | undefined => nodes.find(({ type }) => type === wanted)?.address
@@ -236,14 +236,14 @@ function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall):
   return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
 }
 
-function frontOf(scene: Scene, route: Legs['route'], request: Check, before: readonly AnyLeg[]): Front {
+function frontOf(context: ExplainContext, route: Legs['route'], request: Check, before: readonly AnyLeg[]): Front {
   const { entrance: entryPoint, controller } = route
   const pod = runningPod(controller)
-  const service = pod && frontService(scene, [pod], request.port)
+  const service = pod && frontService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
   const port =
     before.findLast((leg) => leg.hop === 'endpoint')?.given.flow.port ??
-    (service && servicePort && endpointsOf(scene, slicesFor(scene, service), servicePort)[0]?.port) ??
+    (service && servicePort && endpointsOf(context, slicesFor(context, service), servicePort)[0]?.port) ??
     request.port
   return {
     name: entryPoint.name,
@@ -257,7 +257,7 @@ function frontOf(scene: Scene, route: Legs['route'], request: Check, before: rea
  * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
  * plugin may not enforce it.
  */
-function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): readonly Backend[] {
+function backendsOf(context: ExplainContext, request: Check, legs: readonly AnyLeg[]): readonly Backend[] {
   const backends = new Map<string, Backend>()
   let route: Legs['route'] | undefined
   let loopback: Ip | undefined
@@ -270,7 +270,7 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
     const { flow, call } = leg.given
     const { to, port, protocol } = flow
     const pod = runningPod(to)
-    if (to.ip === undefined || (pod ?? call) === undefined || beyondEndpoint(scene, pod, call?.purpose)) continue
+    if (to.ip === undefined || (pod ?? call) === undefined || beyondEndpoint(context, pod, call?.purpose)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
     const isRouted = route !== undefined && request.kind !== 'tcp'
@@ -291,21 +291,21 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
     })
   }
   const call = legs.findLast((leg) => leg.hop === 'service')?.given
-  return backends.size === 0 && call ? unreadyBackend(scene, request, call) : [...backends.values()]
+  return backends.size === 0 && call ? unreadyBackend(context, request, call) : [...backends.values()]
 }
 
 /**
  * Picks one unready Pod of a Service that has no ready endpoint. Its sockets, or its reply to the readiness probe, show
  * why it is not ready.
  */
-function unreadyBackend(scene: Scene, request: Check, call: ServiceCall): readonly Backend[] {
+function unreadyBackend(context: ExplainContext, request: Check, call: ServiceCall): readonly Backend[] {
   const { service, protocol } = call
   const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
-  const slices = slicesFor(scene, service).map((slice) => ({
+  const slices = slicesFor(context, service).map((slice) => ({
     ...slice,
     endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: true } })),
   }))
-  return (port ? endpointsOf(scene, slices, port) : [])
+  return (port ? endpointsOf(context, slices, port) : [])
     .flatMap(({ peer, ip, port }) => {
       const pod = runningPod(peer)
       const check = { ...request, address: ip.text, port }

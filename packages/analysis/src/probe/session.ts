@@ -37,8 +37,8 @@ const mostContainers = 2
 const noProgram = /executable file .*not found|exec: .*no such file or directory/i
 
 /** Reports whether the Pod's namespace enforces the Pod Security level `restricted`. */
-export function isRestricted({ scene }: ProbePlan, { namespace }: KnownPod): boolean {
-  const { labels } = scene.snapshot.namespaces.get(namespace)?.metadata ?? {}
+export function isRestricted({ context }: ProbePlan, { namespace }: KnownPod): boolean {
+  const { labels } = context.snapshot.namespaces.get(namespace)?.metadata ?? {}
   return labels?.['pod-security.kubernetes.io/enforce'] === 'restricted'
 }
 

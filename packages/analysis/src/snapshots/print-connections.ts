@@ -2,25 +2,25 @@
 // `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
 import { type Access, accessOf, calleesOf, clientsOf } from '../engine/connections.ts'
-import { type ExplainOptions, peerOf, sceneOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainOptions, peerOf } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 
 /** Lists the clients that NetworkPolicy does not deny, for each Service port, the cluster DNS and the internet. */
 export function printConnections(input: Input, options: ExplainOptions = {}): string {
-  const scene = sceneOf(input, options)
-  const workloads = [...clientsOf(scene)]
+  const context = createExplainContext(input, options)
+  const workloads = [...clientsOf(context)]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, pod]) => [name, peerOf(pod)] as const)
   const others = 'Pods of other namespaces'
-  const lines = [...calleesOf(scene).values()].flatMap((callee) => {
+  const lines = [...calleesOf(context).values()].flatMap((callee) => {
     const strangers: readonly (readonly [string, Peer])[] = [
       ...(callee.service ? [[others, { kind: 'unseen', name: others }] as const] : []),
       ...(callee.isExposed ? [['clients outside the cluster', { kind: 'address' }] as const] : []),
     ]
     const clients = [...workloads, ...strangers].map(([name, peer]) => ({
       name,
-      access: accessOf(scene, peer, callee),
+      access: accessOf(context, peer, callee),
     }))
     const note = (access: Access): string => (access === 'allowed' ? '' : ` (${access})`)
     const callers = clients.every(({ access }) => access === 'allowed')

@@ -5,7 +5,7 @@ import { diagnosisOf, followQuestion, withUnread } from '../engine/diagnosis.ts'
 import { type Diagnosis, decidingHop } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { Question } from '../engine/read-question.ts'
-import { type ExplainOptions, sceneOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainOptions } from '../engine/scene.ts'
 import { explain } from '../explain/explain.ts'
 import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
@@ -75,8 +75,8 @@ function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }:
 
 /** Runs `explain` without simulating fixes and without lint, which take most of its time. */
 async function withoutTrying(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
-  const scene = sceneOf(input, options)
-  return diagnosisOf(scene, question.to, withUnread(input, await followQuestion(scene, question)))
+  const context = createExplainContext(input, options)
+  return diagnosisOf(context, question.to, withUnread(input, await followQuestion(context, question)))
 }
 
 function answerOf(diagnosis: Diagnosis): object {

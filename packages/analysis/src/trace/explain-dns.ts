@@ -1,7 +1,7 @@
 // The public `explainDns` function, behind `kubewire dns explain`. It simulates one lookup against manifests, and adds
 // hints on why a name does not resolve.
 
-import { sceneOf } from '../engine/scene.ts'
+import { createExplainContext } from '../engine/scene.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/proxy-place.ts'
@@ -50,7 +50,7 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
             ...aliasHints(last.explanation),
             ...(await blockHints(listener, snapshot, last.query, last.explanation)),
             ...(await nameHints(
-              sceneOf({ ...input, snapshot }, { corefile: lookup.corefile }),
+              createExplainContext({ ...input, snapshot }, { corefile: lookup.corefile }),
               name,
               last.explanation,
             )),

@@ -4,7 +4,7 @@
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateController } from '@kubewire/nginx-gen/internal'
 import { explainOtherController } from '../engine/other-controller.ts'
-import { sceneOf } from '../engine/scene.ts'
+import { createExplainContext } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
 import { findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
@@ -79,7 +79,7 @@ export function explainIngress(
   const doubt = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
-    ...noEndpointReason(sceneOf({ ...input, snapshot }, {}), decision),
+    ...noEndpointReason(createExplainContext({ ...input, snapshot }, {}), decision),
     ...runtimeDoubts(snapshot, model, trace, traced),
     ...unservedHost(snapshot, translation, request.host),
     ...routeHints(snapshot, model, request, traced),

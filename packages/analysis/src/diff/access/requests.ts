@@ -96,10 +96,10 @@ export function compareRequests(
     const host = hostRequests.requests[0]?.host ?? ''
     let isServedElsewhere: boolean | undefined
     const mayBeServedUnseen = (): boolean => {
-      const { scene } = workloadsOf(now.input)
+      const { context } = workloadsOf(now.input)
       isServedElsewhere ??=
         onlyUnrendered(now.input, old.input).length > 0 ||
-        (vendorHop(scene, host) ?? closerClaimHop(scene, host)) !== undefined
+        (vendorHop(context, host) ?? closerClaimHop(context, host)) !== undefined
       return isServedElsewhere
     }
     return firstOfEach(

@@ -5,7 +5,7 @@
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Publication, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import { type ExplainOptions, type Scene, sceneOf } from '../../engine/scene.ts'
+import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 import type { Answer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
@@ -25,10 +25,11 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
  * @param urlBudget - the maximum number of URLs to follow
  */
 export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
-  const [before, after] = [sceneOf(inputs[0], options), sceneOf(inputs[1], options)]
+  const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
   const followed = checks.flatMap((one) => {
-    const answerIn = (scene: Scene): Answer => hopsAnswer(one.follow({ ...scene, isOnPrivateNetwork: true }))
+    const answerIn = (context: ExplainContext): Answer =>
+      hopsAnswer(one.follow({ ...context, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]
     // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
     // network sees the change.

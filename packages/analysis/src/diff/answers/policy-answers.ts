@@ -16,17 +16,17 @@ const answers = {
 } as const satisfies Record<string, Answer>
 
 /** Evaluates whether the policies at both ends allow a client to connect to a Service port. */
-export function pairAnswer({ scene }: Workloads, from: Peer, callee: Callee | undefined): Answer {
-  return answers[callee === undefined ? 'denied' : accessOf(scene, from, callee)]
+export function pairAnswer({ context }: Workloads, from: Peer, callee: Callee | undefined): Answer {
+  return answers[callee === undefined ? 'denied' : accessOf(context, from, callee)]
 }
 
 /**
  * Returns the objects that determine the policy result at one end: the isolating policies, the workload and its
  * Namespace.
  */
-export function policyObjects({ scene }: Workloads, peer: Peer, direction: Direction): readonly ObjectRef[] {
+export function policyObjects({ context }: Workloads, peer: Peer, direction: Direction): readonly ObjectRef[] {
   if (peer.kind !== 'pod') return []
-  const policies = scene.policies.isolating(peer.pod, direction).map((policy) => refOf(policy))
+  const policies = context.policies.isolating(peer.pod, direction).map((policy) => refOf(policy))
   return [...policies, peer.pod.ref, { kind: 'Namespace', name: peer.pod.namespace }]
 }
 
@@ -42,16 +42,16 @@ export interface PodPolicies {
  *
  * @param at - 0 for the old side, 1 for the new one
  */
-export function podPolicies({ scene }: Workloads, at: 0 | 1, { subject, direction }: PolicyChecks): PodPolicies {
+export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direction }: PolicyChecks): PodPolicies {
   const own = subject.peers[at]
   const namespace = own.kind === 'pod' ? own.pod.namespace : ''
-  const policies = own.kind === 'pod' ? scene.policies.isolating(own.pod, direction) : []
+  const policies = own.kind === 'pod' ? context.policies.isolating(own.pod, direction) : []
   const rules = policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
   const answer = ({ other, protocol, ports }: Connection): Answer => {
     if (policies.length === 0) return answers.allowed
     const peer = other.peers[at]
     const { namespaceLabels } = other
-    const facts = { ...scene.policies.facts, ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }) }
+    const facts = { ...context.policies.facts, ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }) }
     const ends = direction === 'ingress' ? { from: peer, to: own } : { from: own, to: peer }
     const flow = { ...ends, protocol, port: ports[at] }
     const matches = rules.map((rule) => allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, facts)]))

@@ -100,7 +100,7 @@ export function podClasses(
     )
   const parties = candidates.flatMap(({ name, namespaceLabels, labels, isUnwelcome }): readonly Party[] => {
     const madeUp = { ...madeUpParty(name, labels, portNames, namespaceLabels), isUnwelcome }
-    const [was = [], is = []] = sides.map(({ scene }) => scene.pods.select(name, { matchLabels: labels }))
+    const [was = [], is = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
     const kept = was.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
     const examples = [...kept.slice(0, mostExamples), ...is.slice(0, mostExamples)].map((pod) =>
       workloadParty(sides, pod),
@@ -112,7 +112,7 @@ export function podClasses(
   })
   const strangers = [
     { ...madeUpParty(unnamed, {}, portNames, {}), isUnwelcome: true },
-    madeUpParty(namespace, {}, portNames, old.scene.policies.facts.namespaceLabels(namespace) ? undefined : {}),
+    madeUpParty(namespace, {}, portNames, old.context.policies.facts.namespaceLabels(namespace) ? undefined : {}),
   ]
   const unwelcome = parties.filter(({ isUnwelcome }) => isUnwelcome)
   return firstOfEach([...strangers, ...unwelcome, ...parties], ({ name }) => name)
@@ -130,19 +130,19 @@ interface NamespaceClass {
 }
 
 function namespacesOf(
-  { scene }: Workloads,
+  { context }: Workloads,
   selector: LabelSelector | undefined,
   own: string,
 ): readonly NamespaceClass[] {
   if (selector === undefined) return [{ name: own, isException: false }]
   return labelSets(selector).map(({ labels, isException }) => {
     const { [nameLabel]: named, ...others } = labels
-    const known = [...scene.snapshot.namespaces].find(
+    const known = [...context.snapshot.namespaces].find(
       ({ metadata }) =>
         Object.keys(labels).length > 0 &&
         selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
     )?.metadata?.name
-    const isKnown = known !== undefined && scene.policies.facts.namespaceLabels(known) !== undefined
+    const isKnown = known !== undefined && context.policies.facts.namespaceLabels(known) !== undefined
     return isKnown ? { name: known, isException } : { name: named ?? unnamed, namespaceLabels: others, isException }
   })
 }

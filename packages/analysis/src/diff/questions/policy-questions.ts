@@ -34,7 +34,7 @@ const directions = ['ingress', 'egress'] as const
  */
 export function policyChecks(sides: Sides): readonly PolicyChecks[] {
   const [old, now] = sides
-  if (old.scene.policies.all.length + now.scene.policies.all.length === 0) return []
+  if (old.context.policies.all.length + now.context.policies.all.length === 0) return []
   const ofWorkloads = [...now.clients].flatMap(([name, pod]) => {
     const was = old.clients.get(name)
     if (was === undefined) return []
@@ -57,14 +57,14 @@ export function policyChecks(sides: Sides): readonly PolicyChecks[] {
  * create such Pods.
  */
 function absentSubjects(sides: Sides): readonly Party[] {
-  const [was, is] = sides.map(({ scene }) => new Map(scene.policies.all.map((policy) => [keyOf(policy), policy])))
-  const changed = sides.flatMap(({ scene }) =>
-    scene.policies.all.filter((policy) => !deepEqual(was?.get(keyOf(policy))?.spec, is?.get(keyOf(policy))?.spec)),
+  const [was, is] = sides.map(({ context }) => new Map(context.policies.all.map((policy) => [keyOf(policy), policy])))
+  const changed = sides.flatMap(({ context }) =>
+    context.policies.all.filter((policy) => !deepEqual(was?.get(keyOf(policy))?.spec, is?.get(keyOf(policy))?.spec)),
   )
   const subjects = changed.flatMap((policy) => {
     const { namespace = 'default' } = policy.metadata ?? {}
     const selector = policy.spec?.podSelector ?? {}
-    if (sides.some(({ scene }) => scene.pods.select(namespace, selector).length > 0)) return []
+    if (sides.some(({ context }) => context.pods.select(namespace, selector).length > 0)) return []
     const versions = [was, is].flatMap((side) => side?.get(keyOf(policy)) ?? [])
     const names = portNames(versions.flatMap((one) => rulesOf(one, 'ingress') ?? []))
     return labelSets(selector).map(({ labels }) => madeUpParty(namespace, labels, names))
@@ -73,9 +73,9 @@ function absentSubjects(sides: Sides): readonly Party[] {
 }
 
 function connectionsOf(sides: Sides, subject: Party, direction: Direction): readonly Connection[] {
-  const [oldRules = [], newRules = []] = sides.map(({ scene }, at) => {
+  const [oldRules = [], newRules = []] = sides.map(({ context }, at) => {
     const peer = subject.peers[at]
-    const policies = peer?.kind === 'pod' ? scene.policies.isolating(peer.pod, direction) : []
+    const policies = peer?.kind === 'pod' ? context.policies.isolating(peer.pod, direction) : []
     return policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
   })
   const rules = [...oldRules, ...newRules]

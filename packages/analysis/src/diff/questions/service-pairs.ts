@@ -27,7 +27,7 @@ export function servicePairs(
   now: Workloads,
   pairBudget: number,
 ): { readonly pairs: readonly Pair[]; readonly limit: number | undefined } {
-  if (old.scene.policies.all.length + now.scene.policies.all.length === 0) return { pairs: [], limit: undefined }
+  if (old.context.policies.all.length + now.context.policies.all.length === 0) return { pairs: [], limit: undefined }
   const names = [...now.clients.keys()].filter((name) => old.clients.has(name))
   const keys = [...now.callees.keys()].filter((key) => old.callees.has(key))
   const differs = (of: (side: Workloads) => unknown): boolean => !deepEqual(of(old), of(now))
@@ -66,7 +66,7 @@ export function servicePairs(
  * Returns everything about one end of a connection that affects policy evaluation, for comparison between the two
  * sides.
  */
-export function policyProfile({ scene: { policies } }: Workloads, peer: Peer, direction: Direction): unknown {
+export function policyProfile({ context: { policies } }: Workloads, peer: Peer, direction: Direction): unknown {
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod
   return [

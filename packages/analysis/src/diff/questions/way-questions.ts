@@ -8,7 +8,7 @@ import { follow } from '../../engine/hops.ts'
 import { next, type Plan, split } from '../../engine/plan.ts'
 import { followPublished, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import { portOf, type Scene } from '../../engine/scene.ts'
+import { type ExplainContext, portOf } from '../../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
@@ -24,7 +24,7 @@ export interface ConnectionCheck {
   /** The arguments of `kubewire explain`. */
   readonly explain?: readonly string[]
   readonly url?: string
-  follow(scene: Scene): readonly Hop[]
+  follow(context: ExplainContext): readonly Hop[]
 }
 
 /**
@@ -59,7 +59,7 @@ export function connectionChecks(
       request: to,
       url: to,
       explain: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
-      follow: (scene) => followPublished(scene, { kind: 'address' }, question).hops,
+      follow: (context) => followPublished(context, { kind: 'address' }, question).hops,
     }
   })
   return {
@@ -76,22 +76,22 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
     .flatMap((one) =>
       (one.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
         const ref = refOf(one, 'Service')
-        const legs = (scene: Scene): readonly Plan[] => {
-          const service = scene.snapshot.services.get(ref.name, ref.namespace)
+        const legs = (context: ExplainContext): readonly Plan[] => {
+          const service = context.snapshot.services.get(ref.name, ref.namespace)
           const entry = service && portOf(service, port, protocol)
           if (service === undefined || entry === undefined) return []
           const call = { from, service, port, protocol, via: 'endpoints' } as const
-          return endpointsOf(scene, slicesFor(scene, service), entry).map((end) => [
+          return endpointsOf(context, slicesFor(context, service), entry).map((end) => [
             next('endpoint', { flow: { from, to: end.peer, port: end.port, protocol }, call }),
           ])
         }
-        if (inputs.some((input) => legs(workloadsOf(input).scene).length === 0)) return []
+        if (inputs.some((input) => legs(workloadsOf(input).context).length === 0)) return []
         return {
           subject: printRef(ref),
           question: `${protocol} ${port}`,
           client: from.name,
           request: `${protocol} ${port} of Service ${keyOf(one)}`,
-          follow: (scene: Scene) => follow(scene, [split(legs(scene), 'endpoints')]),
+          follow: (context: ExplainContext) => follow(context, [split(legs(context), 'endpoints')]),
         }
       }),
     )
@@ -101,9 +101,9 @@ function lookups([before, after]: readonly [Input, Input]): readonly ConnectionC
   return [...workloadsOf(after).clients].flatMap(([subject, is]) => {
     const was = workloadsOf(before).clients.get(subject)
     if (was === undefined) return []
-    const follow = (scene: Scene): readonly Hop[] => {
-      const pod = scene.input === before ? was : is
-      return usesClusterDns(pod.spec, scene.snapshot) ? [] : [withoutClusterDns(pod)]
+    const follow = (context: ExplainContext): readonly Hop[] => {
+      const pod = context.input === before ? was : is
+      return usesClusterDns(pod.spec, context.snapshot) ? [] : [withoutClusterDns(pod)]
     }
     return { subject, question: 'the names of Services', client: subject, request: 'a DNS query for a Service', follow }
   })

@@ -3,7 +3,7 @@
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { type Callee, calleesOf, clientsOf } from '../../engine/connections.ts'
-import { type Scene, sceneOf } from '../../engine/scene.ts'
+import { createExplainContext, type ExplainContext } from '../../engine/scene.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
@@ -11,15 +11,15 @@ import type { KnownPod } from '../../input/pod-index.ts'
 
 /** The workloads (`clients`) and Service ports (`callees`) of one input, by name. */
 export interface Workloads {
-  readonly scene: Scene
+  readonly context: ExplainContext
   readonly clients: ReadonlyMap<string, KnownPod>
   readonly callees: ReadonlyMap<string, Callee>
 }
 
 /** Returns the workloads and Service ports of an input. The result is cached. */
 export const workloadsOf: (input: Input) => Workloads = oncePer((input: Input) => {
-  const scene = sceneOf(input, {})
-  return { scene, clients: clientsOf(scene), callees: calleesOf(scene) }
+  const context = createExplainContext(input, {})
+  return { scene: context, clients: clientsOf(context), callees: calleesOf(context) }
 })
 
 /**

@@ -1,7 +1,7 @@
 import type { QueryExplanation } from '@kubewire/dns-core'
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { sceneOf } from '../../engine/scene.ts'
+import { createExplainContext } from '../../engine/scene.ts'
 import { toInput } from '../../input/to-input.ts'
 import { nameHints } from './name-hints.ts'
 
@@ -12,7 +12,7 @@ const objects = [
   service('shop/away', { type: 'ExternalName', externalName: '192.0.2.7' }),
   service('shop/database', { clusterIP: 'None' }),
 ]
-const scene = sceneOf(toInput(objects), { isComplete: true })
+const scene = createExplainContext(toInput(objects), { isComplete: true })
 const hint = async (name: string, outcome: QueryExplanation['outcome']): Promise<string | undefined> =>
   (await nameHints(scene, name, { outcome }))[0]?.what
 

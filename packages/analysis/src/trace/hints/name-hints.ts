@@ -6,7 +6,7 @@ import { follow } from '../../engine/hops.ts'
 import { lookUp } from '../../engine/look-up.ts'
 import { next } from '../../engine/plan.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import type { Scene } from '../../engine/scene.ts'
+import type { ExplainContext } from '../../engine/scene.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { why } from './why.ts'
 
@@ -22,7 +22,7 @@ const zoneHint: Explanation = {
  * it suggests similar Services.
  */
 export async function nameHints(
-  scene: Scene,
+  context: ExplainContext,
   name: string,
   explanation: Pick<QueryExplanation, 'outcome' | 'zone'> | undefined,
 ): Promise<readonly Explanation[]> {
@@ -34,9 +34,9 @@ export async function nameHints(
   if (outcome === 'no records') return `${bare}.` === clusterZone ? [zoneHint] : []
 
   const [, service = '', ofService] = /^(?:[a-z0-9-]+\.)?([^.]+)\.([^.]+)\.svc\.cluster\.local$/.exec(bare) ?? []
-  if (scene.snapshot.services.get(service, ofService) !== undefined) return whyNoAddress(scene, bare)
+  if (context.snapshot.services.get(service, ofService) !== undefined) return whyNoAddress(context, bare)
   const [label = '', namespace = ''] = bare.split('.')
-  const names = similarServices(scene.snapshot.services, label, namespace)
+  const names = similarServices(context.snapshot.services, label, namespace)
     .slice(0, 3)
     .map(({ metadata }) => `${metadata?.name}.${metadata?.namespace}.svc.cluster.local`)
   if (names.length === 0) return []
@@ -44,13 +44,13 @@ export async function nameHints(
   return [{ where: 'hint', what: `did you mean ${names.join(' or ')}?${walk}` }]
 }
 
-async function whyNoAddress(scene: Scene, name: string): Promise<readonly Explanation[]> {
+async function whyNoAddress(context: ExplainContext, name: string): Promise<readonly Explanation[]> {
   const from = { kind: 'unseen', name: 'a Pod', ip: undefined } as const
-  const lookup = await lookUp(scene, from, name, 'default')
+  const lookup = await lookUp(context, from, name, 'default')
   if (lookup.addresses.length > 0) return []
   // Any port will do, because the path fails before the port is used.
   const target = readTarget({ to: `${name}:1` })
-  return why(follow(scene, [next('name', { from, target, lookup })]), 'dns', 'backend')
+  return why(follow(context, [next('name', { from, target, lookup })]), 'dns', 'backend')
 }
 
 /** Returns a hint if the answer ends in a CNAME outside the cluster, whose addresses only an upstream server knows. */

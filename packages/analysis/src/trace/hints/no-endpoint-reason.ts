@@ -5,11 +5,14 @@ import type { Explanation } from '@kubewire/kube-model'
 import type { Decision } from '@kubewire/nginx-gen/internal'
 import { follow } from '../../engine/hops.ts'
 import { next } from '../../engine/plan.ts'
-import type { Scene } from '../../engine/scene.ts'
+import type { ExplainContext } from '../../engine/scene.ts'
 import { why } from './why.ts'
 
 /** Returns one step with the reason, or none if the request does not fail in one of these two cases. */
-export function noEndpointReason(scene: Scene, { kind, location, targets }: Decision): readonly Explanation[] {
+export function noEndpointReason(
+  context: ExplainContext,
+  { kind, location, targets }: Decision,
+): readonly Explanation[] {
   const { ingress, serviceName = '' } = location?.route ?? {}
   if (kind === 'denied' && ingress !== undefined && location?.denied !== undefined)
     return [{ where: 'why', what: `the location is denied: ${location.denied}`, origin: [ingress] }]
@@ -21,5 +24,5 @@ export function noEndpointReason(scene: Scene, { kind, location, targets }: Deci
   const port = /^\d+$/.test(backend.port) ? Number(backend.port) : backend.port
   const from = { kind: 'unseen', name: 'the controller', ip: undefined } as const
   const reference = { owner: ingress ?? service, field: '', service, port }
-  return why(follow(scene, [next('backend', { from, reference })]), 'service', 'backend')
+  return why(follow(context, [next('backend', { from, reference })]), 'service', 'backend')
 }

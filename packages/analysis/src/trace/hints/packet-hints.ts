@@ -5,7 +5,15 @@ import { buildRuleset, explainPacket, type Packet, simulatePacket } from '@kubew
 import { type ClusterSnapshot, type Explanation, sortedObjects } from '@kubewire/kube-model'
 import { follow } from '../../engine/hops.ts'
 import { next, type ServiceCall } from '../../engine/plan.ts'
-import { externalAddresses, isNode, peerAt, portOf, type Scene, sceneOf, servicesAt } from '../../engine/scene.ts'
+import {
+  createExplainContext,
+  type ExplainContext,
+  externalAddresses,
+  isNode,
+  peerAt,
+  portOf,
+  servicesAt,
+} from '../../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { localAddresses, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
@@ -16,16 +24,16 @@ const mostNodes = 3
 
 /** Returns the steps to append to the packet's explanation. Empty if the packet is not addressed to a Service. */
 export function packetHints(input: Input, settings: ProxySettings, packet: Packet): readonly Explanation[] {
-  const scene = sceneOf(input, { proxy: settings })
+  const context = createExplainContext(input, { proxy: settings })
   const node = nodeOf(input.snapshot, settings)?.metadata?.name ?? settings.node ?? ''
-  const call = callOf(scene, packet)
+  const call = callOf(context, packet)
   if (call === undefined) return []
   const port = portOf(call.service, call.port, call.protocol)
-  const backends = port === undefined ? [] : endpointsOf(scene, slicesFor(scene, call.service), port)
+  const backends = port === undefined ? [] : endpointsOf(context, slicesFor(context, call.service), port)
   const others = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
   return [
     ...why(
-      follow(scene, [next('service', { ...call, node })]),
+      follow(context, [next('service', { ...call, node })]),
       'service',
       ...(backends.length === 0 ? ['backend' as const] : []),
     ),
@@ -41,15 +49,15 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
  * with the matching port is preferred.
  */
 function callOf(
-  scene: Scene,
+  context: ExplainContext,
   { source, destination: ip, destinationPort: port = 0, ...packet }: Packet,
 ): ServiceCall | undefined {
   const protocol = packet.protocol.toUpperCase()
-  const call = { from: peerAt(scene, source), protocol, ip }
-  const addressed = servicesAt(scene, ip.text)
+  const call = { from: peerAt(context, source), protocol, ip }
+  const addressed = servicesAt(context, ip.text)
   const owner = addressed.find((one) => portOf(one, port, protocol))
-  if (owner === undefined && isNode(scene, { kind: 'address', ip }))
-    for (const service of sortedObjects(scene.snapshot.services)) {
+  if (owner === undefined && isNode(context, { kind: 'address', ip }))
+    for (const service of sortedObjects(context.snapshot.services)) {
       const entry = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
       if (entry !== undefined) return { ...call, service, port: entry.port, via: 'nodePort' }
     }

@@ -5,7 +5,7 @@ import type { Explanation } from '@kubewire/kube-model'
 import { decidingHop, shared } from '../../engine/hop.ts'
 import { follow } from '../../engine/hops.ts'
 import { toEndpoint } from '../../engine/plan.ts'
-import { peerAt, sceneOf, servicesAt } from '../../engine/scene.ts'
+import { createExplainContext, peerAt, servicesAt } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 
 /**
@@ -15,15 +15,15 @@ import type { Input } from '../../input/input.ts'
  */
 export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {
   if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []
-  const scene = sceneOf(input, {})
-  const [service] = servicesAt(scene, sent.destination.text)
+  const context = createExplainContext(input, {})
+  const [service] = servicesAt(context, sent.destination.text)
   const paths = arrived.map(({ destination: ip, destinationPort = 0, protocol, isDnat }) => {
-    const found = peerAt(scene, ip)
+    const found = peerAt(context, ip)
     const to =
       found.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : found
-    const flow = { from: peerAt(scene, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }
+    const flow = { from: peerAt(context, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }
     const call = service && { ...flow, service, port: sent.destinationPort ?? 0, via: 'clusterIP' as const }
-    return follow(scene, toEndpoint(flow, call)).filter(({ stage }) => stage === 'egress' || stage === 'ingress')
+    return follow(context, toEndpoint(flow, call)).filter(({ stage }) => stage === 'egress' || stage === 'ingress')
   })
   const hop = decidingHop(shared(paths, 'endpoints'))
   return hop === undefined
