@@ -16,7 +16,7 @@ import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
 import { type AccessPath, type Answer, notServed } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
 import { ownAnswer } from '../diff/answers/simulated-ways.ts'
-import type { Demand } from '../engine/client.ts'
+import type { AuthRequirement } from '../engine/client.ts'
 import { type Directives, directivesAt, type Levels } from './directives.ts'
 import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 
@@ -80,7 +80,7 @@ export function configSimulator(
     const satisfiesAny = argumentOf(levels, 'satisfy') === 'any'
     const way = {
       answer: answerOf(request, trace, levels),
-      demands: [...certificateDemands(request, levels), ...loginDemands(trace, levels, satisfiesAny)],
+      demands: [...certificateRequirements(request, levels), ...authRequirements(trace, levels, satisfiesAny)],
       simulatedFilter,
       satisfiesAny,
     }
@@ -120,7 +120,7 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
 
 /**
  * A pseudo-directive that replaces the `if` which checks the subject of a client certificate. The simulator ignores it,
- * so the request continues, and `certificateDemands` reports it as a requirement.
+ * so the request continues, and `certificateRequirements` reports it as a requirement.
  */
 const nameCheck = 'certificate_name'
 
@@ -170,7 +170,7 @@ function withoutPassword(url: string | undefined): string | undefined {
   return url?.replace(/(?<=:\/\/)[^/]*@/, '…@')
 }
 
-function certificateDemands({ scheme }: SimulatedRequest, levels: Levels): readonly Demand[] {
+function certificateRequirements({ scheme }: SimulatedRequest, levels: Levels): readonly AuthRequirement[] {
   const name = argumentOf(levels, nameCheck)
   if (name !== undefined) return [{ kind: 'client certificate', accepts: [name] }]
   const isRequired = scheme === 'https' && argumentOf(levels, 'ssl_verify_client') === 'on'
@@ -178,16 +178,22 @@ function certificateDemands({ scheme }: SimulatedRequest, levels: Levels): reado
 }
 
 /** Returns the password and external authentication checks that the request had to pass. */
-function loginDemands({ steps, variables }: Trace, levels: Levels, satisfiesAny: boolean): readonly Demand[] {
+function authRequirements(
+  { steps, variables }: Trace,
+  levels: Levels,
+  satisfiesAny: boolean,
+): readonly AuthRequirement[] {
   const checks = steps.filter(({ phase }) => phase === 'access')
   if (satisfiesAny && checks.some(({ node }) => node?.name === 'allow')) return []
   const checkOf = (...names: readonly string[]) => checks.find(({ node }) => names.includes(node?.name ?? ''))?.node
   const needsPassword = checkOf('auth_basic') !== undefined || (argumentOf(levels, 'auth_digest') ?? 'off') !== 'off'
   const subrequest = checkOf('auth_request', 'access_by_lua_block')
-  const demands: Demand[] = needsPassword ? [{ kind: 'basic authentication', accepts: ['a password'] }] : []
-  if (subrequest === undefined) return demands
+  const requirements: AuthRequirement[] = needsPassword
+    ? [{ kind: 'basic authentication', accepts: ['a password'] }]
+    : []
+  if (subrequest === undefined) return requirements
   const url = subrequestUrl(levels, subrequest.name === 'auth_request' ? subrequest.args[0] : variables['auth_path'])
-  return [...demands, { kind: 'external authentication', accepts: [url] }]
+  return [...requirements, { kind: 'external authentication', accepts: [url] }]
 }
 
 /**

@@ -67,7 +67,7 @@ export function requestVerdict(
 }
 
 function authUrlOf({ way }: ConfigResult): string | undefined {
-  return way.demands?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
+  return way.requirements?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
 }
 
 function onlyAddsRootPath(theirs: string | undefined, ours: string | undefined): boolean {

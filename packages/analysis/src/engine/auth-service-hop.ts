@@ -17,7 +17,7 @@ const isIngressNginx = oncePer(runsIngressNginx)
 export function authServiceHop(
   scene: ExplainContext,
   model: Model,
-  { demands = [], protections: { authUrl }, satisfiesAny }: Access,
+  { requirements: demands = [], protections: { authUrl }, satisfiesAny }: Access,
   request: WebRequest,
   fields: { readonly url: Field; readonly signIn: Field },
 ): Hop | undefined {

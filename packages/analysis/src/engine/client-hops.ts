@@ -6,7 +6,7 @@ import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire
 import type { Decision } from '@kubewire/nginx-gen/internal'
 import { admitsAll } from '../input/access.ts'
 import { oncePer } from '../input/knows.ts'
-import { type Credential, type Login, outsideAddress, printDemand, unmetDemand } from './client.ts'
+import { type Credential, type Login, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
 import { frontServices, printAddressDoubt, replacingAddress } from './client-address.ts'
 import { type Access, forSimulation, withPassword } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
@@ -51,7 +51,7 @@ export function clientHops(
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
     const doubt = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
-    const missing = credentials && unmetDemand(access, credentials)
+    const missing = credentials && unmetRequirement(access, credentials)
     const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
     return mayBeExempt && credentials ? [{ ...doubt, needsLogin: true }] : [doubt, ...login]
   }
@@ -62,9 +62,9 @@ export function clientHops(
 
 /** Returns a failing hop if the client is known to lack a required credential. */
 export function loginHops(login: Login, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
-  const missing = credentials && unmetDemand(login, credentials)
+  const missing = credentials && unmetRequirement(login, credentials)
   if (missing === undefined) return []
-  const what = `the URL needs a login: it ${printDemand(missing)}`
+  const what = `the URL needs a login: it ${printRequirement(missing)}`
   return [
     fails('route', { ...fieldOf(missing.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
   ]

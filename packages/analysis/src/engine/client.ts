@@ -25,7 +25,7 @@ export interface Credential {
 }
 
 /** An authentication requirement. Any one of the credential IDs in `accepts` satisfies it. */
-export interface Demand {
+export interface AuthRequirement {
   readonly kind: Credential['kind']
   readonly accepts: readonly string[]
 }
@@ -59,8 +59,8 @@ export function isPrivateAddress(address: string): boolean {
 }
 
 /** Reports whether a credential satisfies a requirement. */
-export function meets({ kind, id }: Credential, demand: Demand): boolean {
-  return demand.kind === kind && (id === undefined || demand.accepts.includes(id))
+export function meets({ kind, id }: Credential, requirement: AuthRequirement): boolean {
+  return requirement.kind === kind && (id === undefined || requirement.accepts.includes(id))
 }
 
 /** Describes a client, for example `192.0.2.99 with a password`. */
@@ -77,7 +77,7 @@ function printCredential({ kind, id }: Credential): string {
 
 /** All authentication requirements of a route. */
 export interface Login {
-  readonly demands?: readonly Demand[]
+  readonly requirements?: readonly AuthRequirement[]
   /**
    * nginx's `satisfy any`: if both a password and a session are required, either is enough. A required client
    * certificate is still needed.
@@ -88,18 +88,18 @@ export interface Login {
 /**
  * Returns the first requirement that denies a client with these credentials, or undefined if the client is admitted.
  */
-export function unmetDemand(
-  { demands = [], satisfiesAny }: Login,
+export function unmetRequirement(
+  { requirements = [], satisfiesAny }: Login,
   credentials: readonly Credential[],
-): Demand | undefined {
-  const unmet = demands.filter((demand) => !credentials.some((credential) => meets(credential, demand)))
-  const isReplaceable = ({ kind }: Demand): boolean => kind !== 'client certificate'
-  const isLoggedIn = satisfiesAny && unmet.filter(isReplaceable).length < demands.filter(isReplaceable).length
-  return unmet.find((demand) => !(isLoggedIn && isReplaceable(demand)))
+): AuthRequirement | undefined {
+  const unmet = requirements.filter((requirement) => !credentials.some((credential) => meets(credential, requirement)))
+  const isReplaceable = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
+  const isLoggedIn = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
+  return unmet.find((requirement) => !(isLoggedIn && isReplaceable(requirement)))
 }
 
 /** Describes what happens to a request that does not satisfy a requirement. */
-export function printDemand({ kind, accepts }: Demand): string {
+export function printRequirement({ kind, accepts }: AuthRequirement): string {
   if (kind === 'external authentication') return `is refused by ${accepts.join(' and ')}`
   return kind === 'basic authentication' ? 'answers 401 without a valid password' : 'requires a client certificate'
 }

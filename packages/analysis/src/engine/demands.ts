@@ -6,10 +6,10 @@ import type { RouteFilter } from '@kubewire/kube-model/gateway'
 import type { Backend, Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { type GatewayTrace, type Protections, protectionsOf } from '@kubewire/nginx-gen/gateway'
 import type { Branch } from '@kubewire/nginx-gen/internal'
-import type { Demand, Login } from './client.ts'
+import type { AuthRequirement, Login } from './client.ts'
 
 /**
- * The access controls that apply to one simulated request. `demands` is valid only for the simulated client address,
+ * The access controls that apply to one simulated request. `requirements` is valid only for the simulated client address,
  * because an allowed address can replace authentication.
  */
 export interface Access extends Login {
@@ -38,28 +38,28 @@ export function accessOf(
   const ofListener = validation && (validation.isOptional ? 'optional_no_ca' : 'on')
   const certificateMode = ofListener ?? clientAuth?.verifyClient ?? 'off'
   const facts = new Set(trace.steps.map(({ fact }) => fact))
-  const demands: Demand[] = []
+  const requirements: AuthRequirement[] = []
   // nginx verifies a certificate only on a TLS connection, but checks the certificate's name on plain HTTP too.
   if (
     !facts.has('passthrough') &&
     (clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https'))
   )
-    demands.push({ kind: 'client certificate', accepts: ['a certificate'] })
+    requirements.push({ kind: 'client certificate', accepts: ['a certificate'] })
   // The trace records only the deciding check, so the other configured checks are added here. It records none if the
   // client's address is enough or a snippet disables them.
   const isChecked = facts.has('needs-password') || facts.has('needs-subrequest') || facts.has('address-denied')
   if (facts.has('needs-password') || (isChecked && passwords !== undefined))
-    demands.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
+    requirements.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
   if (facts.has('needs-subrequest') || (isChecked && authUrl !== undefined))
-    demands.push({ kind: 'external authentication', accepts: [authUrl ?? 'a snippet'] })
-  return { demands, satisfiesAny, protections, certificateMode }
+    requirements.push({ kind: 'external authentication', accepts: [authUrl ?? 'a snippet'] })
+  return { requirements, satisfiesAny, protections, certificateMode }
 }
 
 /**
  * Returns the requirement of an ExternalAuth filter as the Gateway API specifies it, for a Gateway whose controller is
  * not simulated.
  */
-export function demandOf({ externalAuth }: RouteFilter, route: ObjectRef): readonly Demand[] {
+export function filterRequirements({ externalAuth }: RouteFilter, route: ObjectRef): readonly AuthRequirement[] {
   if (externalAuth === undefined) return []
   const { name, namespace = route.namespace, port } = externalAuth.backendRef ?? {}
   const url = `http://${name}.${namespace}.svc:${port}${externalAuth.http?.path ?? ''}`

@@ -14,7 +14,7 @@ import { weighted, writtenRoute } from '../input/gateway-input.ts'
 import { howToKnow } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { clientHops, loginHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
-import { accessOf, demandOf } from './demands.ts'
+import { accessOf, filterRequirements } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import {
   authenticationHops,
@@ -139,9 +139,9 @@ function admissionHops(
   written: RouteRule,
 ): readonly Hop[] | undefined {
   if (model === undefined) {
-    const demands = (written.filters ?? []).flatMap((filter) => demandOf(filter, origin.object))
-    const hops = loginHops({ demands }, request, () => origin)
-    return request.credentials && (hops.length > 0 || vendorFilters(written).length === demands.length)
+    const requirements = (written.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
+    const hops = loginHops({ requirements }, request, () => origin)
+    return request.credentials && (hops.length > 0 || vendorFilters(written).length === requirements.length)
       ? hops
       : undefined
   }

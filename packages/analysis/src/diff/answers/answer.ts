@@ -3,7 +3,7 @@
 // program's configuration, so that `judge` can compare any two.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
-import { type Client, isListed, type Login, printDemand, unmetDemand } from '../../engine/client.ts'
+import { type Client, isListed, type Login, printRequirement, unmetRequirement } from '../../engine/client.ts'
 
 /** Whether one client is admitted, and which backends it reaches. */
 export interface Answer {
@@ -188,7 +188,7 @@ function weakestOnAll(guard: Guard, answers: readonly Answer[]): Guard | undefin
 
 /** Applies the network, source range and authentication conditions of one path to a client. */
 function answerOn(
-  { answer, isInternal, filters = [], demands = [], satisfiesAny }: AccessPath,
+  { answer, isInternal, filters = [], requirements = [], satisfiesAny }: AccessPath,
   client: Client,
 ): Answer {
   const refused = (text: string, barrier?: string): Answer => ({
@@ -205,6 +205,6 @@ function answerOn(
     if (allowed.length > 0 && !isListed(allowed, client.address))
       return refused(`admits only ${allowed.join(', ')}`, 'source ranges')
   }
-  const missing = unmetDemand({ demands, satisfiesAny }, client.credentials)
-  return missing === undefined ? answer : refused(printDemand(missing), missing.kind)
+  const missing = unmetRequirement({ requirements, satisfiesAny }, client.credentials)
+  return missing === undefined ? answer : refused(printRequirement(missing), missing.kind)
 }

@@ -12,7 +12,7 @@ import type {
 } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { demandOf } from '../../engine/demands.ts'
+import { filterRequirements } from '../../engine/demands.ts'
 import { chooseRule } from '../../engine/http-route-match.ts'
 import { matchingRules } from '../../engine/ingress-by-spec.ts'
 import { hostRank, type Rule } from '../../engine/ingress-rules.ts'
@@ -182,7 +182,7 @@ export function routePath(
   ]
   return {
     ...common,
-    demands: filtersOf(input, route, index).flatMap((filter) => demandOf(filter, route)),
+    requirements: filtersOf(input, route, index).flatMap((filter) => filterRequirements(filter, route)),
     answer: { ...leadsTo(backends, objects), guards, rule },
   }
 }

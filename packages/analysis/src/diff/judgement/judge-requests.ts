@@ -79,7 +79,7 @@ export function addressesFor(paths: readonly AccessPath[]): readonly string[] {
  */
 export function clientsAt(address: string, paths: readonly AccessPath[]): readonly Client[] {
   const networks = paths.some(({ isInternal }) => isInternal) ? [false, true] : [false]
-  const sets = credentialSets(paths.flatMap(({ demands = [] }) => demands))
+  const sets = credentialSets(paths.flatMap(({ requirements = [] }) => requirements))
   return networks.flatMap((isOnPrivateNetwork) =>
     sets.map((credentials) => ({ address, isOnPrivateNetwork, credentials })),
   )

@@ -2,7 +2,14 @@
 // side treat differently.
 
 import { ipOf } from '@kubewire/kube-model'
-import { type Credential, type Demand, isListed, meets, outsideAddress, parsedRanges } from '../../engine/client.ts'
+import {
+  type AuthRequirement,
+  type Credential,
+  isListed,
+  meets,
+  outsideAddress,
+  parsedRanges,
+} from '../../engine/client.ts'
 
 const outsideIPv6Address = '2001:db8::99'
 
@@ -36,9 +43,11 @@ export function boundaryAddresses(ranges: readonly string[]): readonly string[] 
 }
 
 /** Returns every set of credentials that these auth requirements distinguish, smallest first. */
-export function credentialSets(demands: readonly Demand[]): readonly (readonly Credential[])[] {
-  const accepted = demands.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))
-  const distinct = firstOfEach(accepted, (credential) => demands.map((demand) => meets(credential, demand)))
+export function credentialSets(requirements: readonly AuthRequirement[]): readonly (readonly Credential[])[] {
+  const accepted = requirements.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))
+  const distinct = firstOfEach(accepted, (credential) =>
+    requirements.map((requirement) => meets(credential, requirement)),
+  )
   let sets: readonly (readonly Credential[])[] = [[]]
   // A request carries at most one credential of each kind.
   for (const kind of new Set(distinct.map((one) => one.kind))) {
