@@ -31,7 +31,7 @@ import type { LocalDetector } from './proxy/local-traffic.ts'
 import { sliceServiceKey } from './proxy/merge-slices.ts'
 import { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 import type { PortView } from './proxy/sections/section.ts'
-import type { ServicePortFacts } from './proxy/service-port.ts'
+import type { ServicePortInfo } from './proxy/service-port.ts'
 import { createRulesEngine, type RulesEngine } from './rules-engine.ts'
 
 /** The options of `generateRules`. The default `family` is 4; the others have kube-proxy's defaults. */
@@ -230,6 +230,6 @@ function lostAffinityWarnings(ports: readonly PortView[]): Problem[] {
 }
 
 /** Returns one port of each Service, by `namespace/name`, for checks of settings that all its ports share. */
-function byService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortFacts> {
+function byService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortInfo> {
   return new Map(ports.map(({ facts }) => [objectKey(facts.namespace, facts.serviceName), facts]))
 }

@@ -37,20 +37,21 @@ export function accessOf(
   const validation = gateway?.port.clientValidation
   const ofListener = validation && (validation.isOptional ? 'optional_no_ca' : 'on')
   const certificateMode = ofListener ?? clientAuth?.verifyClient ?? 'off'
-  const facts = new Set(trace.steps.map(({ fact }) => fact))
+  const traceEvents = new Set(trace.steps.map(({ fact }) => fact))
   const requirements: AuthRequirement[] = []
   // nginx verifies a certificate only on a TLS connection, but checks the certificate's name on plain HTTP too.
   if (
-    !facts.has('passthrough') &&
+    !traceEvents.has('passthrough') &&
     (clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https'))
   )
     requirements.push({ kind: 'client certificate', accepts: ['a certificate'] })
   // The trace records only the deciding check, so the other configured checks are added here. It records none if the
   // client's address is enough or a snippet disables them.
-  const isChecked = facts.has('needs-password') || facts.has('needs-subrequest') || facts.has('address-denied')
-  if (facts.has('needs-password') || (isChecked && passwords !== undefined))
+  const isChecked =
+    traceEvents.has('needs-password') || traceEvents.has('needs-subrequest') || traceEvents.has('address-denied')
+  if (traceEvents.has('needs-password') || (isChecked && passwords !== undefined))
     requirements.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
-  if (facts.has('needs-subrequest') || (isChecked && authUrl !== undefined))
+  if (traceEvents.has('needs-subrequest') || (isChecked && authUrl !== undefined))
     requirements.push({ kind: 'external authentication', accepts: [authUrl ?? 'a snippet'] })
   return { requirements, satisfiesAny, protections, certificateMode }
 }

@@ -258,7 +258,7 @@ export function notAttached(
   const bySelector =
     fault.reason === 'NotAllowedByListeners' &&
     gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
-  if (bySelector && context.policies.facts.namespaceLabels(route.ref.namespace ?? '') === undefined)
+  if (bySelector && context.policies.environment.namespaceLabels(route.ref.namespace ?? '') === undefined)
     return unknown('route', {
       ...trouble,
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,

@@ -91,7 +91,8 @@ function denial(
     const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
     const wouldAllow = (rulesOf(policy, direction) ?? []).some(
       (rule) =>
-        allMatch([matchPeers(rule, other, pod.namespace, context.policies.facts), matchPorts(rule, flow)]) === true,
+        allMatch([matchPeers(rule, other, pod.namespace, context.policies.environment), matchPorts(rule, flow)]) ===
+        true,
     )
     const [key = '', value] = label?.split('=') ?? []
     const matching = Object.entries(policy.spec?.podSelector?.matchLabels ?? {}).filter(

@@ -146,7 +146,7 @@ export function isOutsider(context: ExplainContext, peer: Peer): boolean {
   if (peer.kind !== 'address') return false
   const { ip } = peer
   if (ip === undefined) return true
-  const { podNetworks } = context.policies.facts
+  const { podNetworks } = context.policies.environment
   return !isPrivate(ip) && !isNode(context, peer) && !podNetworks.some((network) => contains(network, ip))
 }
 
@@ -159,7 +159,7 @@ export function peerAt(context: ExplainContext, ip: Ip): Peer {
   const mayBePod =
     !isNode(context, { kind: 'address', ip }) &&
     !context.knows('Pod') &&
-    context.policies.facts.podNetworks.some((network) => contains(network, ip))
+    context.policies.environment.podNetworks.some((network) => contains(network, ip))
   return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
 }
 

@@ -55,7 +55,7 @@ export function endpointsOf(
         const isOutside =
           found.kind === 'address' &&
           !isPod &&
-          !context.policies.facts.podNetworks.some((network) => contains(network, ip))
+          !context.policies.environment.podNetworks.some((network) => contains(network, ip))
         const peer: Peer =
           found.kind === 'pod' || isOutside
             ? found

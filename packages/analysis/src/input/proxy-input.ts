@@ -63,7 +63,7 @@ export function nodeOf(snapshot: ClusterSnapshot, values: ProxySettings): Node |
 export function proxyOptionsOf(snapshot: ClusterSnapshot, values: ProxySettings, family: IpFamily): ProxyOptions {
   const node = nodeOf(snapshot, values)
   const configuration = configurationOf(node, values)
-  const facts = {
+  const nodeInfo = {
     nodeName: node?.metadata?.name ?? values.node ?? '',
     node,
     nodeIps: detectNodeIps(nodeAddresses(node), configuration.bindAddress),
@@ -71,7 +71,7 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, values: ProxySettings,
     isTcpLiberal: false,
     hasNfacct: false,
   }
-  return familyOptions(configuration, facts, family)
+  return familyOptions(configuration, nodeInfo, family)
 }
 
 /**

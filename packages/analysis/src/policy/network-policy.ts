@@ -83,7 +83,7 @@ export interface Flow {
 export type Match = boolean | string
 
 /** The information about the cluster that matching needs, besides the two ends of the connection. */
-export interface PolicyFacts {
+export interface PolicyEnvironment {
   /** Returns the labels of a Namespace, or undefined if they are not known. */
   namespaceLabels(name: string): Labels | undefined
   /** The ranges that may contain Pod addresses. */
@@ -151,16 +151,21 @@ export function matchPorts({ ports }: PolicyRule, flow: Flow): Match {
 }
 
 /** Matches a rule's peers against the other end of a connection. `namespace` is the policy's namespace. */
-export function matchPeers({ peers }: PolicyRule, other: Peer, namespace: string, facts: PolicyFacts): Match {
-  return peers.length === 0 || anyMatch(peers.map((peer) => matchPeer(peer, other, namespace, facts)))
+export function matchPeers(
+  { peers }: PolicyRule,
+  other: Peer,
+  namespace: string,
+  environment: PolicyEnvironment,
+): Match {
+  return peers.length === 0 || anyMatch(peers.map((peer) => matchPeer(peer, other, namespace, environment)))
 }
 
 /**
  * Matches a selector against a namespace. Without the Namespace object, only requirements on
  * `kubernetes.io/metadata.name` can be decided.
  */
-export function matchNamespace(selector: LabelSelector, name: string, facts: PolicyFacts): Match {
-  const labels = facts.namespaceLabels(name)
+export function matchNamespace(selector: LabelSelector, name: string, environment: PolicyEnvironment): Match {
+  const labels = environment.namespaceLabels(name)
   const own = { ...labels, [nameLabel]: name }
   return allMatch(
     (requirementsOf(selector) ?? [undefined]).map((requirement): Match => {
@@ -177,9 +182,9 @@ function matchPeer(
   { ipBlock, podSelector, namespaceSelector }: PolicyPeer,
   other: Peer,
   namespace: string,
-  facts: PolicyFacts,
+  environment: PolicyEnvironment,
 ): Match {
-  if (ipBlock !== undefined) return matchBlock(ipBlock, other, facts)
+  if (ipBlock !== undefined) return matchBlock(ipBlock, other, environment)
   if (other.kind === 'address' || (podSelector === undefined && namespaceSelector === undefined)) return false
   if (other.kind === 'unseen') {
     if (namespaceSelector === undefined) return false
@@ -191,7 +196,7 @@ function matchPeer(
     selects(podSelector, pod.labels),
     namespaceSelector === undefined
       ? pod.namespace === namespace
-      : matchNamespace(namespaceSelector, pod.namespace, facts),
+      : matchNamespace(namespaceSelector, pod.namespace, environment),
   ])
   return match === true && pod.spec.hostNetwork ? hostNetworkDoubt(pod) : match
 }
@@ -210,22 +215,22 @@ const parseBlock = oncePer(({ cidr = '', except = [] }: NonNullable<PolicyPeer['
   holes: except.flatMap((text) => parseCidrSloppy(text) ?? []),
 }))
 
-function matchBlock(ipBlock: NonNullable<PolicyPeer['ipBlock']>, other: Peer, facts: PolicyFacts): Match {
+function matchBlock(ipBlock: NonNullable<PolicyPeer['ipBlock']>, other: Peer, environment: PolicyEnvironment): Match {
   const { cidr, block, holes } = parseBlock(ipBlock)
   if (block === undefined) return false
   const isPod = other.kind !== 'address'
   const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
-  const family = other.ip?.family ?? (isPod ? facts.podNetworks[0]?.family : 4)
+  const family = other.ip?.family ?? (isPod ? environment.podNetworks[0]?.family : 4)
   let match: Match
   if (ip !== undefined) match = contains(block, ip) && !holes.some((hole) => contains(hole, ip))
   else if (block.family !== family) match = false
   else {
     const doubt = `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
-    const ranges = isPod ? facts.podNetworks.filter(({ family }) => family === block.family) : []
+    const ranges = isPod ? environment.podNetworks.filter(({ family }) => family === block.family) : []
     const shares = isPod ? ranges.map((range) => coverage(range, block, holes)) : [publicCoverage(block, holes)]
     match = !shares.every((one) => one === 'none') && (shares.every((one) => one === 'all') || doubt)
   }
-  return match !== false && isPod ? (facts.ipBlockDoubt ?? match) : match
+  return match !== false && isPod ? (environment.ipBlockDoubt ?? match) : match
 }
 
 const within = (inner: Cidr, outer: Cidr): boolean =>

@@ -4,7 +4,7 @@
 
 import type { KubeObject, LabelSelector } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
-import { type Direction, matchNamespace, type PolicyFacts, selects } from './network-policy.ts'
+import { type Direction, matchNamespace, type PolicyEnvironment, selects } from './network-policy.ts'
 
 /**
  * The recognized kinds, with the group and plural needed to list them. In the table, `*` marks a cluster-scoped kind.
@@ -47,14 +47,19 @@ interface OtherSpec {
 }
 
 /** Reports whether a policy could affect this Pod and direction. Returns false only if it certainly cannot. */
-export function couldApply(policy: KubeObject, pod: KnownPod, direction: Direction, facts: PolicyFacts): boolean {
+export function couldApply(
+  policy: KubeObject,
+  pod: KnownPod,
+  direction: Direction,
+  environment: PolicyEnvironment,
+): boolean {
   const { group = '', isNamespaced } = kindOf(policy) ?? {}
   const { namespace } = policy.metadata ?? {}
   const isMeshWide = group === 'security.istio.io' && namespace === 'istio-system'
   if (isNamespaced && namespace !== pod.namespace && !isMeshWide) return false
   const { spec, specs } = policy as { readonly spec?: OtherSpec; readonly specs?: readonly OtherSpec[] }
   try {
-    return [spec ?? [], specs ?? []].flat().some((one) => specApplies(group, one, pod, direction, facts))
+    return [spec ?? [], specs ?? []].flat().some((one) => specApplies(group, one, pod, direction, environment))
   } catch {
     // These objects are not validated against a schema. Assume that a malformed one applies.
     return true
@@ -70,7 +75,13 @@ export function mayOverrule(kind: string): boolean {
   return !/^(?:AuthorizationPolicy|BaselineAdminNetworkPolicy)\b/.test(kind)
 }
 
-function specApplies(group: string, spec: OtherSpec, pod: KnownPod, direction: Direction, facts: PolicyFacts): boolean {
+function specApplies(
+  group: string,
+  spec: OtherSpec,
+  pod: KnownPod,
+  direction: Direction,
+  environment: PolicyEnvironment,
+): boolean {
   if (group === 'security.istio.io')
     return direction === 'ingress' && selects(spec.selector as LabelSelector, pod.labels)
   const hasRules = spec[direction] !== undefined || spec[`${direction}Deny`] !== undefined
@@ -97,7 +108,7 @@ function specApplies(group: string, spec: OtherSpec, pod: KnownPod, direction: D
   const namespaceSelector = namespaces ?? pods?.namespaceSelector ?? {}
   return (
     hasRules &&
-    matchNamespace(namespaceSelector, pod.namespace, facts) !== false &&
+    matchNamespace(namespaceSelector, pod.namespace, environment) !== false &&
     selects(pods?.podSelector, pod.labels)
   )
 }

@@ -26,7 +26,7 @@ import {
   matchPorts,
   type NetworkPolicy,
   type Peer,
-  type PolicyFacts,
+  type PolicyEnvironment,
   type PolicyRule,
   privateNetworks,
   rulesOf,
@@ -58,7 +58,7 @@ export interface PolicyDecision {
  */
 export interface PolicyIndex {
   readonly all: readonly NetworkPolicy[]
-  readonly facts: PolicyFacts
+  readonly environment: PolicyEnvironment
   /** Returns the NetworkPolicies that select a Pod and restrict the given direction. */
   isolating(pod: KnownPod, direction: Direction): readonly NetworkPolicy[]
   decide(flow: Flow, direction: Direction): PolicyDecision
@@ -92,7 +92,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const others = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
   const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
   const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
-  const facts = factsOf(input, isComplete)
+  const environment = environmentOf(input, isComplete)
   const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
     [[], ...Object.entries(labels)]
       .flatMap((label) => byLabel.get(`${namespace} ${label.join('=')}`) ?? [])
@@ -105,7 +105,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
   const doubtsAbout = (pod: KnownPod, direction: Direction, isAllowed: Match): readonly Doubt[] => {
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
-    const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, facts))
+    const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment))
     const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
     return [
       ...foreign.slice(0, 1).map((doubted) => ({
@@ -150,7 +150,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
         (rulesOf(policy, direction) ?? []).map((rule) => ({
           policy,
           rule,
-          peers: matchPeers(rule, other, pod.namespace, facts),
+          peers: matchPeers(rule, other, pod.namespace, environment),
           ports: matchPorts(rule, flow),
         })),
       )
@@ -171,7 +171,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     const [doubt = result] = doubtsAbout(pod, direction, result.isAllowed)
     return { isolating: policies, rules, ...doubt }
   }
-  return { all, facts, isolating, decide }
+  return { all, environment, isolating, decide }
 }
 
 type Doubt = Pick<PolicyDecision, 'isAllowed' | 'doubted'>
@@ -196,7 +196,7 @@ export function otherRef(policy: KubeObject): ReturnType<typeof refOf> {
   return otherPolicyKinds.some((one) => one.kind === kind && !one.isNamespaced) ? { kind, name } : refOf(policy)
 }
 
-function factsOf(input: Input, isComplete: boolean): PolicyFacts {
+function environmentOf(input: Input, isComplete: boolean): PolicyEnvironment {
   const namespaces = new Map(
     input.objects
       .filter(({ kind }) => kind === 'Namespace')

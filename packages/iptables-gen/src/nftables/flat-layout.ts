@@ -5,7 +5,7 @@
 // Ports with session affinity keep kube-proxy's per-port chains, because deleting an endpoint's affinity set there
 // releases all its clients atomically.
 
-import type { EndpointFacts } from '../proxy/endpoint.ts'
+import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
 import { sizeBits, sizeClassOf } from './flat-ladder.ts'
 import { inSlotOrder } from './flat-slots.ts'
@@ -104,14 +104,14 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
 
 function slotEntries(
   to: Destination,
-  endpoints: readonly EndpointFacts[],
-  local: readonly EndpointFacts[],
+  endpoints: readonly EndpointInfo[],
+  local: readonly EndpointInfo[],
 ): readonly ContainerEntry[] {
   return [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
 }
 
 /** Returns one map element for each endpoint, and the set elements that encode the destination's size class. */
-function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[]): readonly ContainerEntry[] {
+function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
   const map = endpointMap(pool, to.addressing, to.protocol)
   const entries = inSlotOrder(endpoints).map(
     ({ ip, port }, slot): ContainerEntry => [map, { key: `${to.shortKey} . ${slot}`, address: ip.text, port }],

@@ -2,21 +2,21 @@
 // flat-layout.ts. The assignment depends only on the endpoints, so a restart does not change it. Adding or removing one
 // of N endpoints moves about 2 ln N of the others.
 
-import type { EndpointFacts } from '../proxy/endpoint.ts'
+import type { EndpointInfo } from '../proxy/endpoint.ts'
 import { exactSlots } from './flat-ladder.ts'
 
 // Caches the order, because all destinations of a Service port share one endpoint list.
-const orders = new WeakMap<readonly EndpointFacts[], readonly EndpointFacts[]>()
+const orders = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
 
 /**
  * Returns the endpoints in slot order. Up to `exactSlots` endpoints keep their order. In a longer list, each endpoint
  * takes the first free slot in its own pseudo-random sequence.
  */
-export function inSlotOrder(endpoints: readonly EndpointFacts[]): readonly EndpointFacts[] {
+export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
   if (endpoints.length <= exactSlots) return endpoints
   const known = orders.get(endpoints)
   if (known !== undefined) return known
-  const slots = new Array<EndpointFacts>(endpoints.length)
+  const slots = new Array<EndpointInfo>(endpoints.length)
   for (const endpoint of endpoints) {
     let key = hashText(endpoint.text)
     let slot = consistentSlot(key, slots.length)

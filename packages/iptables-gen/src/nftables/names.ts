@@ -2,15 +2,15 @@
 // that makes it unique, and the rest is for readability. Source: kube-proxy 1.36 pkg/proxy/nftables.
 
 import { hashName } from '../proxy/hash.ts'
-import type { ServicePortFacts } from '../proxy/service-port.ts'
+import type { ServicePortInfo } from '../proxy/service-port.ts'
 
 const maxLength = 240
 
 // Hashing is slow, and all chains and elements of a port need the same name.
-const names = new WeakMap<ServicePortFacts, string>()
+const names = new WeakMap<ServicePortInfo, string>()
 
 /** Returns `HASH-namespace/service/protocol/portName`. */
-export function nftServiceName(port: ServicePortFacts): string {
+export function nftServiceName(port: ServicePortInfo): string {
   const known = names.get(port)
   if (known !== undefined) return known
   const name = named(baseName(port))
@@ -19,11 +19,11 @@ export function nftServiceName(port: ServicePortFacts): string {
 }
 
 /** Returns `HASH-namespace/service/protocol/portName__address/port`. Colons in an IPv6 address become dots. */
-export function nftEndpointName(port: ServicePortFacts, address: string, endpointPort: number): string {
+export function nftEndpointName(port: ServicePortInfo, address: string, endpointPort: number): string {
   return named(`${baseName(port)}__${address.replaceAll(':', '.')}/${endpointPort}`)
 }
 
-function baseName({ namespace, serviceName, protocol, portName }: ServicePortFacts): string {
+function baseName({ namespace, serviceName, protocol, portName }: ServicePortInfo): string {
   return `${namespace}/${serviceName}/${protocol.toLowerCase()}/${portName}`
 }
 

@@ -3,7 +3,7 @@
 
 import { type Cidr, cidrOf, contains, familyBits } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
-import type { EndpointFacts } from '../proxy/endpoint.ts'
+import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
 import type { NewParts } from './changes.ts'
 import { nftEndpointName, nftServiceName } from './names.ts'
@@ -45,7 +45,7 @@ export function sharedMembers(port: PortView): readonly (readonly [set: string, 
  * Returns the key of a connection from an endpoint to itself. Such a connection must be masqueraded, or its reply would
  * bypass the NAT.
  */
-function hairpin({ facts }: PortView, { ip, port }: EndpointFacts): string {
+function hairpin({ facts }: PortView, { ip, port }: EndpointInfo): string {
   return `${ip.text} . ${ip.text} . ${facts.protocol.toLowerCase()} . ${port}`
 }
 
@@ -75,7 +75,7 @@ function dispatchChains(port: PortView): readonly NftChain[] {
  * Returns the rules that pick an endpoint. With session affinity, a known client is first sent to its previous
  * endpoint.
  */
-function dispatch(port: PortView, endpoints: readonly EndpointFacts[]): readonly NftRule[] {
+function dispatch(port: PortView, endpoints: readonly EndpointInfo[]): readonly NftRule[] {
   const { facts } = port
   if (facts.affinitySeconds === undefined) {
     const to = endpoints.map(({ ip, port: number }) => ({ address: ip.text, port: number }))

@@ -2,17 +2,17 @@
 // fallback to terminating endpoints. Both proxy modes use the result. Source: kube-proxy 1.36 pkg/proxy/topology.go;
 // KEP-1669 (terminating), KEP-2433 and KEP-3015 (hints).
 
-import type { EndpointFacts } from './endpoint.ts'
-import type { ServicePortFacts } from './service-port.ts'
+import type { EndpointInfo } from './endpoint.ts'
+import type { ServicePortInfo } from './service-port.ts'
 
 /** The endpoints of one Service port, grouped by the traffic that they receive. */
 export interface CategorizedEndpoints {
   /** The endpoints for the Cluster traffic policy. Empty if no traffic uses that policy. */
-  readonly cluster: readonly EndpointFacts[]
+  readonly cluster: readonly EndpointInfo[]
   /** The endpoints for the Local traffic policy. Empty if no traffic uses that policy. */
-  readonly local: readonly EndpointFacts[]
+  readonly local: readonly EndpointInfo[]
   /** The union of `cluster` and `local`. Each gets an endpoint chain. */
-  readonly reachable: readonly EndpointFacts[]
+  readonly reachable: readonly EndpointInfo[]
   /** True if the port has a usable endpoint on any node. External addresses get NAT rules only then. */
   readonly hasEndpoints: boolean
   /** True if this node has an endpoint to which it can send traffic for the cluster IP. */
@@ -22,26 +22,26 @@ export interface CategorizedEndpoints {
 }
 
 /** Reports whether the port has a NodePort, load balancer IP or external IP in its family. */
-export function isExternallyAccessible(port: ServicePortFacts): boolean {
+export function isExternallyAccessible(port: ServicePortInfo): boolean {
   return port.nodePort !== undefined || port.vips.length > 0 || port.externalIps.length > 0
 }
 
 /** Reports whether any traffic to the port may go to endpoints on all nodes. */
-export function usesClusterEndpoints(port: ServicePortFacts): boolean {
+export function usesClusterEndpoints(port: ServicePortInfo): boolean {
   return !port.isInternalLocal || isExternallyAccessible(port)
 }
 
 /** Reports whether any traffic to the port is restricted to endpoints on this node. */
-export function usesLocalEndpoints(port: ServicePortFacts): boolean {
+export function usesLocalEndpoints(port: ServicePortInfo): boolean {
   return port.isInternalLocal || (port.isExternalLocal && isExternallyAccessible(port))
 }
 
-const none: readonly EndpointFacts[] = []
+const none: readonly EndpointInfo[] = []
 
 /** Groups the endpoints of a Service port for the given node and zone. */
 export function categorizeEndpoints(
-  endpoints: readonly EndpointFacts[],
-  port: ServicePortFacts,
+  endpoints: readonly EndpointInfo[],
+  port: ServicePortInfo,
   node: { readonly nodeName: string; readonly zone?: string | undefined },
 ): CategorizedEndpoints {
   const usesCluster = usesClusterEndpoints(port)
@@ -68,7 +68,7 @@ type TopologyMode = 'node' | 'zone' | 'none'
 
 // Hints are used only if every ready endpoint has them, and at least one names this node or its zone.
 function topologyMode(
-  endpoints: readonly EndpointFacts[],
+  endpoints: readonly EndpointInfo[],
   { nodeName, zone }: { readonly nodeName: string; readonly zone?: string | undefined },
 ): TopologyMode {
   if (endpoints.every((e) => e.zoneHints.length + e.nodeHints.length === 0)) return 'none'
@@ -81,7 +81,7 @@ function topologyMode(
 }
 
 function isAdmitted(
-  endpoint: EndpointFacts,
+  endpoint: EndpointInfo,
   mode: TopologyMode,
   { nodeName, zone }: { readonly nodeName: string; readonly zone?: string | undefined },
 ): boolean {
@@ -94,20 +94,20 @@ function isAdmitted(
  * still serving.
  */
 function readyOrTerminating(
-  endpoints: readonly EndpointFacts[],
-  isAdmittedHere: (endpoint: EndpointFacts) => boolean,
-): readonly EndpointFacts[] {
-  const isUsed = (endpoint: EndpointFacts): boolean => endpoint.isReady && isAdmittedHere(endpoint)
+  endpoints: readonly EndpointInfo[],
+  isAdmittedHere: (endpoint: EndpointInfo) => boolean,
+): readonly EndpointInfo[] {
+  const isUsed = (endpoint: EndpointInfo): boolean => endpoint.isReady && isAdmittedHere(endpoint)
   // Usually all endpoints qualify, and the list can be reused without copying.
   const ready = endpoints.every(isUsed) ? endpoints : endpoints.filter(isUsed)
   return ready.length > 0 ? ready : endpoints.filter((endpoint) => endpoint.isServing && endpoint.isTerminating)
 }
 
 function reachableEndpoints(
-  cluster: readonly EndpointFacts[],
-  local: readonly EndpointFacts[],
+  cluster: readonly EndpointInfo[],
+  local: readonly EndpointInfo[],
   selection: { readonly usesCluster: boolean; readonly mode: TopologyMode; readonly isLocalFallback: boolean },
-): readonly EndpointFacts[] {
+): readonly EndpointInfo[] {
   if (!selection.usesCluster) return local
   // Without hints or the fallback to terminating endpoints, `local` is a subset of `cluster`.
   if (selection.mode === 'none' && !selection.isLocalFallback) return cluster

@@ -3,7 +3,7 @@
 import { type Endpoint, type Ip, joinHostPort } from '@kubewire/kube-model'
 
 /** One backend address and port of a Service port, with the conditions and hints that decide whether it is used. */
-export interface EndpointFacts {
+export interface EndpointInfo {
   /**
    * `ip:port`, or `[ip]:port` for IPv6. It identifies the endpoint, and is used for sorting and in chain name hashes.
    */
@@ -24,7 +24,7 @@ export interface EndpointFacts {
 const noHints: readonly string[] = []
 
 /** Converts an EndpointSlice endpoint for one port. `nodeName` is this node, and decides `isLocal`. */
-export function endpointFacts(endpoint: Endpoint, ip: Ip, port: number, nodeName: string): EndpointFacts {
+export function endpointFacts(endpoint: Endpoint, ip: Ip, port: number, nodeName: string): EndpointInfo {
   const { conditions, hints } = endpoint
   return {
     text: joinHostPort(ip.text, port),

@@ -16,10 +16,10 @@ import {
   type WithProblems,
   withProblems,
 } from '@kubewire/kube-model'
-import { type EndpointFacts, endpointFacts } from './endpoint.ts'
+import { type EndpointInfo, endpointFacts } from './endpoint.ts'
 
 /** Endpoints by `portName/PROTOCOL`. Each list is sorted by `ip:port` as text. */
-export type EndpointsByPort = ReadonlyMap<string, readonly EndpointFacts[]>
+export type EndpointsByPort = ReadonlyMap<string, readonly EndpointInfo[]>
 
 const headlessLabel = 'service.kubernetes.io/headless'
 
@@ -51,7 +51,7 @@ export function mergeSlices(
   options: { readonly family: IpFamily; readonly nodeName: string },
 ): WithProblems<EndpointsByPort> {
   const problems: Problem[] = []
-  const byPort = new Map<string, EndpointFacts[]>()
+  const byPort = new Map<string, EndpointInfo[]>()
   const ordered =
     slices.length < 2 ? slices : slices.toSorted((a, b) => compareText(a.metadata?.name ?? '', b.metadata?.name ?? ''))
   for (const slice of ordered) addSlice(slice, options, byPort, problems)
@@ -59,14 +59,14 @@ export function mergeSlices(
   return withProblems(byPort, problems)
 }
 
-function isInOrder(endpoints: readonly EndpointFacts[]): boolean {
+function isInOrder(endpoints: readonly EndpointInfo[]): boolean {
   for (let i = 1; i < endpoints.length; i++)
-    if ((endpoints[i - 1] as EndpointFacts).text >= (endpoints[i] as EndpointFacts).text) return false
+    if ((endpoints[i - 1] as EndpointInfo).text >= (endpoints[i] as EndpointInfo).text) return false
   return true
 }
 
-function uniqueInOrder(endpoints: readonly EndpointFacts[]): EndpointFacts[] {
-  const unique: EndpointFacts[] = []
+function uniqueInOrder(endpoints: readonly EndpointInfo[]): EndpointInfo[] {
+  const unique: EndpointInfo[] = []
   for (const endpoint of endpoints.toSorted((a, b) => compareText(a.text, b.text))) {
     const last = unique.at(-1)
     if (last?.text !== endpoint.text) unique.push(endpoint)
@@ -79,7 +79,7 @@ function uniqueInOrder(endpoints: readonly EndpointFacts[]): EndpointFacts[] {
 function addSlice(
   slice: EndpointSlice,
   { family, nodeName }: { readonly family: IpFamily; readonly nodeName: string },
-  byPort: Map<string, EndpointFacts[]>,
+  byPort: Map<string, EndpointInfo[]>,
   problems: Problem[],
 ): void {
   const list = slice.endpoints ?? none

@@ -3,7 +3,7 @@
 // kube-proxy 1.36 pkg/proxy/servicechangetracker.go.
 
 import { deepEqual, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
-import { type ServicePortFacts, servicePorts } from './service-port.ts'
+import { type ServicePortInfo, servicePorts } from './service-port.ts'
 
 /** Tracks the pending Service changes in one IP family. */
 export interface ServiceChanges {
@@ -30,7 +30,7 @@ export function createServiceChanges(family: IpFamily): ServiceChanges {
   const applied = new Map<string, Service>()
   // The latest state of each changed Service. `undefined` marks a deleted one.
   const pending = new Map<string, Service | undefined>()
-  const portsOf = (service: Service | undefined): readonly ServicePortFacts[] =>
+  const portsOf = (service: Service | undefined): readonly ServicePortInfo[] =>
     service === undefined ? [] : servicePorts(service, { family }).value
   return {
     update(service, isDeleted = false) {

@@ -1,4 +1,4 @@
-// Extracts everything that affects rules from a Service, as one `ServicePortFacts` for each port in an IP family.
+// Extracts everything that affects rules from a Service, as one `ServicePortInfo` for each port in an IP family.
 // Called by the ruleset builder and the change tracker. Later stages never read the Service itself, so a change that
 // leaves these records equal leaves the rules equal.
 
@@ -20,7 +20,7 @@ import {
 } from '@kubewire/kube-model'
 
 /** The validated settings of one Service port in one IP family. */
-export interface ServicePortFacts {
+export interface ServicePortInfo {
   /** `namespace/name`, followed by `:portName` if the port has a name. Used in rule comments and chain name hashes. */
   readonly id: string
   /** `id/PROTOCOL`, which uniquely identifies the port. */
@@ -74,7 +74,7 @@ export function isProxiedService(service: Service): boolean {
  * or `IPT_SOURCE_RANGE` problem for each invalid value. Invalid values are skipped, and the rest is used.
  * @see kube-proxy pkg/proxy/serviceport.go
  */
-export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortFacts[]> {
+export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortInfo[]> {
   const clusterIpText = isProxiedService(service) ? clusterIpOf(service, options.family) : undefined
   if (clusterIpText === undefined) return withProblems(none)
   const parser = new AddressParser(service)
@@ -91,7 +91,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   const clusterIp = parser.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
   if (clusterIp === undefined) return withProblems([], parser.problems)
   const shared = serviceInfo(service, clusterIp, parser, options)
-  const info: ServicePortFacts[] = []
+  const info: ServicePortInfo[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
     if (isLegalPort(port)) info.push(portInfo(port, shared))
     else
@@ -112,14 +112,14 @@ function isLegalPort({ port, protocol = 'TCP', name = '' }: ServicePort): boolea
 const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
 
 /** The settings that all ports of a Service have in common. */
-type ServiceInfo = Omit<ServicePortFacts, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
+type ServiceInfo = Omit<ServicePortInfo, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
 
 // Fields are copied one by one, because spreading an object with optional fields is slow, and thousands of these are
 // built at startup.
-function portInfo({ name = '', protocol = 'TCP', port, nodePort }: ServicePort, shared: ServiceInfo): ServicePortFacts {
+function portInfo({ name = '', protocol = 'TCP', port, nodePort }: ServicePort, shared: ServiceInfo): ServicePortInfo {
   const { namespace, serviceName, affinitySeconds, healthCheckNodePort } = shared
   const id = name === '' ? `${namespace}/${serviceName}` : `${namespace}/${serviceName}:${name}`
-  const info: { -readonly [field in keyof ServicePortFacts]: ServicePortFacts[field] } = {
+  const info: { -readonly [field in keyof ServicePortInfo]: ServicePortInfo[field] } = {
     id,
     key: `${id}/${protocol}`,
     service: shared.service,

@@ -7,12 +7,12 @@ import type { Chain } from '../ruleset/chain.ts'
 import type { Part, PartMaker } from '../ruleset/part-table.ts'
 import { categorizeEndpoints } from './categorize-endpoints.ts'
 import { endpointNamer, servicePortHash } from './chain-names.ts'
-import type { EndpointFacts } from './endpoint.ts'
+import type { EndpointInfo } from './endpoint.ts'
 import { type EndpointsByPort, endpointsKey, mergeSlices } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
 import { endpointSections, ownSections, sharedSections } from './sections/registry.ts'
 import type { PortView, PortWithChainNames, SectionContext, SharedChainRules } from './sections/section.ts'
-import { type ServicePortFacts, servicePorts } from './service-port.ts'
+import { type ServicePortInfo, servicePorts } from './service-port.ts'
 
 /** A resolved Service, from which its rules can be generated. */
 export interface ServiceRules extends Part {
@@ -60,7 +60,7 @@ export function readService(
   return { key, service, slices, ports, endpointCount, problems, isLargeCluster: false }
 }
 
-const noEndpoints: readonly EndpointFacts[] = []
+const noEndpoints: readonly EndpointInfo[] = []
 
 function countLocalReady(endpoints: EndpointsByPort): number {
   const addresses = new Set<string>()
@@ -140,9 +140,9 @@ function nameChains({ facts, endpoints, all, hash }: PortView, { options }: Sect
 
 // Caches the names for the last list. The dispatch rules and the endpoint chains usually need the same list, and
 // hashing is slow.
-function chainsNamer({ id, protocol }: ServicePortFacts, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
+function chainsNamer({ id, protocol }: ServicePortInfo, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
   const nameOf = endpointNamer(id, protocol, digest)
-  let known: readonly EndpointFacts[] | undefined
+  let known: readonly EndpointInfo[] | undefined
   let names: readonly string[] = []
   return (endpoints) => {
     if (endpoints !== known) names = endpoints.map(({ text }) => nameOf(text))

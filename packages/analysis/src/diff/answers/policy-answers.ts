@@ -51,10 +51,15 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
     if (policies.length === 0) return answers.allowed
     const peer = other.peers[at]
     const { namespaceLabels } = other
-    const facts = { ...context.policies.facts, ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }) }
+    const environment = {
+      ...context.policies.environment,
+      ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),
+    }
     const ends = direction === 'ingress' ? { from: peer, to: own } : { from: own, to: peer }
     const flow = { ...ends, protocol, port: ports[at] }
-    const matches = rules.map((rule) => allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, facts)]))
+    const matches = rules.map((rule) =>
+      allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),
+    )
     if (matches.includes(true)) return answers.allowed
     return matches.some((match) => match !== false) ? answers['not known'] : answers.denied
   }

@@ -24,7 +24,7 @@ function effectsAgainst(
 ): readonly Effect[] {
   const twins = new Map(other.servers.map((server) => [server.host, server]))
   const changed = model.servers.filter(
-    (server) => !deepEqual(hostFacts(model, server), hostFacts(other, twins.get(server.host))),
+    (server) => !deepEqual(hostState(model, server), hostState(other, twins.get(server.host))),
   )
   // Only backends on both sides are compared. An added or removed one appears as a change of the route or setting that
   // refers to it.
@@ -41,7 +41,7 @@ function effectsAgainst(
   ]
 }
 
-function hostFacts(model: Model, server: Server | undefined): unknown {
+function hostState(model: Model, server: Server | undefined): unknown {
   const backends = backendsByName(model)
   const names = (server?.locations ?? []).flatMap(({ route }) => [
     route.backend,

@@ -172,7 +172,7 @@ function nodeFor(
  * The names under which a Service port's settings are reported. A setting that is not listed is reported under its
  * property name.
  */
-const fieldNames: { readonly [fact: string]: string } = {
+const fieldNames: { readonly [setting: string]: string } = {
   affinitySeconds: 'session affinity of a client address, seconds',
   sourceRanges: 'spec.loadBalancerSourceRanges',
   isExternalLocal: 'spec.externalTrafficPolicy is Local',
@@ -186,10 +186,10 @@ function policyEffects({ facts }: PortView, family: IpFamily): readonly Effect[]
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
   const ranges = sourceRanges.map(({ text }) => text)
   const name = portName === '' ? `port ${port}` : `port ${portName}`
-  return [...flattenValue({ ...policies, sourceRanges: ranges })].map(([fact, answer]) => ({
+  return [...flattenValue({ ...policies, sourceRanges: ranges })].map(([setting, answer]) => ({
     subject: printRef(service),
     place: family === 4 ? name : `${name} over IPv6`,
-    question: fieldNames[fact] ?? fact,
+    question: fieldNames[setting] ?? setting,
     answer,
     isDefault: answer === 'false' || answer === nothing,
   }))

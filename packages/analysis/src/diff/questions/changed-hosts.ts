@@ -20,9 +20,9 @@ export interface Hosts {
  * hosts differs.
  */
 export function changedHostnames(old: Hosts, now: Hosts): ReadonlySet<string> {
-  const [oldFacts, newFacts] = [old, now].map(({ input, models }) => models.map((model) => globalFacts(input, model)))
-  if (!deepEqual(oldFacts, newFacts)) return new Set([hostnameOf('')])
-  const [was, is] = [factsByHostname(old), factsByHostname(now)]
+  const [oldState, newState] = [old, now].map(({ input, models }) => models.map((model) => globalState(input, model)))
+  if (!deepEqual(oldState, newState)) return new Set([hostnameOf('')])
+  const [was, is] = [stateByHostname(old), stateByHostname(now)]
   return new Set([...was.keys(), ...is.keys()].filter((name) => !deepEqual(was.get(name), is.get(name))))
 }
 
@@ -36,22 +36,22 @@ export function hasPatternName({ host, aliases }: Server): boolean {
 
 const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
 
-function globalFacts(input: Input, model: Model): unknown {
+function globalState(input: Input, model: Model): unknown {
   const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
   const replacing = replacingAddress(frontServices(input, model), model)
   return [flags, values, replacing.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
 }
 
-function factsByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly unknown[]> {
-  const facts = new Map<string, unknown[]>()
-  const add = (name: string, fact: unknown): void => {
-    const known = facts.get(hostnameOf(name))
-    if (known === undefined) facts.set(hostnameOf(name), [fact])
-    else known.push(fact)
+function stateByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly unknown[]> {
+  const states = new Map<string, unknown[]>()
+  const add = (name: string, state: unknown): void => {
+    const known = states.get(hostnameOf(name))
+    if (known === undefined) states.set(hostnameOf(name), [state])
+    else known.push(state)
   }
   const callees = groupBy(workloadsOf(input).callees.values(), ({ subject }) => subject)
-  const serviceFacts = (name: string | undefined, namespace: string | undefined): unknown => {
+  const serviceState = (name: string | undefined, namespace: string | undefined): unknown => {
     const { ports, externalName } = input.snapshot.services.get(name ?? '', namespace)?.spec ?? {}
     return [ports, externalName, callees.get(`Service ${namespace}/${name}`)?.map(endsOf)]
   }
@@ -61,7 +61,7 @@ function factsByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly
       const behind = server.locations
         .flatMap(({ route }) => [route.backend, ...(backends.get(route.backend)?.alternatives ?? [])])
         .map((name) => backends.get(name))
-        .map((one) => [one?.name, one?.canary, serviceFacts(one?.service?.name, one?.service?.namespace)])
+        .map((one) => [one?.name, one?.canary, serviceState(one?.service?.name, one?.service?.namespace)])
       for (const name of [server.host, ...server.aliases]) add(name, [server, behind, server.host in model.tls.hosts])
     }
     for (const redirect of model.wwwRedirects) add(redirect.from, redirect)
@@ -69,7 +69,7 @@ function factsByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly
   const byName = (a: Ingress, b: Ingress): number => (printRef(refOf(a)) < printRef(refOf(b)) ? -1 : 1)
   for (const { host, ingress, backend } of rulesIn([...input.snapshot.ingresses].sort(byName))) {
     const { metadata, spec } = ingress
-    add(host, [metadata?.annotations, spec, serviceFacts(backend?.service?.name, metadata?.namespace)])
+    add(host, [metadata?.annotations, spec, serviceState(backend?.service?.name, metadata?.namespace)])
   }
-  return facts
+  return states
 }

@@ -112,7 +112,7 @@ export function podClasses(
   })
   const strangers = [
     { ...madeUpParty(unnamed, {}, portNames, {}), isUnwelcome: true },
-    madeUpParty(namespace, {}, portNames, old.context.policies.facts.namespaceLabels(namespace) ? undefined : {}),
+    madeUpParty(namespace, {}, portNames, old.context.policies.environment.namespaceLabels(namespace) ? undefined : {}),
   ]
   const unwelcome = parties.filter(({ isUnwelcome }) => isUnwelcome)
   return firstOfEach([...strangers, ...unwelcome, ...parties], ({ name }) => name)
@@ -142,7 +142,7 @@ function namespacesOf(
         Object.keys(labels).length > 0 &&
         selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
     )?.metadata?.name
-    const isKnown = known !== undefined && context.policies.facts.namespaceLabels(known) !== undefined
+    const isKnown = known !== undefined && context.policies.environment.namespaceLabels(known) !== undefined
     return isKnown ? { name: known, isException } : { name: named ?? unnamed, namespaceLabels: others, isException }
   })
 }

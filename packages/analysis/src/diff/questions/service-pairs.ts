@@ -73,7 +73,7 @@ export function policyProfile({ context: { policies } }: Workloads, peer: Peer, 
     labels,
     spec.hostNetwork,
     spec.containers?.map(({ ports }) => ports),
-    policies.facts.namespaceLabels(namespace),
+    policies.environment.namespaceLabels(namespace),
     policies.isolating(peer.pod, direction).map((policy) => policy.spec),
   ]
 }

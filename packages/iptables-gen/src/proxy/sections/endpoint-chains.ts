@@ -5,7 +5,7 @@ import type { Match } from '../../match/registry.ts'
 import type { Rule } from '../../ruleset/rule.ts'
 import { usesClusterEndpoints, usesLocalEndpoints } from '../categorize-endpoints.ts'
 import { clusterChain, localChain } from '../chain-names.ts'
-import type { EndpointFacts } from '../endpoint.ts'
+import type { EndpointInfo } from '../endpoint.ts'
 import {
   commentOf,
   fromAddress,
@@ -58,7 +58,7 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
 /** Returns the rules that pick one of the endpoints: first any session affinity checks, then a random choice. */
 function dispatch(
   port: PortWithChainNames,
-  endpoints: readonly EndpointFacts[],
+  endpoints: readonly EndpointInfo[],
   context: SectionContext,
 ): readonly Rule[] {
   const { facts } = port

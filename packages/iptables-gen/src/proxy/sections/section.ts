@@ -10,9 +10,9 @@ import type { TableName } from '../../ruleset/ruleset.ts'
 import type { Target } from '../../target/registry.ts'
 import type { CategorizedEndpoints } from '../categorize-endpoints.ts'
 import { chainNames } from '../chain-names.ts'
-import type { EndpointFacts } from '../endpoint.ts'
+import type { EndpointInfo } from '../endpoint.ts'
 import type { ProxyOptions } from '../options.ts'
-import type { ServicePortFacts } from '../service-port.ts'
+import type { ServicePortInfo } from '../service-port.ts'
 
 /** Rules to add to a shared chain, such as KUBE-SERVICES, in the given table. */
 export interface SharedChainRules extends Chain {
@@ -31,11 +31,11 @@ export interface SectionContext {
 /** One Service port with its endpoints, which is the input for generating rules in either proxy mode. */
 export interface PortView {
   /** The port's settings from the Service, such as its addresses and traffic policies. */
-  readonly facts: ServicePortFacts
+  readonly facts: ServicePortInfo
   /** The endpoints that this node uses, grouped by traffic policy. */
   readonly endpoints: CategorizedEndpoints
   /** All endpoints of the port, including those that this node does not use. */
-  readonly all: readonly EndpointFacts[]
+  readonly all: readonly EndpointInfo[]
   /**
    * The number of distinct ready endpoint addresses on this node, over all ports of the EndpointSlices. Present only
    * with a health check node port.
@@ -48,7 +48,7 @@ export interface PortView {
 /** A Service port that can also name its endpoint chains. */
 export interface PortWithChainNames extends PortView {
   /** Returns the names of the KUBE-SEP chains of these endpoints, in the same order. */
-  chainsOf(endpoints: readonly EndpointFacts[]): readonly string[]
+  chainsOf(endpoints: readonly EndpointInfo[]): readonly string[]
 }
 
 /** Generates rules that do not depend on any Service. */
@@ -95,7 +95,7 @@ export function hostPrefix(ip: Ip): Cidr {
 
 /** Builds the matches `-p PROTOCOL` (`header`) and `-m PROTOCOL [--dport PORT]` (`module`). */
 export function transport(
-  protocol: ServicePortFacts['protocol'],
+  protocol: ServicePortInfo['protocol'],
   port?: number,
 ): { readonly header: Match; readonly module: Match } {
   const name = protocol.toLowerCase() as Transport
