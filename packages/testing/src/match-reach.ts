@@ -1,7 +1,7 @@
 // The matchers over `explain`. Only a certain verdict counts: `unknown` throws, with and without `.not`.
 
 import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
-import { explainAnyPath, explainLogin } from '@kubewire/analysis/internal'
+import { explainAnyPath, explainAuth } from '@kubewire/analysis/internal'
 import { printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { ClusterUnderTest } from './load-cluster.ts'
@@ -46,7 +46,7 @@ export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: 
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (Object.keys(options).some((key) => !['from', 'method', 'headers'].includes(key)))
     throw new Error(`expected a URL and { from, method, headers }, found ${quoteFound([url, options])}`)
-  const { login, diagnosis } = explainLogin(cluster.input, { ...options, to: url }, cluster.explainOptions)
+  const { login, diagnosis } = explainAuth(cluster.input, { ...options, to: url }, cluster.explainOptions)
   const found = printDiagnosis(diagnosis).trimEnd()
   if (login === 'unknown') throw new Error(`whether it needs a login is not known: ${found}`)
   const pass = login === 'required'

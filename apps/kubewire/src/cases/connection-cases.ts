@@ -1,7 +1,7 @@
 // Scenarios of `connections`: the questions of `kubewire explain`, each with the verdict that it must have.
 
 import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
-import { explainAnyPath, explainLogin, routedServices } from '@kubewire/analysis/internal'
+import { explainAnyPath, explainAuth, routedServices } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
@@ -46,7 +46,7 @@ export async function runConnections(
     record(`connections[${at}]`, question, holds, wanted, diagnosis)
   }
   for (const [at, question] of requireLogin.map(questionOf).entries()) {
-    const { login, diagnosis } = explainLogin(source, question, options)
+    const { login, diagnosis } = explainAuth(source, question, options)
     record(
       `requireLogin[${at}]`,
       question,

@@ -53,8 +53,8 @@ export function requestVerdict(
       intended: improvements,
       witness,
     }
-  const bothAskForLogin = [old, now].every(({ barrier }) => barrier === 'external authentication')
-  if (bothAskForLogin && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
+  const bothRequireAuth = [old, now].every(({ barrier }) => barrier === 'external authentication')
+  if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
     return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
     return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { explainLogin } from '../explain/login.ts'
+import { explainAuth } from '../explain/login.ts'
 import { lint } from '../lint/lint.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, ingress, object, service } from '../testing/objects.ts'
@@ -39,7 +39,7 @@ describe('explain', () => {
   ])
 
   it('still requires a login where the authentication service is unreachable', () => {
-    expect(explainLogin([...app('a'), sso, site(`${full}:1`)], { to: 'http://shop.test/' }).login).toBe('required')
+    expect(explainAuth([...app('a'), sso, site(`${full}:1`)], { to: 'http://shop.test/' }).login).toBe('required')
   })
 })
 

@@ -6,7 +6,7 @@ import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire
 import type { Decision } from '@kubewire/nginx-gen/internal'
 import { admitsAll } from '../input/access.ts'
 import { oncePer } from '../input/knows.ts'
-import { type Credential, type Login, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
+import { type AuthPolicy, type Credential, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
 import { frontServices, printAddressDoubt, replacingAddress } from './client-address.ts'
 import { type Access, forSimulation, withPassword } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
@@ -47,22 +47,22 @@ export function clientHops(
   const hasAllowList = allowed.length > 0 && !admitsAll(allowed, clientIp)
   const ranges = hasAllowList ? allowed : denied
   const origin = { ...fieldOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
-  const login = loginHops(access, request, fieldOf)
+  const auth = authHops(access, request, fieldOf)
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
     const doubt = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
     const missing = credentials && unmetRequirement(access, credentials)
     const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
-    return mayBeExempt && credentials ? [{ ...doubt, needsLogin: true }] : [doubt, ...login]
+    return mayBeExempt && credentials ? [{ ...doubt, needsLogin: true }] : [doubt, ...auth]
   }
-  if (decision.kind !== 'denied' || decision.by !== 'address') return login
+  if (decision.kind !== 'denied' || decision.by !== 'address') return auth
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
-  return [fails('route', { ...origin, what, fix: "allow the client's range" }), ...login]
+  return [fails('route', { ...origin, what, fix: "allow the client's range" }), ...auth]
 }
 
 /** Returns a failing hop if the client is known to lack a required credential. */
-export function loginHops(login: Login, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
-  const missing = credentials && unmetRequirement(login, credentials)
+export function authHops(auth: AuthPolicy, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
+  const missing = credentials && unmetRequirement(auth, credentials)
   if (missing === undefined) return []
   const what = `the URL needs a login: it ${printRequirement(missing)}`
   return [

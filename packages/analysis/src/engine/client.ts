@@ -76,7 +76,7 @@ function printCredential({ kind, id }: Credential): string {
 }
 
 /** All authentication requirements of a route. */
-export interface Login {
+export interface AuthPolicy {
   readonly requirements?: readonly AuthRequirement[]
   /**
    * nginx's `satisfy any`: if both a password and a session are required, either is enough. A required client
@@ -89,13 +89,13 @@ export interface Login {
  * Returns the first requirement that denies a client with these credentials, or undefined if the client is admitted.
  */
 export function unmetRequirement(
-  { requirements = [], satisfiesAny }: Login,
+  { requirements = [], satisfiesAny }: AuthPolicy,
   credentials: readonly Credential[],
 ): AuthRequirement | undefined {
   const unmet = requirements.filter((requirement) => !credentials.some((credential) => meets(credential, requirement)))
   const isReplaceable = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
-  const isLoggedIn = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
-  return unmet.find((requirement) => !(isLoggedIn && isReplaceable(requirement)))
+  const isAuthenticated = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
+  return unmet.find((requirement) => !(isAuthenticated && isReplaceable(requirement)))
 }
 
 /** Describes what happens to a request that does not satisfy a requirement. */

@@ -6,13 +6,13 @@ import type { RouteFilter } from '@kubewire/kube-model/gateway'
 import type { Backend, Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { type GatewayTrace, type Protections, protectionsOf } from '@kubewire/nginx-gen/gateway'
 import type { Branch } from '@kubewire/nginx-gen/internal'
-import type { AuthRequirement, Login } from './client.ts'
+import type { AuthPolicy, AuthRequirement } from './client.ts'
 
 /**
  * The access controls that apply to one simulated request. `requirements` is valid only for the simulated client address,
  * because an allowed address can replace authentication.
  */
-export interface Access extends Login {
+export interface Access extends AuthPolicy {
   readonly protections: Protections
   /** The value of nginx's `ssl_verify_client`. */
   readonly certificateMode: string

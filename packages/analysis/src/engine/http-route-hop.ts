@@ -13,7 +13,7 @@ import { simulateController } from '@kubewire/nginx-gen/internal'
 import { weighted, writtenRoute } from '../input/gateway-input.ts'
 import { howToKnow } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { clientHops, loginHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
+import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
 import { accessOf, filterRequirements } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import {
@@ -140,7 +140,7 @@ function admissionHops(
 ): readonly Hop[] | undefined {
   if (model === undefined) {
     const requirements = (written.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
-    const hops = loginHops({ requirements }, request, () => origin)
+    const hops = authHops({ requirements }, request, () => origin)
     return request.credentials && (hops.length > 0 || vendorFilters(written).length === requirements.length)
       ? hops
       : undefined

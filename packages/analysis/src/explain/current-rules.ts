@@ -10,7 +10,7 @@ import { readTarget } from '../engine/read-question.ts'
 import type { ExplainOptions } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import { explainVerdict } from './explain.ts'
-import { explainLogin } from './login.ts'
+import { explainAuth } from './login.ts'
 
 /** The assertions for a scenario file, and the URLs that they do not cover. */
 export interface CurrentRules {
@@ -72,12 +72,12 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
         else if (backend !== undefined) add(answer, { backend })
       }
     }
-    const logins = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
+    const authResults = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
       from,
-      ...explainLogin(input, { ...question, from }, options),
+      ...explainAuth(input, { ...question, from }, options),
     }))
-    const required = logins.find(({ login }) => login === 'required')
-    const [first] = logins
+    const required = authResults.find(({ login }) => login === 'required')
+    const [first] = authResults
     if (required) rules.requireLogin.push(written(required.from))
     else if (first && (!admitted || first.login === 'unknown')) rules.gaps.push(first.diagnosis.summary)
   }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { controllerSettings, secret } from '../testing/changes.ts'
 import { app, configMap, controller, front, gateway, ingress, route, to } from '../testing/objects.ts'
 import { explain } from './explain.ts'
-import { explainLogin } from './login.ts'
+import { explainAuth } from './login.ts'
 
 const url = 'http://shop.test/'
 const site = (annotations, more) => [ingress('x', ['/ Prefix web'], annotations, more)]
@@ -17,7 +17,7 @@ const sso = { 'auth-url': 'http://sso.test/' }
 const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const office = { 'allowlist-source-range': '10.0.0.0/8' }
 const either = { ...sso, ...office, satisfy: 'any' }
-const loginOf = (objects, from = '') => explainLogin([...app('web'), ...objects], { to: url, from }).login
+const loginOf = (objects, from = '') => explainAuth([...app('web'), ...objects], { to: url, from }).login
 const ask = (objects, question) => explain([...app('web'), ...objects], { to: url, ...question })
 
 describe.each([

@@ -14,7 +14,7 @@ import { repeatedNames } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 
 /** Whether authentication is required, and the diagnosis of the request without credentials. */
-export interface LoginAnswer {
+export interface AuthAnswer {
   readonly login: 'required' | 'absent' | 'unknown'
   readonly diagnosis: Diagnosis
 }
@@ -24,7 +24,7 @@ export interface LoginAnswer {
  *
  * @throws ArgumentError when the request is malformed, or its client is not in the input
  */
-export function explainLogin(source: Source, request: Question, options: ExplainOptions = {}): LoginAnswer {
+export function explainAuth(source: Source, request: Question, options: ExplainOptions = {}): AuthAnswer {
   const question = { ...request, credentials: ['none'] }
   const target = readTarget(question)
   const context = createExplainContext(toInput(source), options, question)
@@ -48,7 +48,7 @@ export function explainLogin(source: Source, request: Question, options: Explain
     ? [unknown('route', { what: `${repeated} has several definitions`, fix: 'name one environment' })]
     : path
   return {
-    login: loginOf(hops),
+    login: authOf(hops),
     diagnosis: diagnosisOf(context, `${request.from || 'a client outside'} → ${request.to}`, hops),
   }
 }
@@ -57,7 +57,7 @@ export function explainLogin(source: Source, request: Question, options: Explain
  * Infers from the hops of a request without credentials whether authentication is required. Uncertain hops behind the
  * ingress controller are ignored.
  */
-function loginOf(hops: readonly Hop[]): LoginAnswer['login'] {
+function authOf(hops: readonly Hop[]): AuthAnswer['login'] {
   const atController = hops.filter(({ stage }) => stage === 'route')
   if (atController.some(({ verdict, needsLogin }) => verdict === 'fails' && needsLogin)) return 'required'
   if (verdictOf(hops) === 'reaches') return 'absent'

@@ -3,7 +3,7 @@
 
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
-import { clientNodeLogin, contextView, type LoadedKubeConfig } from './auth/client-node-login.ts'
+import { clientNodeCredentials, contextView, type LoadedKubeConfig } from './auth/client-node-login.ts'
 import { findContext, type KubeconfigOptions } from './auth/kubeconfig.ts'
 import { connectContext } from './connect-kubeconfig.ts'
 import type { ClientOptions } from './http/client-options.ts'
@@ -49,5 +49,5 @@ export async function connectCluster(options: ConnectOptions | LoadedKubeConfig 
 
 function clientNodeCluster(config: LoadedKubeConfig, options: ConnectOptions): Cluster {
   const view = contextView(config, options.context)
-  return createHttpCluster(clientNodeLogin(view), { ...options, proxyUrl: view.getCurrentCluster()?.proxyUrl })
+  return createHttpCluster(clientNodeCredentials(view), { ...options, proxyUrl: view.getCurrentCluster()?.proxyUrl })
 }

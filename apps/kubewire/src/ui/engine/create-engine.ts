@@ -7,7 +7,7 @@ import {
   type ClusterDns,
   callersOfServices,
   corefileOf,
-  explainLogin,
+  explainAuth,
   explainOtherController,
   explainVerdict,
   findController,
@@ -184,7 +184,7 @@ export function createEngine(document: ClusterDocument): Engine {
       const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
         const found = await explainVerdict(input, { from: '', to }, options)
         const asked =
-          found.verdict === 'unknown' && readTarget({ to }).request ? explainLogin(input, { to }, options) : undefined
+          found.verdict === 'unknown' && readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
         if (asked?.login === 'required') return { ...asked.diagnosis, verdict: 'login' }
         const isRestricted = found.verdict === 'unknown' && found.hops.some(({ ranges }) => ranges !== undefined)
         return isRestricted ? { ...found, verdict: 'restricted' } : found

@@ -3,7 +3,7 @@
 // program's configuration, so that `judge` can compare any two.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
-import { type Client, isListed, type Login, printRequirement, unmetRequirement } from '../../engine/client.ts'
+import { type AuthPolicy, type Client, isListed, printRequirement, unmetRequirement } from '../../engine/client.ts'
 
 /** Whether one client is admitted, and which backends it reaches. */
 export interface Answer {
@@ -106,7 +106,7 @@ export interface Guard {
 }
 
 /** One network path that a request or connection may take, with the conditions that a client must meet to use it. */
-export interface AccessPath extends Login {
+export interface AccessPath extends AuthPolicy {
   /** The result for a client that meets all the conditions. */
   readonly answer: Answer
   /** The fraction of requests that take this path. Default: 1. */

@@ -59,9 +59,9 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
   const isInternal = taken.isInternal || (front.length > 0 && front.every(isInternalBalancer))
   return branches.flatMap((branch): readonly AccessPath[] => {
     const { probability, trace, decision, features = model.plain, target } = branch
-    const { protections, certificateMode, ...login } = accessOf(model, request, branch, gateway)
+    const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
     const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
-    const common = { ...login, ...(!isPassthrough && { simulatedFilter: protections }), isInternal, filters }
+    const common = { ...authPolicy, ...(!isPassthrough && { simulatedFilter: protections }), isInternal, filters }
     const objects = [
       ...taken.objects,
       ...settingsObjects(model),

@@ -30,7 +30,7 @@ interface LoadedUser {
  * Returns the server and credentials of the current context. Selecting another context in `config` later has no effect
  * on them.
  */
-export function clientNodeLogin(config: LoadedKubeConfig): Login {
+export function clientNodeCredentials(config: LoadedKubeConfig): Login {
   const cluster = config.getCurrentCluster()
   if (!cluster?.server) {
     const message = 'expected a current cluster in the KubeConfig'
