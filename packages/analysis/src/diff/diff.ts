@@ -75,7 +75,7 @@ export function ingressResult(
   const inputs = [sides[0].input, sides[1].input] as const
   const gateways = diffGateways(sides)
   const requests = requestChanges(inputs, findings)
-  const ofRoutes = [...requests.lost, ...(gateways?.faults ?? []), ...requests.ofRoutes, ...(gateways?.fields ?? [])]
+  const ofRoutes = [...requests.lost, ...(gateways?.errors ?? []), ...requests.ofRoutes, ...(gateways?.fields ?? [])]
   if (gateways?.isConversion) return resultOf(inputs, [...ofRoutes, ...requests.ofIngresses], gateways.notCompared)
   const [old, now] = [
     findController(inputs[0], options),

@@ -51,14 +51,14 @@ export function listenerHops(
         fix: 'correct the reference, or create the Gateway',
       }),
     ]
-  const { fault, ref, object } = listener
-  if (fault !== undefined && (model !== undefined || isSpecReason(fault.reason))) {
-    const isOpen = fault.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
+  const { fault: failure, ref, object } = listener
+  if (failure !== undefined && (model !== undefined || isSpecReason(failure.reason))) {
+    const isOpen = failure.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
     return [
       (isOpen ? unknown : fails)('route', {
-        what: `listener ${object.name} is invalid: ${fault.message}`,
+        what: `listener ${object.name} is invalid: ${failure.message}`,
         object: ref,
-        field: fault.path ?? '',
+        field: failure.path ?? '',
         fix: 'correct the listener',
       }),
     ]
@@ -247,16 +247,16 @@ export function notAttached(
   const accepted = route.parents
     .filter(({ parentRef }) => keys.includes(parentKey(route.ref, parentRef)))
     .flatMap(({ conditions }) => conditions.filter(({ type }) => type === 'Accepted'))
-  const fault = accepted.find(({ status }) => status === 'False')
-  if (fault === undefined) return undefined
+  const failure = accepted.find(({ status }) => status === 'False')
+  if (failure === undefined) return undefined
   const trouble = {
-    what: `${printRef(route.ref)} is not accepted: ${fault.message}`,
+    what: `${printRef(route.ref)} is not accepted: ${failure.message}`,
     object: route.ref,
-    field: fault.path ?? '',
+    field: failure.path ?? '',
     fix: "make the route's parentRefs and hostnames fit the listener and its allowedRoutes",
   }
   const bySelector =
-    fault.reason === 'NotAllowedByListeners' &&
+    failure.reason === 'NotAllowedByListeners' &&
     gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
   if (bySelector && context.policies.environment.namespaceLabels(route.ref.namespace ?? '') === undefined)
     return unknown('route', {
@@ -264,11 +264,11 @@ export function notAttached(
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
       fix: howToKnow(context.input, 'Namespace'),
     })
-  return (model !== undefined || isSpecReason(fault.reason) ? fails : unknown)('route', trouble)
+  return (model !== undefined || isSpecReason(failure.reason) ? fails : unknown)('route', trouble)
 }
 
 /** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */
-export function reportedFault(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
+export function routeStatusHops(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
   const { status } = (route ?? {}) as {
     readonly status?: {
       readonly parents?: readonly {

@@ -22,7 +22,7 @@ import {
   noListener,
   notAttached,
   type Parent,
-  reportedFault,
+  routeStatusHops,
   vendorPolicies,
 } from './gateway-checks.ts'
 import { andThen, fails, type Hop, passes, shared, unknown } from './hop.ts'
@@ -100,7 +100,7 @@ export function throughHttpRoutes(
   )
   const checks = [
     ...before,
-    ...reportedFault(original, object),
+    ...routeStatusHops(original, object),
     ...doubts,
     ...vendorPolicies(context, [route.ref, object]),
   ]

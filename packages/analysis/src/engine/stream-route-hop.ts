@@ -7,7 +7,14 @@ import { writtenRoute } from '../input/gateway-input.ts'
 import { howToKnow } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { WebRequest } from './entrance.ts'
-import { listenerHops, noListener, notAttached, type Parent, reportedFault, vendorPolicies } from './gateway-checks.ts'
+import {
+  listenerHops,
+  noListener,
+  notAttached,
+  type Parent,
+  routeStatusHops,
+  vendorPolicies,
+} from './gateway-checks.ts'
 import { andThen, fails, type Hop, passes, unknown } from './hop.ts'
 import { oneOf, type Plan } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
@@ -79,7 +86,7 @@ function throughRoute(
   return andThen(
     [
       passes('route', `${printRef(route.ref)} on ${parentName} leads to ${backends}`, [object, route.ref]),
-      ...reportedFault(writtenRoute(context.snapshot, route.ref), object),
+      ...routeStatusHops(writtenRoute(context.snapshot, route.ref), object),
       ...vendorPolicies(context, [route.ref, object]),
     ],
     () => toRouteBackends(context, parent, from, route, route.rules),

@@ -48,7 +48,7 @@ export function isReadKind({ apiVersion = '', kind = '' }: KubeObject): boolean 
  * Returns an error if a current API server does not serve the object's apiVersion and kind. Custom resources are not
  * checked, except those of Gateway API.
  */
-export function typeFault({
+export function typeMetaError({
   apiVersion = '',
   kind = '',
 }: KubeObject): { readonly path: string; readonly message: string } | undefined {
@@ -69,7 +69,7 @@ export function typeFault({
   return misspeltKind(kind, [...builtInVersions.keys(), ...otherVersions.keys()])
 }
 
-function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof typeFault> {
+function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof typeMetaError> {
   const meant = kinds.find(
     (known) => known.toLowerCase() === kind.normalize('NFKC').trim().toLowerCase() || isOneEditAway(known, kind),
   )

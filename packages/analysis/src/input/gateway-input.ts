@@ -37,15 +37,15 @@ export function checkGatewayObject(
     TooMany: refused,
     UnknownField: { code: 'CLI_UNKNOWN_FIELD', severity: 'warning', fallback: 'kubectl apply rejects the object' },
   } as const
-  const faults = gatewaySchemaFaults(kind, object)
-  const problems = faults.map(({ reason, path, message }) => ({
+  const errors = gatewaySchemaFaults(kind, object)
+  const problems = errors.map(({ reason, path, message }) => ({
     ...effects[reason],
     object: refOf(withDefaultNamespace(object)),
     path,
     message,
     position: positionOf(parseFieldPath(path)),
   }))
-  return faults.some(({ reason }) => reason === 'Malformed') ? { problems } : { object, problems }
+  return errors.some(({ reason }) => reason === 'Malformed') ? { problems } : { object, problems }
 }
 
 /** Returns the well-formed routes of every kind. */

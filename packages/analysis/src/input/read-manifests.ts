@@ -15,7 +15,7 @@ import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { duplicateKeyProblems, parseFieldPath, receivedObject, withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
-import { isReadKind, typeFault } from './api-versions.ts'
+import { isReadKind, typeMetaError } from './api-versions.ts'
 import { checkGatewayObject } from './gateway-input.ts'
 import type { Input, Skipped } from './input.ts'
 import {
@@ -118,16 +118,16 @@ function checkObject(placed: ManifestObject, { validate }: ReadOptions): Checked
   const gatewayKind = gatewayKindOf(object)
   if (gatewayKind !== undefined && checked.object !== undefined)
     return checkGatewayObject(gatewayKind, withoutNulls(object), positionOf)
-  const fault = typeFault(object)
-  if (fault === undefined) return checked
+  const error = typeMetaError(object)
+  if (error === undefined) return checked
   const problems: Problem[] = [
     {
       code: 'CLI_REFUSED',
       severity: 'error',
       object: refOf(withDefaultNamespace(object)),
-      ...fault,
+      ...error,
       fallback: 'the API server rejects the object',
-      position: positionOf([fault.path]),
+      position: positionOf([error.path]),
     },
   ]
   // An object whose only error is an outdated apiVersion is still analysed.

@@ -92,8 +92,8 @@ export function isSpecReason(reason: string): boolean {
 }
 
 /** Returns the errors that every conformant implementation would report. */
-export function specFaults({ resolution }: SpecGateways): readonly ObjectFault[] {
-  return resolutionFaults(resolution).filter((fault) => isSpecReason(fault.reason))
+export function specErrors({ resolution }: SpecGateways): readonly ObjectFault[] {
+  return resolutionFaults(resolution).filter((error) => isSpecReason(error.reason))
 }
 
 function plainListener({ filters: _, tls, ...listener }: Listener): Listener {

@@ -5,7 +5,7 @@ import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { ObjectFault } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
 import { oncePer } from '../input/knows.ts'
-import { resolveOtherGateways, specFaults } from '../input/spec-gateways.ts'
+import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'
 import { translationOf } from './translation-of.ts'
@@ -16,19 +16,19 @@ import { translationOf } from './translation-of.ts'
  */
 export function gatewayFindings(
   snapshot: ClusterSnapshot,
-  isWanted: (fault: ObjectFault) => boolean,
+  isWanted: (error: ObjectFault) => boolean,
 ): readonly LintFinding[] {
   const own = gatewayFaults(translationOf(snapshot).value)
-  return [...own, ...otherFaults(snapshot)].filter(isWanted).map((fault) => {
-    const { object, path, message, fallback } = gatewayProblem(fault)
+  return [...own, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
+    const { object, path, message, fallback } = gatewayProblem(error)
     return {
       object,
       path,
-      message: own.includes(fault) ? `${message}; ${fallback}` : message,
-      ...(fault.isMissing ? { ifIncomplete: notInFiles(fault.message) } : {}),
-      ...(mayBeGranted(snapshot, fault) ? { ifIncomplete: `unless it is defined elsewhere, ${fault.message}` } : {}),
-      ...(dependsOnLabels(snapshot, fault)
-        ? { ifIncomplete: `unless its Namespace is labelled elsewhere, ${fault.message}` }
+      message: own.includes(error) ? `${message}; ${fallback}` : message,
+      ...(error.isMissing ? { ifIncomplete: notInFiles(error.message) } : {}),
+      ...(mayBeGranted(snapshot, error) ? { ifIncomplete: `unless it is defined elsewhere, ${error.message}` } : {}),
+      ...(dependsOnLabels(snapshot, error)
+        ? { ifIncomplete: `unless its Namespace is labelled elsewhere, ${error.message}` }
         : {}),
     }
   })
@@ -38,8 +38,8 @@ export function gatewayFindings(
  * Returns the errors that the specification defines for the Gateways of other controllers, and for routes whose Gateway
  * is not in the input.
  */
-const otherFaults = oncePer((snapshot: ClusterSnapshot) =>
-  specFaults(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
+const otherGatewayErrors = oncePer((snapshot: ClusterSnapshot) =>
+  specErrors(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
 )
 
 /**
@@ -53,8 +53,8 @@ function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: Obj
   )
 }
 
-function dependsOnLabels({ namespaces }: ClusterSnapshot, fault: ObjectFault): boolean {
-  return fault.dependsOnLabels === true && namespaces.get(fault.object.namespace ?? '')?.metadata?.labels === undefined
+function dependsOnLabels({ namespaces }: ClusterSnapshot, error: ObjectFault): boolean {
+  return error.dependsOnLabels === true && namespaces.get(error.object.namespace ?? '')?.metadata?.labels === undefined
 }
 
 /** Rewords a "does not exist" message for files that may not describe the whole cluster. */
@@ -63,7 +63,7 @@ export function notInFiles(message: string): string {
 }
 
 /** Reports whether an error prevents a route from attaching to one of its parents. */
-export function isAttachmentFault({ path = '' }: ObjectFault): boolean {
+export function isAttachmentError({ path = '' }: ObjectFault): boolean {
   return path.startsWith('spec.parentRefs')
 }
 

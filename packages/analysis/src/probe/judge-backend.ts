@@ -50,7 +50,7 @@ export function diagnoseBackend(
   // Trust a real response over the socket list, but not a 5xx: a sidecar accepts connections even for a process that is
   // not listening.
   const isAccepted = direct?.status !== undefined && direct.status < 500
-  const unbound = sockets && !isAccepted ? socketFault(name, backend, sockets, direct) : undefined
+  const unbound = sockets && !isAccepted ? diagnoseSockets(name, backend, sockets, direct) : undefined
   if (unbound !== undefined) return unbound
   if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, seen.readiness)
   if (direct !== undefined && !isConnected(direct)) return blocked(name, clientPath, backend, direct, seen, suspects)
@@ -202,7 +202,7 @@ function silence({ stage, name, object, limits }: Responder, check: Check, other
 }
 
 /** Returns a failing hop if the Pod does not listen on the endpoint's port and address. */
-function socketFault(
+function diagnoseSockets(
   name: string,
   backend: Backend,
   sockets: readonly Socket[],

@@ -153,10 +153,10 @@ function diagnoseUnconnected(
   const what = `${printCheck(check)} ${printReply(reply)}`
   const object = service && refOf(service, 'Service')
   const replies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
-  const isFaultBehind = ['fails', 'partly'].includes(verdictOf(behind))
+  const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(behind))
   const isExplained =
     replies.length > 0 ? !replies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
-  if (isFaultBehind && isExplained) return undefined
+  if (hasBackendFailure && isExplained) return undefined
   if (replies.length > 0 && replies.length === clientPath.backendCount && client !== 'here' && client && service) {
     const proxy = context.pods.all.find(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
@@ -210,8 +210,8 @@ function diagnoseAnswer(
   const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
   const hop = diagnoseReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
   const good = own.find((one) => one.reply?.status !== undefined && isGood(one.reply))?.reply
-  const isFault = hop?.verdict === 'fails' || reply.outcome === 'silent'
-  if (hop === undefined || !isFault || good === undefined || isRedirected || reply.speaks !== undefined) return hop
+  const isFailure = hop?.verdict === 'fails' || reply.outcome === 'silent'
+  if (hop === undefined || !isFailure || good === undefined || isRedirected || reply.speaks !== undefined) return hop
   return fails(hop.stage, {
     what: `${hop.what}, although the backend answers ${good.status} when asked directly${policy ? `; ${printRef(policy)} may apply` : ''}`,
     object: policy ?? object,

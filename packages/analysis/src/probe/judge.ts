@@ -139,7 +139,7 @@ function merge(
 ): readonly ProbedHop[] {
   const has = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const blamed = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
-  const isFaultSeen = verdictOf(observed) !== 'reaches'
+  const isFailureSeen = verdictOf(observed) !== 'reaches'
   const lasts = seen.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
@@ -156,7 +156,7 @@ function merge(
         )
       return [{ ...passes(stage, `passed, although ${what}`, objects), basis: 'observed' }]
     }
-    if (verdict === 'unknown' && isFaultSeen) {
+    if (verdict === 'unknown' && isFailureSeen) {
       notes.push(`not decided: ${what}`)
       return []
     }
@@ -164,14 +164,14 @@ function merge(
     return [{ ...hop, basis: isBorneOut ? 'observed' : 'predicted' }]
   })
   const marked = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
-  const fault = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
+  const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
   const isFirst = (hop: Hop): boolean =>
-    hop.stage === 'dns' && (hop.verdict === 'reaches' || (!fault && hop === marked[0]))
+    hop.stage === 'dns' && (hop.verdict === 'reaches' || (!failure && hop === marked[0]))
   // A predicted failure names the field to fix and explains the failed connection, so it comes first. Observed DNS and
   // backend failures follow it.
   const isFurther = (hop: Hop): boolean =>
-    hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && fault?.stage !== 'dns'))
-  return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!fault || isFurther(hop)))]
+    hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && failure?.stage !== 'dns'))
+  return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!failure || isFurther(hop)))]
 }
 
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */

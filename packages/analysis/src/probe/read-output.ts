@@ -78,7 +78,7 @@ export function parseReply(output: string, kind: string): Reply | undefined {
   const text = output.replaceAll('\r', '')
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
   const before = text.slice(0, response?.index)
-  const certificate = certificateFault(before)
+  const certificate = certificateError(before)
   if (response !== null) {
     const status = Number(response[1])
     const rest = text.slice(response.index)
@@ -125,10 +125,10 @@ function bytesOfHead(head: string): number {
   return sizes.reduce((sum, size) => sum + size, 2)
 }
 
-function certificateFault(text: string): string | undefined {
-  const faults = [...text.matchAll(/^(?:curl: \((?:51|60|77)\) |verify error:num=\d+:)(.*)/gm)].map(([, why]) => why)
-  if (faults.length > 0 && text.includes('Fake Certificate')) return "it is the controller's default certificate"
-  return faults.find((why) => /mismatch|expired/.test(why ?? '')) ?? faults[0]
+function certificateError(text: string): string | undefined {
+  const errors = [...text.matchAll(/^(?:curl: \((?:51|60|77)\) |verify error:num=\d+:)(.*)/gm)].map(([, why]) => why)
+  if (errors.length > 0 && text.includes('Fake Certificate')) return "it is the controller's default certificate"
+  return errors.find((why) => /mismatch|expired/.test(why ?? '')) ?? errors[0]
 }
 
 /** Parses the output of a lookup check: resolv.conf, followed by the output of `getent ahosts`. */

@@ -29,7 +29,7 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { placeholder } from '../input/repository-files.ts'
-import { resolveOtherGateways, specFaults } from '../input/spec-gateways.ts'
+import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
 import { isVendorNetworking, trafficAnnotations } from '../input/vendor-objects.ts'
 import { requestOf } from '../layers/ask-request.ts'
 
@@ -44,14 +44,14 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const snapshot: GatewaySnapshot = input.snapshot
   const controllers = controllersOf(input, options)
   const { value: model } = controllers[0].translation
-  const faults = [
+  const routeErrors = [
     ...gatewayFaults(model),
-    ...(routesOf(snapshot).length === 0 ? [] : specFaults(resolveOtherGateways(snapshot, model.gateway?.resolution))),
+    ...(routesOf(snapshot).length === 0 ? [] : specErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),
   ]
-  const faultsOf = (object: KubeObject): readonly string[] => [
+  const errorsOf = (object: KubeObject): readonly string[] => [
     ...new Set(
-      faults
-        .filter((fault) => printRef(fault.object) === nameOfObject(object) && fault.reason !== 'BackendNotFound')
+      routeErrors
+        .filter((error) => printRef(error.object) === nameOfObject(object) && error.reason !== 'BackendNotFound')
         .map(({ reason, path = 'spec' }) => `${reason}: ${path}`),
     ),
   ]
@@ -59,7 +59,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const rejected = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
   const written = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
-    return [nameOfObject(object), [...fields(spec ?? data ?? {}), ...annotations(object), ...faultsOf(object)]]
+    return [nameOfObject(object), [...fields(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
   }
   const parameters = [...(snapshot.gateways ?? []), ...(snapshot.gatewayClasses ?? [])].flatMap(
     ({ metadata, spec = {} }) => {
@@ -97,7 +97,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
       ),
     ),
     ...routesOf(snapshot).map(
-      (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...faultsOf(route)]],
+      (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...errorsOf(route)]],
     ),
     ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(written),
     ...[...new Set([...controllerConfigMaps(snapshot), ...parameters, ...extensions])].map(written),

@@ -30,16 +30,16 @@ export function ingressChanges(
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
   const open = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
   const tried = open.filter(({ setting, shows }) => setting && !shows)
-  const hasFaults = translation.problems.some(({ effect }) => effect !== undefined)
-  const faultsWith = (some: readonly VersionChange[]): readonly Problem[] =>
-    hasFaults ? withSettings(input, controller, some).translation.problems : []
+  const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
+  const problemsWith = (some: readonly VersionChange[]): readonly Problem[] =>
+    hasErrors ? withSettings(input, controller, some).translation.problems : []
   const keyOf = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
-  const remaining = new Set(faultsWith(tried).map(keyOf))
+  const remaining = new Set(problemsWith(tried).map(keyOf))
   const needing = (change: VersionChange): readonly string[] => {
     if (change.setting?.[0] === 'strict-validate-path-type')
       return [...ingresses].flatMap(([name, ingress]) => (strictPathError(ingress) ? name : []))
-    const added = faultsWith(tried.filter((one) => one !== change)).filter(
+    const added = problemsWith(tried.filter((one) => one !== change)).filter(
       (one) => one.effect && !remaining.has(keyOf(one)),
     )
     return [...new Set(added.map(({ object }) => printRef(object)))]

@@ -9,7 +9,7 @@ import { type JsonObject, objectAt } from '../api/json.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import { nearestWord } from '../nearest-word.ts'
-import type { Fault } from './object-faults.ts'
+import type { InputError } from './object-faults.ts'
 
 interface Part {
   readonly steps: FieldPath
@@ -21,9 +21,13 @@ interface Part {
  *
  * @param home - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
-export function lostProtections(decoded: Decoded, home: readonly string[], keys: readonly string[]): readonly Fault[] {
+export function lostProtections(
+  decoded: Decoded,
+  home: readonly string[],
+  keys: readonly string[],
+): readonly InputError[] {
   const inPlace = mappingAt(decoded.object, home)
-  const errors: Fault[] = []
+  const errors: InputError[] = []
   const open = rejectedParts(decoded, home)
   const seen = new Set<unknown>()
   for (const { steps, value } of open) {

@@ -11,13 +11,13 @@ import type { Service } from '../objects/service.ts'
 import { quoteFound } from '../problem.ts'
 
 /** An error message, with the path of the field that it is about. */
-export interface Fault {
+export interface InputError {
   readonly steps: FieldPath
   readonly message: string
 }
 
 /** Returns the first reason why the object must be skipped, if there is one. */
-export function whyUnusable(object: KubeObject, { misfits }: Decoded): Fault | undefined {
+export function whyUnusable(object: KubeObject, { misfits }: Decoded): InputError | undefined {
   const { apiVersion, kind, metadata } = object
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
@@ -55,18 +55,18 @@ const typeNames: { readonly [kind: string]: string } = {
 }
 
 /** Describes a type error. The message omits the value, which may be part of a Secret. */
-export function typeError({ steps, key, type, value }: WrongValue): Fault {
+export function typeError({ steps, key, type, value }: WrongValue): InputError {
   const message = `expected ${typeNames[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
   return { steps: key === undefined ? steps : [...steps, key], message }
 }
 
 /** Returns an error unless the value is empty or one of the allowed values. */
-export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: string[]): Fault | undefined {
+export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: string[]): InputError | undefined {
   if (!value || allowed.includes(value)) return undefined
   return { steps, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
-function serviceError({ spec }: Service): Fault | undefined {
+function serviceError({ spec }: Service): InputError | undefined {
   return (
     noneOf(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
     noneOf(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
@@ -74,7 +74,7 @@ function serviceError({ spec }: Service): Fault | undefined {
   )
 }
 
-function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): Fault | undefined {
+function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): InputError | undefined {
   for (const [i, { http }] of rules.entries())
     for (const [j, { path = '/', pathType, backend }] of (http?.paths ?? []).entries()) {
       const at = (field: string): FieldPath => ['spec', 'rules', i, 'http', 'paths', j, field]
@@ -91,7 +91,7 @@ function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: I
   return defaultBackend && backendError(['spec', 'defaultBackend'], defaultBackend)
 }
 
-function backendError(steps: FieldPath, backend: IngressBackend | undefined): Fault | undefined {
+function backendError(steps: FieldPath, backend: IngressBackend | undefined): InputError | undefined {
   if (backend === undefined) return { steps, message: 'expected object, got undefined' }
   const { service, resource } = backend
   if (resource !== undefined || (service?.name && (service.port?.number || service.port?.name))) return undefined

@@ -16,16 +16,16 @@ import { type Problem, quoteFound } from '../problem.ts'
 import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
 import { isLookalikeResource } from '../snapshot.ts'
 import { findInvalid } from './invalid-values.ts'
-import { type Fault, meantField, whyUnusable } from './object-faults.ts'
+import { type InputError, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
 
 /** A generator's findings about one object's access restrictions. */
 export interface Protections {
   readonly isProtected: boolean
   /** Restrictions that have no effect because they are misplaced or misspelt. They cause the object to be skipped. */
-  readonly misplaced: readonly Fault[]
+  readonly misplaced: readonly InputError[]
   /** Other mistakes that could widen access. They also cause the object to be skipped. */
-  readonly mistakes?: readonly Fault[]
+  readonly mistakes?: readonly InputError[]
   /** The fields that the object has only under a wrong name or in a wrong position. */
   readonly lostFields?: readonly string[]
   readonly warnings?: readonly Problem[]
@@ -147,7 +147,7 @@ function withGeneratedName(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }
 
-function errorOf({ positionOf }: Item, object: KubeObject, { steps, message }: Fault, fallback: string): Problem {
+function errorOf({ positionOf }: Item, object: KubeObject, { steps, message }: InputError, fallback: string): Problem {
   const location = { object: refOf(object), path: steps.join('.'), ...(positionOf && { position: positionOf(steps) }) }
   return { code: 'MODEL_FIELD_TYPE', severity: 'error', ...location, message, fallback }
 }

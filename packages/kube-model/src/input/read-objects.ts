@@ -17,7 +17,7 @@ export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
 export { lostProtections } from './lost-protections.ts'
-export { type Fault, meantField } from './object-faults.ts'
+export { type InputError, meantField } from './object-faults.ts'
 export type { FindProtections, Protections, Unread } from './read-item.ts'
 
 /** The result of `readObjects`. */

@@ -6,8 +6,8 @@ import type { ConfigMap, Ingress } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
 import {
   type Decoded,
-  type Fault,
   type FindProtections,
+  type InputError,
   lostProtections,
   meantField,
 } from '@kubewire/kube-model/internal/input'
@@ -75,7 +75,7 @@ const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingress
  * Returns the routing fields (`host`, `path`, …) that an Ingress lacks because they are misspelled or in the wrong
  * place.
  */
-function lostFields(decoded: Decoded, ingress: Ingress): readonly (Fault & { readonly field: string })[] {
+function lostFields(decoded: Decoded, ingress: Ingress): readonly (InputError & { readonly field: string })[] {
   const unknown = [...decoded.unknown, ...straysInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
   const { spec } = ingress
@@ -125,7 +125,7 @@ function straysInMetadata({ misfits }: Decoded, { metadata, spec }: Ingress): De
  * Returns an error for each rule without paths, and each path that can match no request. An API server rejects these;
  * here the requests would go to another Ingress.
  */
-function unmatchedPaths({ spec }: Ingress): readonly Fault[] {
+function unmatchedPaths({ spec }: Ingress): readonly InputError[] {
   return (spec?.rules ?? []).flatMap(({ http }, i) => {
     const steps = ['spec', 'rules', i, 'http', 'paths']
     if (http !== undefined && !http.paths?.length) return { steps, message: 'expected a path, got none' }

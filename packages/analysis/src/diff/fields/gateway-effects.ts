@@ -9,12 +9,12 @@ import { servedRules } from '../../input/gateway-input.ts'
 import { hasGatewayObjects, isConversion, type Side } from '../answers/sides.ts'
 import { diffEffects, type Effect, type EffectChange, leafEffects } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
-import { faultEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
+import { errorEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
 
 /** The result of `diffGateways`. */
 export interface GatewayDiff {
   /** Changes in the errors that keep an object from being served as written. */
-  readonly faults: readonly EffectChange[]
+  readonly errors: readonly EffectChange[]
   readonly fields: readonly EffectChange[]
   readonly notCompared: readonly string[]
   /** Whether only one side has Ingresses. In that case the sample requests cover all hosts. */
@@ -38,7 +38,7 @@ export function diffGateways(sides: readonly [Side, Side]): GatewayDiff | undefi
   return {
     isConversion: converts,
     moved: new Set(moved.map((host) => `host ${host}`)),
-    faults: diffEffects(faultEffects(sides[0], converts), faultEffects(sides[1], converts)),
+    errors: diffEffects(errorEffects(sides[0], converts), errorEffects(sides[1], converts)),
     fields: isOnBothSides ? diffEffects(before.flatMap(specEffects), after.flatMap(specEffects)) : [],
     notCompared: [
       ...(converts || moved.length > 0 ? limitsOf(sides, inputs, converts) : []),

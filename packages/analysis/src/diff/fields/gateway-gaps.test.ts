@@ -3,7 +3,7 @@ import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, service, slice, to } from '../../testing/objects.ts'
 import { completeSides } from '../answers/sides.ts'
-import { faultEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
+import { errorEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
 const routed = [edge(), route('x', [to('tea')])]
@@ -44,7 +44,7 @@ it.each([
     [],
   ],
 ])('the faults of %s', (_, objects, isConversion, lines) => {
-  const faults = faultEffects(sidesOf(objects).sides[1], isConversion)
+  const faults = errorEffects(sidesOf(objects).sides[1], isConversion)
   const texts = faults.map(({ subject, question, answer }) => `${subject} ${question} ${answer}`)
   expect(texts.slice(0, 1)).toEqual(matching(lines))
 })

@@ -25,12 +25,12 @@ const ownLimits = [
  * Returns an effect for each error that keeps an object from being served as written. Missing certificates are assumed
  * to exist.
  */
-export function faultEffects(
+export function errorEffects(
   { snapshot, translation, model, foreign }: Side,
   isConversion: boolean,
 ): readonly Effect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
-  const faults = [
+  const errors = [
     ...translation.problems.filter(
       ({ code, severity, object }) =>
         severity === 'error' && (code === 'NGX_GATEWAY' || (isConversion && object.kind === 'Ingress')),
@@ -43,8 +43,8 @@ export function faultEffects(
       })),
     ),
     ...[...gateways, ...routes].flatMap(({ ref, object }) =>
-      gatewaySchemaFaults(ref.kind as GatewayKind, object).map((fault) => ({
-        ...fault,
+      gatewaySchemaFaults(ref.kind as GatewayKind, object).map((error) => ({
+        ...error,
         object: ref,
         fallback: 'the API server rejects the object',
       })),
@@ -57,14 +57,14 @@ export function faultEffects(
   )
   // Another controller may support what ingress-ts does not, so such errors are ignored for its Gateways and for the
   // filters and backends of their routes.
-  const isOwnLimit = (fault: (typeof faults)[number]): boolean => {
-    if (!('reason' in fault) || foreign.size === 0) return false
-    const name = printRef(fault.object)
-    if (fault.object.kind.endsWith('Route')) return fault.reason === 'InvalidKind' && !routesOfOurs.has(name)
-    return foreign.has(name) && ownLimits.includes(fault.reason ?? '')
+  const isOwnLimit = (error: (typeof errors)[number]): boolean => {
+    if (!('reason' in error) || foreign.size === 0) return false
+    const name = printRef(error.object)
+    if (error.object.kind.endsWith('Route')) return error.reason === 'InvalidKind' && !routesOfOurs.has(name)
+    return foreign.has(name) && ownLimits.includes(error.reason ?? '')
   }
-  return faults
-    .filter((fault) => !isOwnLimit(fault))
+  return errors
+    .filter((error) => !isOwnLimit(error))
     .map(({ object, path, message, fallback }) => ({
       subject: printRef(object),
       question: path,

@@ -43,7 +43,7 @@ export const gatewayNeedsService: LintRule = {
           ),
         ),
       ...gatewayFaults(onShared.value)
-        .filter((fault) => !known.has(nameOf(fault)))
+        .filter((error) => !known.has(nameOf(error)))
         .map(({ object, path = '', message }) => ({ object, path, message: `${message}; ${advice}` })),
     ]
   },

@@ -2,7 +2,7 @@
 // a backend or filter does not resolve.
 
 import { lostTieCondition } from '@kubewire/kube-model/internal/gateway'
-import { exampleRoute, gatewayFindings, isAttachmentFault } from '../gateway-findings.ts'
+import { exampleRoute, gatewayFindings, isAttachmentError } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
 export const routeInvalid: LintRule = {
@@ -14,6 +14,6 @@ export const routeInvalid: LintRule = {
   check: (snapshot) =>
     gatewayFindings(
       snapshot,
-      (fault) => fault.object.kind.endsWith('Route') && !isAttachmentFault(fault) && fault.type !== lostTieCondition,
+      (error) => error.object.kind.endsWith('Route') && !isAttachmentError(error) && error.type !== lostTieCondition,
     ),
 }

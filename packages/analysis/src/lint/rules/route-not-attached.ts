@@ -2,7 +2,7 @@
 // no parentRefs.
 
 import { unhandledParents } from '../../input/gateway-input.ts'
-import { exampleRoute, gatewayFindings, isAttachmentFault, notInFiles } from '../gateway-findings.ts'
+import { exampleRoute, gatewayFindings, isAttachmentError, notInFiles } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -13,7 +13,7 @@ export const routeNotAttached: LintRule = {
   docs: "A route attaches to a listener if `sectionName` and `port` select it, `allowedRoutes` admits the route's kind and namespace, and their hostnames intersect. By default a listener admits only routes of its own namespace.",
   example: exampleRoute({ namespace: 'edge' }),
   check: (snapshot) => [
-    ...gatewayFindings(snapshot, isAttachmentFault),
+    ...gatewayFindings(snapshot, isAttachmentError),
     ...(translationOf(snapshot).value.gateway?.resolution.routes ?? []).flatMap((route) =>
       route.object.spec?.parentRefs?.length
         ? unhandledParents(snapshot, route)
