@@ -28,7 +28,12 @@ import { type Compared, type Comparison, comparisonOf, type Dump, same } from '.
 import { type ConfigResult, configSimulator, listenPort } from './config-ways.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
-import { type Circumstances, canaryVerdicts, directiveVerdict, requestVerdict } from './ingress-causes.ts'
+import {
+  type Circumstances,
+  canaryDifferences,
+  explainDirectiveDifference,
+  explainRequestDifference,
+} from './ingress-causes.ts'
 import { configSamples, readNginxConf, serversOf, upstreamLua, versionsOf } from './read-nginx-conf.ts'
 
 /** The running controller's nginx.conf, flags and version. */
@@ -95,8 +100,8 @@ export function compareIngress(
       progress?.(`host ${at + 1} of ${hosts.length}`)
       return compareHost(samples, simulators, known)
     }),
-    ...global.map((one) => directiveVerdict(one, { question: one.name }, known)),
-    ...canaryVerdicts(model),
+    ...global.map((one) => explainDirectiveDifference(one, { question: one.name }, known)),
+    ...canaryDifferences(model),
   ]
   const read = [configuration, printVersion('ingress-nginx', exact ?? { ...version, number: written.name })]
   if (isPartial) read.push('with -n or -l, TCP and UDP services are not compared')
@@ -158,13 +163,13 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Circu
     const witness = { subject, question, running, kubewire }
     if (cause !== undefined) return { verdict: 'not compared', cause, witness }
     const [first] = findings.get(question) ?? []
-    if (first !== undefined) return requestVerdict(first, theirs, ours, known)
+    if (first !== undefined) return explainRequestDifference(first, theirs, ours, known)
     const contextKey = theirs.contextKey + ours.contextKey
     const differences =
       differencesAt.get(contextKey) ??
       differingDirectives(theirs.directives(), ours.directives()).filter((one) => counts(one, known))
     differencesAt.set(contextKey, differences)
-    if (differences.length > 0) return differences.map((one) => directiveVerdict(one, witness, known, theirs))
+    if (differences.length > 0) return differences.map((one) => explainDirectiveDifference(one, witness, known, theirs))
     // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
     if (rule === undefined) return same

@@ -88,7 +88,7 @@ const usualFixes = {
  */
 export function comparisonOf(
   unit: Comparison['unit'],
-  verdicts: readonly Compared[],
+  results: readonly Compared[],
   {
     limits,
     read,
@@ -98,7 +98,7 @@ export function comparisonOf(
   },
 ): Comparison {
   const having = (verdict: 'different' | 'not compared') =>
-    verdicts.flatMap((one) => (one.verdict === verdict ? [one] : []))
+    results.flatMap((one) => (one.verdict === verdict ? [one] : []))
   const grouped = (some: ReturnType<typeof having>): readonly CauseGroup[] =>
     [...groupBy(some, ({ cause, known }) => `${cause} ${known}`).values()]
       .flatMap((group) =>
@@ -114,7 +114,7 @@ export function comparisonOf(
   return {
     unit,
     counts: {
-      same: verdicts.length - different.length - notCompared.length,
+      same: results.length - different.length - notCompared.length,
       different: new Set(different.map(({ witness }) => witness.question)).size,
       notCompared: notCompared.length,
     },

@@ -25,7 +25,7 @@ const stricter = 'docs/compat/ingress-nginx.md#stricter'
 const improvements = 'docs/compat/ingress-nginx.md#improvements'
 
 /** Determines why the two controllers handle a request differently. */
-export function requestVerdict(
+export function explainRequestDifference(
   judged: RequestFinding,
   theirs: ConfigResult,
   ours: ConfigResult,
@@ -42,7 +42,7 @@ export function requestVerdict(
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
   const [problem = rejectionOf(hostname, owner, known)] =
     decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
-  if (problem !== undefined) return refusalVerdict(problem, witness, known)
+  if (problem !== undefined) return explainRejection(problem, witness, known)
   if (now.barrier === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
     return { verdict: 'different', cause: 'block-cidrs also applies beside source ranges', intended: stricter, witness }
   const isNotFoundToday = theirs.way.answer === notServed || old.status === 404
@@ -57,7 +57,7 @@ export function requestVerdict(
   if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
     return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
-    return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)
+    return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, witness, known)
   return {
     verdict: 'different',
     cause: causeOf(judged, theirs, ours),
@@ -130,7 +130,7 @@ function neededBy(ingress: ObjectRef | undefined, changes: Circumstances['change
   )
 }
 
-function refusalVerdict(problem: Problem, plain: Witness, { input, changes }: Circumstances): Compared {
+function explainRejection(problem: Problem, plain: Witness, { input, changes }: Circumstances): Compared {
   const ingress = printRef(problem.object)
   const witness = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
   if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
@@ -171,7 +171,7 @@ const keyOfDirective = new Map([
 ])
 
 /** Determines why a directive or setting differs, and which ConfigMap key to check. */
-export function directiveVerdict(
+export function explainDirectiveDifference(
   { name, ...values }: DirectiveDifference,
   sample: Pick<Witness, 'subject' | 'question'>,
   known: Circumstances,
@@ -195,7 +195,7 @@ export function directiveVerdict(
  * Reports each path where only the canary has endpoints: ingress-nginx answers 503, and ingress-ts uses the canary.
  * This is derived from the objects, because nginx.conf does not list endpoints.
  */
-export function canaryVerdicts(model: Model): readonly Compared[] {
+export function canaryDifferences(model: Model): readonly Compared[] {
   const backends = backendsByName(model)
   return model.servers.flatMap(({ host, locations }) =>
     locations.flatMap(({ route, denied }): Compared | [] => {

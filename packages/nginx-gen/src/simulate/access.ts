@@ -10,7 +10,7 @@ import { expand, type RequestState, variable } from './variables.ts'
 /** The result of one access check. It is `unknown` if it depends on a password file or an auth service. */
 export interface AccessCheck {
   readonly node: SourceNode
-  readonly verdict: 'allowed' | 'refused' | 'unknown'
+  readonly result: 'allowed' | 'refused' | 'unknown'
   readonly status: number
   readonly what: string
   /** The tag that the trace gets if this check decides the request. */
@@ -30,16 +30,16 @@ export function checkAccess(
   const checks = [addressCheck(levels, state), passwordCheck(levels, state), subrequestCheck(levels, state)].filter(
     (check) => check !== undefined,
   )
-  const refused = checks.filter((check) => check.verdict === 'refused')
+  const refused = checks.filter((check) => check.result === 'refused')
   const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
   // With `satisfy all`, the first denial ends the phase, and later checks do not run.
   const [first] = refused
   if (!satisfiesAny && first !== undefined) {
     return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status, fact: first.fact }
   }
-  const isAdmitted = satisfiesAny && checks.some(({ verdict }) => verdict === 'allowed')
-  const fact = isAdmitted ? undefined : checks.findLast(({ verdict }) => verdict !== 'allowed')?.fact
-  if (satisfiesAny && checks.some((check) => check.verdict !== 'refused')) return { checks, status: undefined, fact }
+  const isAdmitted = satisfiesAny && checks.some(({ result: verdict }) => verdict === 'allowed')
+  const fact = isAdmitted ? undefined : checks.findLast(({ result: verdict }) => verdict !== 'allowed')?.fact
+  if (satisfiesAny && checks.some((check) => check.result !== 'refused')) return { checks, status: undefined, fact }
   // With `satisfy any`, 401 takes precedence over 403, because the client may still authenticate.
   const status = refused.find((check) => satisfiesAny && check.status === 401)?.status ?? refused[0]?.status
   return { checks, status, fact }
@@ -60,7 +60,7 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
     const others = passed.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
     const where = range === 'all' && others.length > 0 ? `none of ${others.join(', ')}` : range
     const what = `${state.request.clientAddress} is in ${where}`
-    return { node, verdict: isAllowed ? 'allowed' : 'refused', status: 403, what, fact: 'address-denied' }
+    return { node, result: isAllowed ? 'allowed' : 'refused', status: 403, what, fact: 'address-denied' }
   }
   return undefined
 }
@@ -75,8 +75,8 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
   // Without `auth_basic_user_file`, the module does nothing (ngx_http_auth_basic_handler).
   if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
   const has = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
-  if (has) return { node, verdict: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }
-  return { node, verdict: 'refused', status: 401, what: 'no user and password are given', fact: 'needs-password' }
+  if (has) return { node, result: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }
+  return { node, result: 'refused', status: 401, what: 'no user and password are given', fact: 'needs-password' }
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
@@ -89,7 +89,7 @@ function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: Requ
   if (node === undefined || uri === 'off') return undefined
   return {
     node,
-    verdict: 'unknown',
+    result: 'unknown',
     status: 401,
     what: `the answer to ${uri} decides; the simulation continues`,
     fact: 'needs-subrequest',

@@ -180,7 +180,7 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
     if (effect.kind === 'enter') return enterNamed(run, effect.location)
   }
   const access = checkAccess(levels, state)
-  for (const { node, what, verdict, fact } of access.checks)
+  for (const { node, what, result: verdict, fact } of access.checks)
     steps.push({ phase: 'access', node, what: `${verdict}: ${what}`, ...(fact === access.fact && { fact }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
   if (late !== undefined) {
