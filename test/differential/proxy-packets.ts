@@ -1,7 +1,12 @@
 // Packets that tell proxies apart: every front end of some Services, right and wrong ports, asked by pods, by the node
 // and from outside.
 
-import { type Fate, fateOf, isSameFate, printFate } from '@kubewire/analysis/internal'
+import {
+  distributionOf,
+  isSameDistribution,
+  type OutcomeDistribution,
+  printDistribution,
+} from '@kubewire/analysis/internal'
 import { parseSave, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
 import type { CaseConfig, CaseFlow, Manifest, SavedTables } from '@kubewire/iptables-gen/cases'
 import { machineOf } from '@kubewire/iptables-gen/cases'
@@ -71,10 +76,12 @@ export function packetDifference(
   config: CaseConfig,
 ): string | undefined {
   const [theirs, ours] = [fate(flow, wanted, config), fate(flow, found, config)]
-  return isSameFate(theirs, ours) ? undefined : `${JSON.stringify(flow)}:\n- ${printFate(theirs)}\n+ ${printFate(ours)}`
+  return isSameDistribution(theirs, ours)
+    ? undefined
+    : `${JSON.stringify(flow)}:\n- ${printDistribution(theirs)}\n+ ${printDistribution(ours)}`
 }
 
-function fate({ from, to }: CaseFlow, tables: SavedTables, config: CaseConfig): Fate {
+function fate({ from, to }: CaseFlow, tables: SavedTables, config: CaseConfig): OutcomeDistribution {
   const packet = {
     entry: from.kind === 'node' ? 'local' : 'arriving',
     protocol: to.protocol.toLowerCase(),
@@ -85,7 +92,7 @@ function fate({ from, to }: CaseFlow, tables: SavedTables, config: CaseConfig): 
     inInterface: from.kind === 'pod' ? 'cni0' : 'eth0',
   } as const
   const { outcomes } = simulatePacket(rulesetOf(tables, to.ip.includes(':') ? 6 : 4), packet, machineOf(config))
-  return fateOf(outcomes)
+  return distributionOf(outcomes)
 }
 
 // Parsing costs more than a packet, and many packets meet the same tables.

@@ -8,7 +8,12 @@ export { comparableRecords, compareDns, type DnsComparePorts } from './compare/c
 export { compareIngress } from './compare/compare-ingress.ts'
 export { compareProxy } from './compare/compare-proxy.ts'
 export type { Comparison } from './compare/comparison.ts'
-export { type Fate, fateOf, isSameFate, printFate } from './compare/packet-fate.ts'
+export {
+  distributionOf,
+  isSameDistribution,
+  type OutcomeDistribution,
+  printDistribution,
+} from './compare/packet-fate.ts'
 export { printComparison } from './compare/print-comparison.ts'
 export { type EditedField, editedFields, editedValues } from './diff/edited-fields.ts'
 export { overlayObjects } from './diff/overlay-objects.ts'

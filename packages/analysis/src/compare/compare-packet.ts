@@ -4,7 +4,7 @@
 import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { assumedCause, type Compared, knownAs, same } from './comparison.ts'
-import { isSameFate, printFate } from './packet-fate.ts'
+import { isSameDistribution, printDistribution } from './packet-fate.ts'
 import type { PacketAnswer } from './proxy-sides.ts'
 import type { PacketDestination, PacketSource } from './sample-packets.ts'
 
@@ -44,16 +44,16 @@ export function comparePacket({ client, running, generated }: PacketResults, con
   const cause = causeOf(running, generated)
   if (cause === undefined) return same
   if (context.hasAssumedEndpoints) return notCompared(assumedCause)
-  const isLocalDrop = running.fate.has('drop') && context.dropsExternalTraffic
+  const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
   const known = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
   return { verdict: 'different', cause, ...knownAs(known), witness: example() }
 }
 
 /** Describes how two results differ, or returns undefined if they agree. */
 function causeOf(running: PacketAnswer, generated: PacketAnswer): string | undefined {
-  if (isSameFate(running.fate, generated.fate))
+  if (isSameDistribution(running.outcomes, generated.outcomes))
     return running.affinitySeconds === generated.affinitySeconds ? undefined : 'other session affinity'
-  const outcomes = ({ fate }: PacketAnswer): string => [...fate.keys()].sort().join()
+  const outcomes = ({ outcomes: fate }: PacketAnswer): string => [...fate.keys()].sort().join()
   const targets = (answer: PacketAnswer): string => outcomes(answer).replaceAll(' masqueraded', '')
   if (targets(running) === targets(generated))
     return outcomes(running) === outcomes(generated)
@@ -61,12 +61,12 @@ function causeOf(running: PacketAnswer, generated: PacketAnswer): string | undef
       : 'other masquerading; --config must be that of the node'
   if (targets(running) === 'untouched') return 'only Kubewire has a rule'
   if (targets(generated) === 'untouched') return 'only the node has a rule'
-  return [running, generated].some(({ fate }) => fate.has('drop') || fate.has('reject'))
+  return [running, generated].some(({ outcomes: fate }) => fate.has('drop') || fate.has('reject'))
     ? 'refused otherwise'
     : 'other endpoints'
 }
 
-function printAnswer({ fate, affinitySeconds, unknown }: PacketAnswer): string {
+function printAnswer({ outcomes: fate, affinitySeconds, unknown }: PacketAnswer): string {
   if (unknown !== undefined) return `depends on ${unknown}`
-  return `${printFate(fate)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
+  return `${printDistribution(fate)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
 }

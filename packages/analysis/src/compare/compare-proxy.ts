@@ -98,7 +98,9 @@ function compareFamily(
     settings.progress?.(`IPv${family}: destination ${index + 1} of ${destinations.length}`)
     const { service = '' } = destination
     const results = simulateClients(rules, destination, clients, family)
-    const isDropped = results.some(({ client, generated }) => client.name === 'outside' && generated.fate.has('drop'))
+    const isDropped = results.some(
+      ({ client, generated }) => client.name === 'outside' && generated.outcomes.has('drop'),
+    )
     const context = {
       family,
       destination,

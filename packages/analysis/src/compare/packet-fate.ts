@@ -8,29 +8,31 @@ import { joinHostPort } from '@kubewire/kube-model'
  * The probability of each possible outcome of a packet. Keys look like `10.244.1.11:8080 masqueraded`, `drop` or
  * `untouched`.
  */
-export type Fate = ReadonlyMap<string, number>
+export type OutcomeDistribution = ReadonlyMap<string, number>
 
 /** Sums the probabilities of the simulated branches that have the same outcome. */
-export function fateOf(outcomes: readonly Pick<Outcome, 'verdict' | 'packet' | 'probability' | 'rejectsWith'>[]): Fate {
-  const fate = new Map<string, number>()
+export function distributionOf(
+  outcomes: readonly Pick<Outcome, 'verdict' | 'packet' | 'probability' | 'rejectsWith'>[],
+): OutcomeDistribution {
+  const distribution = new Map<string, number>()
   for (const { verdict, packet, probability, rejectsWith } of outcomes) {
     const target = packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
     const parts = verdict === 'accept' ? [target, packet.isSnat && 'masqueraded'] : [verdict, rejectsWith]
     const end = parts.filter(Boolean).join(' ')
-    fate.set(end, (fate.get(end) ?? 0) + probability)
+    distribution.set(end, (distribution.get(end) ?? 0) + probability)
   }
-  return fate
+  return distribution
 }
 
 /** Reports whether two distributions are equal, allowing for rounding: the kernel stores probabilities in 31 bits. */
-export function isSameFate(a: Fate, b: Fate): boolean {
+export function isSameDistribution(a: OutcomeDistribution, b: OutcomeDistribution): boolean {
   return a.size === b.size && [...a].every(([end, chance]) => Math.abs(chance - (b.get(end) ?? -1)) < 1e-6)
 }
 
 /** Prints a distribution, for example `10.244.1.11:8080 50%, 10.244.1.12:8080 50%`. */
-export function printFate(fate: Fate): string {
-  const ends = [...fate].map(([end, chance]) =>
-    fate.size === 1 ? end : `${end} ${Number((chance * 100).toFixed(3))}%`,
+export function printDistribution(distribution: OutcomeDistribution): string {
+  const ends = [...distribution].map(([end, chance]) =>
+    distribution.size === 1 ? end : `${end} ${Number((chance * 100).toFixed(3))}%`,
   )
   return ends.sort().join(', ')
 }

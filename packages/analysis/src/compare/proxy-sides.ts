@@ -14,14 +14,14 @@ import {
 } from '@kubewire/iptables-gen'
 import { soleDestination } from '@kubewire/iptables-gen/internal'
 import type { Cidr } from '@kubewire/kube-model'
-import { type Fate, fateOf } from './packet-fate.ts'
+import { distributionOf, type OutcomeDistribution } from './packet-fate.ts'
 
 /** An inclusive range of IP addresses. */
 export type AddressRange = Pick<Cidr, 'first' | 'last'>
 
 /** What one ruleset does with a packet. */
 export interface PacketAnswer {
-  readonly fate: Fate
+  readonly outcomes: OutcomeDistribution
   /** The session affinity timeout, or 0 without session affinity. */
   readonly affinitySeconds: number
   /** The ranges that the packet's source was checked against: load balancer source ranges and the Pod network. */
@@ -71,7 +71,7 @@ export function iptablesSide(whole: Ruleset): ProxySide {
         entered.flatMap((chain) => (prefix.test(chain) ? natRules(chain).flatMap(({ matches }) => matches) : []))
       return {
         // Ignore the ICMP message of a reject, which differs between iptables and nftables mode.
-        fate: fateOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
+        outcomes: distributionOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
         affinitySeconds: matchesIn(/^KUBE-SV[CL]-/).find((match) => match.kind === 'recent')?.seconds ?? 0,
         sourceRanges: matchesIn(/^KUBE-(?:FW|EXT|SV[CL])-/).flatMap((match) =>
           match.kind === 'source' ? match.cidr : [],
@@ -103,7 +103,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
       const rules = [...entered].flatMap((chain) => table.chains.get(chain)?.rules ?? [])
       const [affinity] = rules.flatMap(({ action }) => (action.kind === 'remember' ? action.set : []))
       return {
-        fate: fateOf(outcomes),
+        outcomes: distributionOf(outcomes),
         affinitySeconds: table.sets.get(affinity ?? '')?.timeoutSeconds ?? 0,
         sourceRanges: rules.flatMap(({ when, action }) => {
           const drops = action.kind === 'verdict' && action.verdict.kind === 'drop'

@@ -144,7 +144,7 @@ function annotations(object: KubeObject): readonly string[] {
 function ingressSection(
   ingress: Ingress,
   served: readonly ServedPath[],
-  fate: 'rejected' | 'denied' | undefined,
+  outcome: 'rejected' | 'denied' | undefined,
 ): Section {
   const hostPathOf = ({ host, path }: Pick<Rule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
   const byField = groupBy(served, ({ field }) => field)
@@ -157,7 +157,7 @@ function ingressSection(
     return `${host || '*'}${path} (${pathType}) → ${to}${note}`
   })
   return [
-    `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${fate ? `, ${fate} by the controller` : ''}`,
+    `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${outcome ? `, ${outcome} by the controller` : ''}`,
     [...paths.sort(), ...fields({ tls: ingress.spec?.tls }), ...annotations(ingress)],
   ]
 }
