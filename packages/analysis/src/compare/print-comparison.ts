@@ -36,8 +36,8 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
 }
 
 /** Merges samples that have the same pair of results into one example, which names the others. */
-function merged(witnesses: readonly Witness[]): readonly Witness[] {
-  return [...groupBy(witnesses, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
+function merged(samples: readonly Witness[]): readonly Witness[] {
+  return [...groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
     ([first, ...others]) => {
       const names = others.map(({ subject, question }) => subject ?? question).join(', ')
       return first === undefined ? [] : { ...first, question: first.question + (names && `; likewise ${names}`) }
