@@ -115,11 +115,11 @@ export function problemHop(context: ExplainContext, model: Model, problem: Probl
       fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
     })
   // Manifest files often contain placeholders for credentials or for the URL of the auth service.
-  const mayBeStandIn =
+  const mayBePlaceholder =
     problem.effect === 'denies' &&
     !context.knows('Secret', object.namespace) &&
     Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
-  return (mayBeStandIn ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
+  return (mayBePlaceholder ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }
 
 /** Names the settings that the annotation needs. A snippet needs two, but the controller reports only one at a time. */
