@@ -138,7 +138,7 @@ function merge(
   notes: string[],
 ): readonly ProbedHop[] {
   const has = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
-  const blamed = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
+  const observedCauses = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFailureSeen = verdictOf(observed) !== 'reaches'
   const lasts = seen.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
@@ -146,7 +146,8 @@ function merge(
     const isPassed = works || wasPassed(stage, observed, seen)
     const isReplaced = (stage === 'dns' || stage === 'backend') && has(stage)
     if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
-    if (verdict === 'unknown' && (isReplaced || (cause?.object && blamed.includes(printRef(cause.object))))) return []
+    if (verdict === 'unknown' && (isReplaced || (cause?.object && observedCauses.includes(printRef(cause.object)))))
+      return []
     // One successful connection does not refute a prediction that only some connections fail.
     if (isPassed && verdict !== 'partly' && !hop.failsForSome) {
       const isPolicy = cause?.object?.kind === 'NetworkPolicy'
