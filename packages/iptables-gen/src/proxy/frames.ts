@@ -2,7 +2,7 @@
 // and the shared chains with the rules that do not depend on any Service. Called by the ruleset builder.
 
 import { deepEqual } from '@kubewire/kube-model'
-import type { Frame, FrameChain } from '../ruleset/part-table.ts'
+import type { StaticChain, StaticChains } from '../ruleset/part-table.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { chainNames } from './chain-names.ts'
 import { jumpHooks } from './sections/jump-hooks.ts'
@@ -11,8 +11,8 @@ import type { SectionContext, StaticSection } from './sections/section.ts'
 
 /** The static chains of each table. */
 export interface StaticTables {
-  readonly filter: Frame
-  readonly nat: Frame
+  readonly filter: StaticChains
+  readonly nat: StaticChains
 }
 
 // The chains that exist even without rules, because kube-proxy declares them in every restore.
@@ -41,8 +41,8 @@ type RulesByChain = ReadonlyMap<string, readonly Rule[]>
  * Builds one table's static chains. In each chain, the rules in `first` precede those of Services, and those in `last`
  * follow them.
  */
-function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): Frame {
-  const chains = new Map<string, FrameChain>(builtInChains[table])
+function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): StaticChains {
+  const chains = new Map<string, StaticChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)
   for (const name of [...targets, ...declaredChains[table]]) {
     const key = `${table} ${name}`
@@ -64,8 +64,8 @@ function runSections(sections: readonly StaticSection[], context: SectionContext
 }
 
 // Each jump is inserted at the head of its chain, so the chain has them in the reverse order of `jumpHooks`.
-function hookChains(table: 'filter' | 'nat'): Frame {
-  const chains = new Map<string, FrameChain>()
+function hookChains(table: 'filter' | 'nat'): StaticChains {
+  const chains = new Map<string, StaticChain>()
   for (const { from, rule } of jumpHooks.filter((hook) => hook.table === table))
     chains.set(from, { name: from, first: [rule, ...(chains.get(from)?.first ?? [])], last: [], policy: 'ACCEPT' })
   return chains

@@ -30,7 +30,7 @@ export interface PartMaker<P extends Part> {
 }
 
 /** A static chain. The rules that parts add to it go between `first` and `last`. */
-export interface FrameChain {
+export interface StaticChain {
   readonly name: string
   /** Present only on built-in chains. */
   readonly policy?: Policy
@@ -39,7 +39,7 @@ export interface FrameChain {
 }
 
 /** The static chains of a table, which exist regardless of its parts, by name. */
-export type Frame = ReadonlyMap<string, FrameChain>
+export type StaticChains = ReadonlyMap<string, StaticChain>
 
 /** A part that differs between two tables. `before` is absent if it was added, and `after` if it was removed. */
 export interface PartChange<P extends Part> {
@@ -56,7 +56,7 @@ const markOf = oncePer((_: readonly Part[]) => Symbol())
 /** An immutable map from chain name to chain, generated from the static chains and the parts. */
 export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Chain> {
   readonly maker: PartMaker<P>
-  readonly frame: Frame
+  readonly frame: StaticChains
   readonly parts: readonly P[]
   // The number of rules in each part's own chains, recorded when they are generated so that counting need not generate
   // them again.
@@ -68,7 +68,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
   // The changes from the previous table. `from` identifies that table's list of parts without retaining it.
   #change: { readonly from: symbol; readonly parts: readonly PartChange<P>[] } | undefined
 
-  constructor(maker: PartMaker<P>, frame: Frame, parts: readonly P[]) {
+  constructor(maker: PartMaker<P>, frame: StaticChains, parts: readonly P[]) {
     this.maker = maker
     this.frame = frame
     this.parts = parts
@@ -79,13 +79,13 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
    * Returns the table after a change, in time proportional to `changes`. They must be the complete difference between
    * the two lists of parts.
    */
-  with(frame: Frame, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
+  with(frame: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
     const after = new PartTable(this.maker, frame, parts)
     after.#ownCounts = this.#ownCounts
     after.#change = { from: markOf(this.parts), parts: changes }
     // If this table's rules have been counted, derive the new count from the changes. Otherwise count on demand.
     if (this.#ruleCount === undefined) return after
-    let count = this.#ruleCount + countFrame(frame) - countFrame(this.frame)
+    let count = this.#ruleCount + countStaticRules(frame) - countStaticRules(this.frame)
     for (const change of changes) {
       if (change.after !== undefined) count += this.#countPart(change.after)
       if (change.before !== undefined) count -= this.#countPart(change.before)
@@ -160,7 +160,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
         yield piece
       }
     for (const [name, count] of counts) {
-      const { last } = this.frame.get(name) as FrameChain
+      const { last } = this.frame.get(name) as StaticChain
       this.#frameCounts.set(name, count + last.length)
       if (last.length > 0) yield { name, rules: last }
     }
@@ -258,7 +258,7 @@ function countRulesOf(chains: readonly Chain[]): number {
   return chains.reduce((sum, chain) => sum + chain.rules.length, 0)
 }
 
-function countFrame(frame: Frame): number {
+function countStaticRules(frame: StaticChains): number {
   let count = 0
   for (const { policy, first, last } of frame.values()) if (policy === undefined) count += first.length + last.length
   return count
