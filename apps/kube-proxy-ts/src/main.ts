@@ -14,7 +14,7 @@ import {
 } from '@kubewire/iptables-gen/config'
 import { needsRouteLocalnet, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { printProblem } from '@kubewire/kube-model'
-import { type ConfigFile, readConfigFile } from './config/watch-config.ts'
+import { type ProxyConfigFile, readConfigFile } from './config/watch-config.ts'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
 import { failedRemoval } from './kernel/cleanup-table.ts'
@@ -42,7 +42,7 @@ async function main(argv: readonly string[]): Promise<number> {
     process.stdout.write(`Kubernetes v${kubernetesVersion}\n`)
     return 0
   }
-  let configFile: ConfigFile | undefined
+  let configFile: ProxyConfigFile | undefined
   const { configuration, problems } = await loadConfiguration(flags, async (path) => {
     configFile = await readConfigFile(path)
     return configFile.text
@@ -90,7 +90,7 @@ async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<num
 async function run(
   flags: DaemonFlags,
   configuration: ProxyConfiguration,
-  configFile: ConfigFile | undefined,
+  configFile: ProxyConfigFile | undefined,
   log: Log,
 ): Promise<number> {
   const shutdown = createShutdown({ log })

@@ -5,7 +5,7 @@ import type { Cluster, Informer } from '@kubewire/informer'
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { LoadedConfiguration, NodeIps, ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import type { Node } from '@kubewire/kube-model'
-import type { ConfigFile } from './config/watch-config.ts'
+import type { ProxyConfigFile } from './config/watch-config.ts'
 import type { ProxyHealth } from './health/proxy-health.ts'
 import type { ProcessInfo } from './health/zpages.ts'
 import type { ProxyMetrics } from './metrics/metrics.ts'
@@ -14,7 +14,7 @@ import type { ProxyMetrics } from './metrics/metrics.ts'
 export interface ProxyServeOptions {
   readonly configuration: ProxyConfiguration
   /** Undefined without `--config`. */
-  readonly configFile: ConfigFile | undefined
+  readonly configFile: ProxyConfigFile | undefined
   /** Returns the configuration that a restart with the same flags would load from a file with this text. */
   readonly loadText: (text: string) => Promise<LoadedConfiguration>
   /** The value of `--master`, the API server's URL, or an empty string. */

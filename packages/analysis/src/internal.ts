@@ -72,10 +72,10 @@ export { isUnread, unreadFindings, unreadPath } from './lint/unread-findings.ts'
 export { otherPolicyKinds } from './policy/other-policies.ts'
 export { policyIndex } from './policy/policy-index.ts'
 export {
-  type Command as ProbeCommand,
-  type CommandResult,
   checkSeconds,
   mostOutputBytes,
+  type ProbeCommand as ProbeCommand,
+  type ProbeCommandResult,
   type ProbeOptions,
 } from './probe/commands.ts'
 export { printProbed } from './probe/judge.ts'
@@ -86,7 +86,7 @@ export { printJson } from './report/escape.ts'
 export { type CaseResult, countProbes, isCasesFormat, printCases } from './report/print-cases.ts'
 export { printConnections } from './snapshots/print-connections.ts'
 export { printRoutes } from './snapshots/print-routes.ts'
-export { explainNameAnswer, type NameAnswer, simulateLookup } from './trace/ask-name.ts'
+export { explainNameAnswer, type NameLookupResult, simulateLookup } from './trace/ask-name.ts'
 export { nodeForPacket, packetOf } from './trace/ask-packet.ts'
 export { explainGateway, printMatch, routeHints } from './trace/explain-gateway.ts'
 export { fillCluster } from './trace/fill-cluster.ts'

@@ -17,10 +17,10 @@ import {
 import { keptOptions, misspeltOptions } from '@kubewire/kube-model/internal'
 import {
   completeProblems,
-  type Decoded,
+  type DecodedFields,
   indexObjects,
   lostProtections,
-  type Protections,
+  type ProtectionCheck,
   type ReadObjects,
   readObjects,
 } from '@kubewire/kube-model/internal/input'
@@ -148,7 +148,7 @@ function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string
  * Detects a `loadBalancerSourceRanges` that is misplaced, misspelt or blank, which would leave the Service open to all
  * clients.
  */
-function sourceRanges(decoded: Decoded, given: Service): Protections | undefined {
+function sourceRanges(decoded: DecodedFields, given: Service): ProtectionCheck | undefined {
   const service: Service = decoded.object
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'

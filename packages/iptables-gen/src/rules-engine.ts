@@ -12,7 +12,7 @@ import { planRestore } from './plan/plan.ts'
 import { printEdit } from './plan/print-step.ts'
 import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
 import type { Chain } from './ruleset/chain.ts'
-import { type Part, type PartMaker, PartTable } from './ruleset/part-table.ts'
+import { type PartMaker, PartTable, type TablePart } from './ruleset/part-table.ts'
 import { parseSave } from './text/parse-save.ts'
 import { printRestoreArguments } from './text/print-rule.ts'
 import { unprintedTables } from './text/unprinted-tables.ts'
@@ -35,7 +35,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
   // A maker generates a Service's own chains and its rules in the shared chains. This wrapper caches both.
-  const cachingMaker = oncePer((maker: PartMaker<Part>) => ({
+  const cachingMaker = oncePer((maker: PartMaker<TablePart>) => ({
     ...maker,
     own: oncePer(maker.own),
     shared: oncePer(maker.shared),

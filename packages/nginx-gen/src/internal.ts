@@ -42,7 +42,12 @@ export { type DestinationQuery, parseDestinationName } from './read/destinations
 export { parseSearchList, type SearchList, searchNames } from './read/destinations/search-list.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { compareIngresses } from './read/translate/select.ts'
-export { type Branch, type ControllerResult, simulateController, simulateIngresses } from './simulate/ask-controller.ts'
+export {
+  type ControllerResult,
+  type RequestBranch,
+  simulateController,
+  simulateIngresses,
+} from './simulate/ask-controller.ts'
 export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
 export { isPassedThrough } from './simulate/gateway.ts'
 export { effectiveArgument, hostBlock } from './simulate/host-block.ts'

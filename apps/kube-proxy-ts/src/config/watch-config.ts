@@ -7,7 +7,7 @@ import { readFile, realpath } from 'node:fs/promises'
 import { type FileState, type Log, watchFile } from '@kubewire/daemon-kit'
 
 /** The configuration file as it was read at startup. */
-export interface ConfigFile {
+export interface ProxyConfigFile {
   readonly path: string
   /** The path with symlinks resolved. It changes when the kubelet updates a ConfigMap volume. */
   readonly realPath: string
@@ -15,7 +15,7 @@ export interface ConfigFile {
 }
 
 export interface WatchConfigOptions {
-  readonly file: ConfigFile
+  readonly file: ProxyConfigFile
   /** Returns the reasons why a restart with this text might fail, or an empty list if it would succeed. */
   readonly obstaclesTo: (text: string) => Promise<readonly string[]>
   /** Called with whether the file differs from the running configuration. */
@@ -25,7 +25,7 @@ export interface WatchConfigOptions {
 }
 
 /** Reads the file at startup, and records its real path so that a later symlink swap can be recognized. */
-export async function readConfigFile(path: string): Promise<ConfigFile> {
+export async function readConfigFile(path: string): Promise<ProxyConfigFile> {
   // A pipe such as /dev/stdin has no real path.
   return { path, realPath: await realpath(path).catch(() => path), text: await readFile(path, 'utf8') }
 }

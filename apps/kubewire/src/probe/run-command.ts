@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { CommandResult, ProbeCommand } from '@kubewire/analysis/internal'
+import type { ProbeCommand, ProbeCommandResult } from '@kubewire/analysis/internal'
 
 /** From the start of the command, which promises 30 seconds. */
 const timeoutMs = 28_000
@@ -14,7 +14,7 @@ const mostCharacters = 1_000_000
 const forwardErrorMs = 1500
 
 /** Runs commands until one deadline. Then running programs are killed, and no other is started. */
-export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<CommandResult> {
+export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
   const deadline = new AbortController()
   setMaxListeners(0, deadline.signal)
   setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, leastMs)).unref()
@@ -27,7 +27,7 @@ export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<C
   return (command) => runCommand(command, deadline.signal)
 }
 
-async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<CommandResult> {
+async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
   if (kubectl === undefined) return start(process.execPath, node?.() ?? [], deadline).ended
   if (node === undefined) return start('kubectl', kubectl, deadline).ended
   let onListening: (port: string) => void
@@ -51,7 +51,7 @@ function start(
   args: readonly string[],
   deadline: AbortSignal,
   onOutput?: (stdout: string) => void,
-): { readonly ended: Promise<CommandResult>; stop(): void } {
+): { readonly ended: Promise<ProbeCommandResult>; stop(): void } {
   const printed = { stdout: '', stderr: '' }
   if (deadline.aborted) return { ended: Promise.resolve({ ...printed, failure: 'deadline' }), stop: () => {} }
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] })
@@ -68,7 +68,7 @@ function start(
       else onOutput?.(printed.stdout)
     })
   deadline.addEventListener('abort', stop)
-  const ended = new Promise<CommandResult>((resolve) => {
+  const ended = new Promise<ProbeCommandResult>((resolve) => {
     child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       resolve({ stdout: '', stderr: message, failure: code === 'ENOENT' ? 'no-kubectl' : 'exit' }),
     )

@@ -29,10 +29,10 @@ import type { VersionChange } from '../versions/version-changes.ts'
 import {
   assumedCause,
   assumedServices,
-  type Compared,
   type Comparison,
   comparisonOf,
   knownAs,
+  type SampleResult,
   same,
 } from './comparison.ts'
 import { type DnsQuestion, dnsQuestions, printDnsQuestion } from './dns-questions.ts'
@@ -50,7 +50,7 @@ export interface DnsComparePorts {
 /** The result of one query in one round. */
 interface QueryResult {
   readonly question: DnsQuestion
-  readonly compared: Compared
+  readonly compared: SampleResult
   /** How long the running server may keep serving this reply from its cache. */
   readonly ttlSeconds: number
 }
@@ -90,7 +90,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
     printVersion('CoreDNS', version),
     ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
-  const verdicts: Compared[] = []
+  const verdicts: SampleResult[] = []
   let open: readonly QueryResult[] | undefined
   for (let round = 1; open?.length !== 0; round++) {
     const earlier = new Map(open?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
@@ -221,8 +221,8 @@ function compareReplies(
   theirs: Reply | string,
   ours: Reply | undefined,
   isAssumed: boolean,
-): Compared {
-  const verdict = (kind: 'different' | 'not compared', cause: string, print = printReply): Compared => ({
+): SampleResult {
+  const verdict = (kind: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
     verdict: kind,
     cause,
     witness: {

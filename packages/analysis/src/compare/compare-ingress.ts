@@ -19,20 +19,25 @@ import { printRequest } from '../diff/judgement/witness.ts'
 import { type HostRequests, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
 import { outsideAddress } from '../engine/client.ts'
 import { InputError } from '../errors.ts'
-import { type Controller, configMapNamed, controllerConfigMaps, findController } from '../input/find-controller.ts'
+import {
+  configMapNamed,
+  controllerConfigMaps,
+  findController,
+  type InferredController,
+} from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
 import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
-import { type Compared, type Comparison, comparisonOf, type Dump, same } from './comparison.ts'
+import { type Comparison, comparisonOf, type Dump, type SampleResult, same } from './comparison.ts'
 import { type ConfigResult, configSimulator, listenPort } from './config-ways.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
 import {
-  type Circumstances,
   canaryDifferences,
   explainDirectiveDifference,
   explainRequestDifference,
+  type IngressCompareContext,
 } from './ingress-causes.ts'
 import { configSamples, readNginxConf, serversOf, upstreamLua, versionsOf } from './read-nginx-conf.ts'
 
@@ -110,7 +115,7 @@ export function compareIngress(
 
 function describeConfigMap(
   { partial }: Input,
-  { snapshot, options: { configMap } }: Controller,
+  { snapshot, options: { configMap } }: InferredController,
   named: string | undefined,
 ): string {
   if (configMap === undefined) return 'no ConfigMap was found, so the default settings are assumed; pass --configmap'
@@ -139,7 +144,7 @@ function withEndpoints(model: Model): LuaPort {
  * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
  * that apply to the request.
  */
-function compareHost(samples: HostRequests, simulators: Simulators, known: Circumstances): Compared[] {
+function compareHost(samples: HostRequests, simulators: Simulators, known: IngressCompareContext): SampleResult[] {
   const subject = samples.hostname
   const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
@@ -156,7 +161,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Circu
     ({ request, client }) => describeRequest(request, client.address),
   )
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()
-  return [...sent].flatMap(([question, [theirs, ours]]): Compared | Compared[] => {
+  return [...sent].flatMap(([question, [theirs, ours]]): SampleResult | SampleResult[] => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
     const cause = theirs.doubt ?? ours.doubt
     const [running = '', kubewire = ''] = [theirs, ours].map((one) => (one.doubt ? 'not known' : one.way.answer.text))
@@ -186,7 +191,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Circu
  * Reports whether a directive difference should be listed. The report already covers the two exceptions: the
  * X-Original-Forwarded-Host header under the changes of 1.13, and `real_ip` with SSL passthrough under its limitations.
  */
-function counts({ name, running }: DirectiveDifference, { options }: Controller): boolean {
+function counts({ name, running }: DirectiveDifference, { options }: InferredController): boolean {
   if (name.endsWith(' x-original-forwarded-host')) return running !== notSet
   return !(options.sslPassthrough && name.includes('real_ip'))
 }

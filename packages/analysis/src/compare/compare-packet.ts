@@ -3,7 +3,7 @@
 
 import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'
-import { assumedCause, type Compared, knownAs, same } from './comparison.ts'
+import { assumedCause, knownAs, type SampleResult, same } from './comparison.ts'
 import { isSameDistribution, printDistribution } from './packet-fate.ts'
 import type { PacketAnswer } from './proxy-sides.ts'
 import type { PacketDestination, PacketSource } from './sample-packets.ts'
@@ -29,7 +29,10 @@ export interface DestinationContext {
 }
 
 /** Returns the report's entry for one packet: the same, different, or not compared. */
-export function comparePacket({ client, running, generated }: PacketResults, context: DestinationContext): Compared {
+export function comparePacket(
+  { client, running, generated }: PacketResults,
+  context: DestinationContext,
+): SampleResult {
   const { protocol, ip, port, service } = context.destination
   const address = joinHostPort(ip.text, port)
   const example = () => ({
@@ -38,7 +41,7 @@ export function comparePacket({ client, running, generated }: PacketResults, con
     running: running ? printAnswer(running) : 'not known',
     kubewire: printAnswer(generated),
   })
-  const notCompared = (cause: string): Compared => ({ verdict: 'not compared', cause, witness: example() })
+  const notCompared = (cause: string): SampleResult => ({ verdict: 'not compared', cause, witness: example() })
   if (running === undefined) return notCompared(`the file has no IPv${context.family} rules`)
   if (running.unknown !== undefined) return notCompared('the packet meets a rule that is not understood')
   const cause = causeOf(running, generated)

@@ -11,7 +11,7 @@ import { checkNode, localAddresses, nodeNetworks, nodeOf, type ProxySettings } f
 import { changesSince, printVersion, runningVersions } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { comparePacket, type PacketResults } from './compare-packet.ts'
-import { assumedServices, type Compared, type Comparison, comparisonOf, type Dump } from './comparison.ts'
+import { assumedServices, type Comparison, comparisonOf, type Dump, type SampleResult } from './comparison.ts'
 import { iptablesSide, nftablesSide, type ProxySide } from './proxy-sides.ts'
 import { readRules } from './read-rules.ts'
 import {
@@ -84,7 +84,7 @@ function compareFamily(
   family: IpFamily,
   running: ProxySide | undefined,
   changes: readonly VersionChange[],
-): readonly Compared[] {
+): readonly SampleResult[] {
   const options = nftOptionsOf(input, settings, family)
   const { ruleset, ports } = buildRuleset(input.snapshot, options)
   const generated = usesNftables(settings) ? nftablesSide(buildNftTable(ports, options)) : iptablesSide(ruleset)

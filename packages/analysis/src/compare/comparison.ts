@@ -13,7 +13,7 @@ export interface Dump {
 }
 
 /** One sample query, packet or request (`question`), with the results of the running program and of Kubewire. */
-export interface Witness {
+export interface ComparedSample {
   /** The host or Service that the sample is addressed to. */
   readonly subject?: string | undefined
   readonly question: string
@@ -22,7 +22,7 @@ export interface Witness {
 }
 
 /** Why the results of a sample differ or cannot be compared. */
-export interface Cause {
+export interface DifferenceCause {
   readonly cause: string
   /** The documentation link, if the difference is intended. */
   readonly intended?: string
@@ -32,18 +32,18 @@ export interface Cause {
 }
 
 /** The result of comparing one sample. */
-export type Compared = { readonly verdict: 'same' } | Disagreement
+export type SampleResult = { readonly verdict: 'same' } | Disagreement
 
-interface Disagreement extends Cause {
+interface Disagreement extends DifferenceCause {
   readonly verdict: 'different' | 'not compared'
-  readonly witness: Witness
+  readonly witness: ComparedSample
   /** The version changes that `known` describes. */
   readonly explainedBy?: readonly VersionChange[]
 }
 
 /** The samples that differ, or cannot be compared, for the same cause. */
-export interface CauseGroup extends Cause {
-  readonly witnesses: readonly Witness[]
+export interface CauseGroup extends DifferenceCause {
+  readonly witnesses: readonly ComparedSample[]
 }
 
 /** The result of a `compare` command. */
@@ -62,7 +62,7 @@ export interface Comparison {
 }
 
 /** The result for a sample on which both sides agree. */
-export const same: Compared = { verdict: 'same' }
+export const same: SampleResult = { verdict: 'same' }
 
 /** Returns the fields that attribute a difference to these version changes, or no fields if the list is empty. */
 export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
@@ -88,7 +88,7 @@ const usualFixes = {
  */
 export function comparisonOf(
   unit: Comparison['unit'],
-  results: readonly Compared[],
+  results: readonly SampleResult[],
   {
     limits,
     read,

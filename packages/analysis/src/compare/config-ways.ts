@@ -13,7 +13,7 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import { type AccessPath, type Answer, notServed } from '../diff/answers/answer.ts'
+import { type AccessAnswer, type AccessPath, notServed } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
 import { ownAnswer } from '../diff/answers/simulated-ways.ts'
 import type { AuthRequirement } from '../engine/client.ts'
@@ -134,7 +134,7 @@ function argumentOf(levels: Levels, name: string): string | undefined {
   return effectiveDirectives(levels, name)[0]?.args[0]
 }
 
-function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Answer {
+function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): AccessAnswer {
   const { outcome, steps, responseHeaders } = trace
   if (outcome.kind === 'answer' && outcome.location !== undefined)
     return ownAnswer(request, { ...trace, outcome: { ...outcome, location: withoutUsualPort(outcome.location) } }, true)

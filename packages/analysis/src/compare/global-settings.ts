@@ -3,7 +3,7 @@
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import type { Controller } from '../input/find-controller.ts'
+import type { InferredController } from '../input/find-controller.ts'
 import { type DirectiveDifference, differingDirectives, directivesAt, printNode } from './directives.ts'
 import { luaValue } from './read-nginx-conf.ts'
 
@@ -16,7 +16,10 @@ const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as 
  * Compares the settings in the running `init_by_lua_block` with Kubewire's. Returns nothing for ingress-nginx 1.12 and
  * later, which keeps them outside nginx.conf.
  */
-export function luaDifferences(running: Config, { translation, options }: Controller): readonly DirectiveDifference[] {
+export function luaDifferences(
+  running: Config,
+  { translation, options }: InferredController,
+): readonly DirectiveDifference[] {
   const { settings } = translation.value
   const code = effectiveDirectives([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []

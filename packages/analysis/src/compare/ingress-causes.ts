@@ -8,15 +8,15 @@ import { notServed } from '../diff/answers/answer.ts'
 import type { RequestFinding } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
 import { isListed, outsideAddress, printClient } from '../engine/client.ts'
-import type { Controller } from '../input/find-controller.ts'
+import type { InferredController } from '../input/find-controller.ts'
 import type { Input } from '../input/input.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
-import { type Compared, knownAs, type Witness } from './comparison.ts'
+import { type ComparedSample, knownAs, type SampleResult } from './comparison.ts'
 import type { ConfigResult } from './config-ways.ts'
 import type { DirectiveDifference } from './directives.ts'
 
 /** Kubewire's view of the input, and the changes since the running version, each with the Ingresses that it affects. */
-export interface Circumstances extends Controller {
+export interface IngressCompareContext extends InferredController {
   readonly input: Input
   readonly changes: ReadonlyMap<VersionChange, readonly string[]>
 }
@@ -29,8 +29,8 @@ export function explainRequestDifference(
   judged: RequestFinding,
   theirs: ConfigResult,
   ours: ConfigResult,
-  known: Circumstances,
-): Compared {
+  known: IngressCompareContext,
+): SampleResult {
   const { owner } = theirs
   const { hostname, request, client, old, now, finding } = judged
   const { value: model, problems } = known.translation
@@ -83,7 +83,7 @@ function upstreamOf({ outcome }: ConfigResult): string | undefined {
   return outcome.kind === 'proxy' ? outcome.upstream : undefined
 }
 
-function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Controller): boolean {
+function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: InferredController): boolean {
   const annotations = owner && snapshot.ingresses.get(owner.name, owner.namespace)?.metadata?.annotations
   return annotations?.[`${translation.value.options.annotationsPrefix}/canary`] === 'true'
 }
@@ -92,7 +92,7 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Contr
  * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
  * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
  */
-function isImprovement(name: string, { owner, way, directives }: ConfigResult, known: Controller): boolean {
+function isImprovement(name: string, { owner, way, directives }: ConfigResult, known: InferredController): boolean {
   if (name.startsWith('error_page')) return Boolean(way.answer.details?.['sign-in page']) && !directives().has(name)
   const isGlobalHeader = known.translation.value.global.requestHeaders.some(
     ([header]) => name === `proxy_set_header ${header.toLowerCase()}`,
@@ -107,7 +107,7 @@ function isImprovement(name: string, { owner, way, directives }: ConfigResult, k
 function rejectionOf(
   host: string,
   owner: ObjectRef | undefined,
-  { translation, snapshot }: Controller,
+  { translation, snapshot }: InferredController,
 ): Problem | undefined {
   const serves = (ref: ObjectRef): boolean =>
     owner === undefined
@@ -123,14 +123,18 @@ function rejectionOf(
  * Returns the version changes that affect an Ingress, which needs their settings for all its values to be accepted.
  * Omits `strict-validate-path-type`, which affects only the admission webhook and no response.
  */
-function neededBy(ingress: ObjectRef | undefined, changes: Circumstances['changes']): readonly VersionChange[] {
+function neededBy(ingress: ObjectRef | undefined, changes: IngressCompareContext['changes']): readonly VersionChange[] {
   return [...changes.keys()].filter(
     (one) =>
       ingress && changes.get(one)?.includes(printRef(ingress)) && one.setting?.[0] !== 'strict-validate-path-type',
   )
 }
 
-function explainRejection(problem: Problem, plain: Witness, { input, changes }: Circumstances): Compared {
+function explainRejection(
+  problem: Problem,
+  plain: ComparedSample,
+  { input, changes }: IngressCompareContext,
+): SampleResult {
   const ingress = printRef(problem.object)
   const witness = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
   if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
@@ -173,10 +177,10 @@ const keyOfDirective = new Map([
 /** Determines why a directive or setting differs, and which ConfigMap key to check. */
 export function explainDirectiveDifference(
   { name, ...values }: DirectiveDifference,
-  sample: Pick<Witness, 'subject' | 'question'>,
-  known: Circumstances,
+  sample: Pick<ComparedSample, 'subject' | 'question'>,
+  known: IngressCompareContext,
   theirs?: ConfigResult,
-): Compared {
+): SampleResult {
   const witness = { ...sample, ...values }
   if (theirs && isImprovement(name, theirs, known))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
@@ -195,10 +199,10 @@ export function explainDirectiveDifference(
  * Reports each path where only the canary has endpoints: ingress-nginx answers 503, and ingress-ts uses the canary.
  * This is derived from the objects, because nginx.conf does not list endpoints.
  */
-export function canaryDifferences(model: Model): readonly Compared[] {
+export function canaryDifferences(model: Model): readonly SampleResult[] {
   const backends = backendsByName(model)
   return model.servers.flatMap(({ host, locations }) =>
-    locations.flatMap(({ route, denied }): Compared | [] => {
+    locations.flatMap(({ route, denied }): SampleResult | [] => {
       const stable = backends.get(route.backend)
       const canary = backends.get(stable?.alternatives[0] ?? '')
       if (denied !== undefined || stable?.endpoints.length !== 0 || !canary?.endpoints.length) return []

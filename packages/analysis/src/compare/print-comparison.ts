@@ -3,7 +3,7 @@
 import { escapeLine, groupBy } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
 import { printAdvice } from '../versions/running-version.ts'
-import type { CauseGroup, Comparison, Witness } from './comparison.ts'
+import type { CauseGroup, ComparedSample, Comparison } from './comparison.ts'
 
 const titles = { different: 'Different', notCompared: 'Not compared' } as const
 
@@ -36,7 +36,7 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
 }
 
 /** Merges samples that have the same pair of results into one example, which names the others. */
-function merged(samples: readonly Witness[]): readonly Witness[] {
+function merged(samples: readonly ComparedSample[]): readonly ComparedSample[] {
   return [...groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
     ([first, ...others]) => {
       const names = others.map(({ subject, question }) => subject ?? question).join(', ')

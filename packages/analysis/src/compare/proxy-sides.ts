@@ -17,7 +17,7 @@ import type { Cidr } from '@kubewire/kube-model'
 import { distributionOf, type OutcomeDistribution } from './packet-fate.ts'
 
 /** An inclusive range of IP addresses. */
-export type AddressRange = Pick<Cidr, 'first' | 'last'>
+export type SourceRange = Pick<Cidr, 'first' | 'last'>
 
 /** What one ruleset does with a packet. */
 export interface PacketAnswer {
@@ -25,13 +25,13 @@ export interface PacketAnswer {
   /** The session affinity timeout, or 0 without session affinity. */
   readonly affinitySeconds: number
   /** The ranges that the packet's source was checked against: load balancer source ranges and the Pod network. */
-  readonly sourceRanges: readonly AddressRange[]
+  readonly sourceRanges: readonly SourceRange[]
   /** A rule or condition that the packet reached and the simulator does not understand. */
   readonly unknown: string | undefined
 }
 
 /** A destination that has a Service rule. `address` is undefined for a node port. */
-export interface RuleTarget {
+export interface RuleDestination {
   readonly protocol: string
   readonly address: string | undefined
   readonly port: number
@@ -39,7 +39,7 @@ export interface RuleTarget {
 
 /** One of the two rulesets of `proxy compare`. `targets` lists its destinations, and `simulate` simulates a packet. */
 export interface ProxySide {
-  readonly targets: () => readonly RuleTarget[]
+  readonly targets: () => readonly RuleDestination[]
   readonly simulate: (packet: Packet, machine: Machine) => PacketAnswer
 }
 
@@ -118,7 +118,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
 
 type NftCondition = NonNullable<ReturnType<TraceableTable['chains']['get']>>['rules'][number]['when'][number]
 
-function rangesOf(condition: NftCondition): readonly AddressRange[] {
+function rangesOf(condition: NftCondition): readonly SourceRange[] {
   if (condition.kind === 'not') return rangesOf(condition.condition)
   if (condition.kind === 'source-not-among') return condition.cidrs
   if (condition.kind === 'in-ranges') return condition.field === 'saddr' ? condition.ranges : []

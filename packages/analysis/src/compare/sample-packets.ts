@@ -3,7 +3,7 @@
 import type { Packet, PortView, ProxyOptions } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, ipOf, type Node, parseCidr, parseIp, printRef } from '@kubewire/kube-model'
 import { frontEnds, outsideAddress } from '../diff/questions/front-ends.ts'
-import type { AddressRange, ProxySide } from './proxy-sides.ts'
+import type { ProxySide, SourceRange } from './proxy-sides.ts'
 
 /** The destination of a sample packet. */
 export interface PacketDestination {
@@ -77,7 +77,7 @@ function outsider(source: Ip, name = source.text): PacketSource {
  * Returns a client at the first and last address of each source range. If one side allows a wider range, one of these
  * clients gets different results.
  */
-export function clientsAround(ranges: readonly AddressRange[], family: IpFamily): readonly PacketSource[] {
+export function clientsAround(ranges: readonly SourceRange[], family: IpFamily): readonly PacketSource[] {
   const ends = ranges.flatMap(({ first, last }) => [ipOf(family, first), ipOf(family, last)])
   return [...new Map(ends.map((ip) => [ip.text, outsider(ip)])).values()]
 }

@@ -8,7 +8,7 @@ import type { Input } from '../input/input.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { connectionEntries } from './access/connections.ts'
-import { type Entry, inSection } from './access/entry.ts'
+import { type AccessEntry, inSection } from './access/entry.ts'
 import { portEntries } from './access/ports.ts'
 import { compareRequests, requestEntries } from './access/requests.ts'
 import { brokenConnectionEntries } from './access/ways.ts'
@@ -132,7 +132,10 @@ function compare(
 }
 
 /** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway. */
-function withoutReportedUrls(entries: readonly Entry[], reported: readonly Entry[]): readonly Entry[] {
+function withoutReportedUrls(
+  entries: readonly AccessEntry[],
+  reported: readonly AccessEntry[],
+): readonly AccessEntry[] {
   const urlKeyOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
   const cutUrls = new Set(inSection(reported, 'cut').flatMap((change) => urlKeyOf(change) ?? []))
   return entries.filter(({ change }) => !cutUrls.has(urlKeyOf(change) ?? ''))

@@ -12,7 +12,7 @@ import { type Input, isUnreadable } from '../input/input.ts'
 import { checkNode, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { compareRequests, requestChanges } from './access/requests.ts'
-import { completeSides, type Side } from './answers/sides.ts'
+import { completeSides, type DiffSide } from './answers/sides.ts'
 import { withOldAddresses } from './fields/assumed-addresses.ts'
 import { dnsChanges } from './fields/dns-effects.ts'
 import { foreignEffects } from './fields/foreign-effects.ts'
@@ -68,7 +68,7 @@ export function diffIngress(before: Source, after: Source, options: IngressOptio
 
 /** Builds the result of `diffIngress` from the prepared sides and the findings of the sample requests. */
 export function ingressResult(
-  sides: readonly [Side, Side],
+  sides: readonly [DiffSide, DiffSide],
   findings: readonly RequestFinding[],
   options: IngressOptions,
 ): DiffResult {

@@ -4,7 +4,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import { oncePer } from '../input/knows.ts'
 import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } from '../layers/external-auth.ts'
 import { simulationOf } from './client-hops.ts'
-import type { Access } from './demands.ts'
+import type { RequestAccess } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
@@ -17,7 +17,7 @@ const isIngressNginx = oncePer(runsIngressNginx)
 export function authServiceHop(
   scene: ExplainContext,
   model: Model,
-  { requirements: demands = [], protections: { authUrl }, satisfiesAny }: Access,
+  { requirements: demands = [], protections: { authUrl }, satisfiesAny }: RequestAccess,
   request: WebRequest,
   fields: { readonly url: Field; readonly signIn: Field },
 ): Hop | undefined {

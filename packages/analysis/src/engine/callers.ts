@@ -5,7 +5,7 @@ import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-m
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { usualDnsPod } from '../policy/network-policy.ts'
-import { type Access, accessOf, type Callee, calleesOf, clientsOf } from './connections.ts'
+import { accessOf, type Callee, calleesOf, clientsOf, type PolicyAccess } from './connections.ts'
 import { createExplainContext, type ExplainContext, peerOf } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
@@ -13,7 +13,7 @@ import { endpointsOf, slicesFor } from './service-endpoints.ts'
 export interface Callers {
   /** A label such as `any Pod`, `no Pod`, `other Pods`, `namespace shop` or `shop/tea`. */
   readonly name: string
-  readonly access: Access
+  readonly access: PolicyAccess
   /** Whether the group is the whole namespace of `example`, or only that workload. Absent for wider groups. */
   readonly scope?: 'namespace' | 'workload'
   /** A member of the group, if the input has one. */

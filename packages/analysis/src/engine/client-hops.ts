@@ -8,7 +8,7 @@ import { admitsAll } from '../input/access.ts'
 import { oncePer } from '../input/knows.ts'
 import { type AuthPolicy, type Credential, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
 import { frontServices, printAddressDoubt, replacingAddress } from './client-address.ts'
-import { type Access, forSimulation, withPassword } from './demands.ts'
+import { forSimulation, type RequestAccess, withPassword } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
@@ -37,7 +37,7 @@ export function simulationOf(model: Model, request: WebRequest): readonly [Model
 
 /** Returns a hop for the source ranges and one for authentication, each only if it denies the client or might. */
 export function clientHops(
-  access: Access,
+  access: RequestAccess,
   decision: Decision,
   request: WebRequest,
   fieldOf: FieldLocator,
@@ -74,7 +74,7 @@ export function authHops(auth: AuthPolicy, { credentials }: WebRequest, fieldOf:
 export function noteReplacedAddress(
   { input, notes }: ExplainContext,
   model: Model,
-  { protections }: Access,
+  { protections }: RequestAccess,
   gateway?: ObjectRef,
 ): void {
   if (protections.allowed.length + protections.denied.length === 0) return

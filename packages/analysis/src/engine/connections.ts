@@ -23,7 +23,7 @@ export interface Callee {
  * Whether NetworkPolicy allows a client to reach a destination. `partly allowed` means that only some endpoints are
  * allowed.
  */
-export type Access = 'allowed' | 'denied' | 'partly allowed' | 'not known'
+export type PolicyAccess = 'allowed' | 'denied' | 'partly allowed' | 'not known'
 
 /** The cluster DNS and the internet, which are checked for every client in addition to the Services. */
 export const commonCallees: ReadonlyMap<string, Callee> = new Map([
@@ -56,7 +56,7 @@ export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> 
 }
 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
-export function accessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): Access {
+export function accessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): PolicyAccess {
   const matches = ends.map(({ peer: to, port }) => {
     const isElsewhere = to.kind === 'pod' && to.pod === usualDnsPod
     const directions = isElsewhere ? (['egress'] as const) : (['egress', 'ingress'] as const)

@@ -5,14 +5,14 @@ import type { ObjectRef } from '@kubewire/kube-model'
 import type { RouteFilter } from '@kubewire/kube-model/gateway'
 import type { Backend, Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { type GatewayTrace, type Protections, protectionsOf } from '@kubewire/nginx-gen/gateway'
-import type { Branch } from '@kubewire/nginx-gen/internal'
+import type { RequestBranch } from '@kubewire/nginx-gen/internal'
 import type { AuthPolicy, AuthRequirement } from './client.ts'
 
 /**
  * The access controls that apply to one simulated request. `requirements` is valid only for the simulated client address,
  * because an allowed address can replace authentication.
  */
-export interface Access extends AuthPolicy {
+export interface RequestAccess extends AuthPolicy {
   readonly protections: Protections
   /** The value of nginx's `ssl_verify_client`. */
   readonly certificateMode: string
@@ -25,9 +25,9 @@ export interface Access extends AuthPolicy {
 export function accessOf(
   model: Model,
   { scheme }: SimulatedRequest,
-  { trace, decision, features = model.plain, target }: Branch,
+  { trace, decision, features = model.plain, target }: RequestBranch,
   gateway?: GatewayTrace,
-): Access {
+): RequestAccess {
   // `no-auth-locations` is matched against the path of the nginx location, which is `/a` or `/a/` for the Prefix path
   // `/a`.
   const path = gateway ? trace.variables['location_path'] : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')

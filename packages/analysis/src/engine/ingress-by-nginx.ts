@@ -4,7 +4,7 @@
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
-import type { Controller } from '../input/find-controller.ts'
+import type { InferredController } from '../input/find-controller.ts'
 import { translateInput } from '../input/ingress-input.ts'
 import { oncePer } from '../input/knows.ts'
 import { explainAnswer } from '../layers/ask-request.ts'
@@ -13,7 +13,7 @@ import { simulationOf } from './client-hops.ts'
 import type { WebRequest } from './entrance.ts'
 import { missingTlsSecret } from './handshake.ts'
 import { decidingHop, fails, type Hop, passes, unknown, verdictOf } from './hop.ts'
-import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
+import { hostRank, type IngressPathRule, nginx, noPath, rulesIn, toBackend } from './ingress-rules.ts'
 import { accessHops, problemHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
@@ -28,7 +28,7 @@ import { limitsOf, sentByNginx } from './sent-request.ts'
  */
 export function throughNginx(
   context: ExplainContext,
-  controller: Controller,
+  controller: InferredController,
   ingresses: readonly Ingress[],
   first: Ingress,
   from: Peer,
@@ -109,8 +109,8 @@ function ruleNaming(
   owner: Ingress,
   path: string | undefined,
   host: string,
-): Rule | undefined {
-  const likeness = (rule: Rule): number =>
+): IngressPathRule | undefined {
+  const likeness = (rule: IngressPathRule): number =>
     Number(rule.ingress === owner) + Number(rule.path === path) + Number(hostRank(rule.host, host) !== undefined)
   return rulesIn(ingresses)
     .filter((rule) => upstreamOf(rule) === name.replace(/~.*/, ''))
@@ -122,7 +122,7 @@ function toTarget(
   from: Peer,
   owner: ObjectRef,
   { service, port }: Backend,
-  rule: Rule | undefined,
+  rule: IngressPathRule | undefined,
 ): Plan {
   // ingress-nginx also accepts the Service's `targetPort` as the backend port.
   const ports = (service && context.snapshot.services.get(service.name, service.namespace)?.spec?.ports) ?? []
@@ -147,7 +147,7 @@ function toTarget(
  */
 function rejectedHop(
   context: ExplainContext,
-  { translation }: Controller,
+  { translation }: InferredController,
   ingresses: readonly Ingress[],
 ): Hop | undefined {
   const names = new Set(ingresses.map((one) => printRef(refOf(one))))
@@ -166,7 +166,7 @@ function rejectedHop(
 }
 
 function noServedPath(
-  { translation }: Controller,
+  { translation }: InferredController,
   ingresses: readonly Ingress[],
   first: Ingress,
   request: WebRequest,
@@ -174,7 +174,7 @@ function noServedPath(
   const accepted = new Set(translation.accepted.map(printRef))
   const served = ingresses.filter((one) => accepted.has(printRef(refOf(one))))
   // nginx selects one `server` by host, and does not fall back to the paths of a less specific one.
-  const rank = (rule: Rule): number => hostRank(rule.host, request.host) ?? Number.POSITIVE_INFINITY
+  const rank = (rule: IngressPathRule): number => hostRank(rule.host, request.host) ?? Number.POSITIVE_INFINITY
   const rules = rulesIn(served).filter(({ pathType }) => pathType !== 'default')
   const best = rules.reduce((min, rule) => Math.min(min, rank(rule)), Number.POSITIVE_INFINITY)
   const ofServer = rules.filter((rule) => rank(rule) === best)
@@ -182,14 +182,15 @@ function noServedPath(
 }
 
 const withoutOwnership = oncePer(
-  ({ snapshot, options }: Controller): Model => translateInput(snapshot, { ...options, hostOwnership: false }).value,
+  ({ snapshot, options }: InferredController): Model =>
+    translateInput(snapshot, { ...options, hostOwnership: false }).value,
 )
 
 /**
  * Returns a failing hop if an Ingress would serve the request, but `--host-ownership` gives the host to another
  * namespace.
  */
-function displacedHop(controller: Controller, request: SimulatedRequest): Hop | undefined {
+function displacedHop(controller: InferredController, request: SimulatedRequest): Hop | undefined {
   const lost = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
   if (!controller.options.hostOwnership || lost.length === 0) return undefined
   const { variables } = simulateIngresses(withoutOwnership(controller), request).trace
@@ -209,7 +210,7 @@ function displacedHop(controller: Controller, request: SimulatedRequest): Hop | 
 }
 
 /** Returns the nginx upstream name for the backend of a rule: `NAMESPACE-SERVICE-PORT`. */
-export function upstreamOf({ ingress, backend }: Rule): string {
+export function upstreamOf({ ingress, backend }: IngressPathRule): string {
   const { name, port } = backend?.service ?? {}
   return `${ingress.metadata?.namespace}-${name}-${port?.name || port?.number}`
 }

@@ -6,7 +6,7 @@ import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { WebRequest } from './entrance.ts'
 import { andThen, passes, unknown } from './hop.ts'
-import { hostRank, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
+import { hostRank, type IngressPathRule, noPath, rulesIn, toBackend } from './ingress-rules.ts'
 import type { RouteResult } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
 
@@ -84,9 +84,13 @@ export function bySpecification(
  *
  * Source: the `pathType` and `host` documentation of networking.k8s.io/v1 Ingress.
  */
-export function matchingRules(rules: readonly Rule[], host: string, path: string): readonly Rule[] {
-  const literal = (rule: Rule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
-  const matches = (rule: Rule): boolean => {
+export function matchingRules(
+  rules: readonly IngressPathRule[],
+  host: string,
+  path: string,
+): readonly IngressPathRule[] {
+  const literal = (rule: IngressPathRule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
+  const matches = (rule: IngressPathRule): boolean => {
     if (mayBePattern(rule, path)) return `${path}/`.startsWith(literal(rule))
     return rule.pathType === 'Exact' ? rule.path === path : `${path}/`.startsWith(`${rule.path.replace(/\/$/, '')}/`)
   }
@@ -105,7 +109,7 @@ export function matchingRules(rules: readonly Rule[], host: string, path: string
  * Reports whether the controller might treat the rule's path as a pattern. A vendor annotation can have that effect for
  * any `pathType`.
  */
-function mayBePattern(rule: Rule, path: string): boolean {
+function mayBePattern(rule: IngressPathRule, path: string): boolean {
   return (
     rule.path !== path &&
     rule.pathType !== 'default' &&

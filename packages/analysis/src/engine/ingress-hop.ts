@@ -5,7 +5,7 @@ import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire
 import { classOf } from '@kubewire/kube-model/infer'
 import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
 import { ingressPrivacy } from '../input/access.ts'
-import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
+import { findController, type InferredController, nginxClasses } from '../input/find-controller.ts'
 import { oncePer } from '../input/knows.ts'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
@@ -20,7 +20,11 @@ import type { EntryPoint } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host. */
-export function ingressEntryPoints(context: ExplainContext, main: Controller, host: string): readonly EntryPoint[] {
+export function ingressEntryPoints(
+  context: ExplainContext,
+  main: InferredController,
+  host: string,
+): readonly EntryPoint[] {
   const index = ingressesByName(context.snapshot.ingresses)
   const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
   const claims = [...new Set(candidates.map(({ ingress }) => ingress))].filter((one) => rankOf(one, host) !== undefined)
@@ -78,10 +82,10 @@ function rankOf(ingress: Ingress, host: string): number | undefined {
 /** Returns the simulated controller for a class, or undefined if the class belongs to another product. */
 function nginxController(
   context: ExplainContext,
-  main: Controller,
+  main: InferredController,
   name: string,
   ingresses: readonly Ingress[],
-): Controller | undefined {
+): InferredController | undefined {
   const names = new Set(main.others.map((one) => printRef(refOf(one))))
   if (ingresses.some((one) => !names.has(printRef(refOf(one))))) return main
   if (nginxClasses(main).includes(name))
@@ -117,7 +121,7 @@ function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods
 /**
  * Returns a hop if the Ingress has no class or names a missing IngressClass, so that possibly no controller serves it.
  */
-function classHop(context: ExplainContext, name: string, ingress: Ingress, main: Controller): readonly Hop[] {
+function classHop(context: ExplainContext, name: string, ingress: Ingress, main: InferredController): readonly Hop[] {
   const classes = context.input.objects
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)

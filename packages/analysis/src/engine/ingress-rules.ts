@@ -1,4 +1,4 @@
-// Flattens Ingresses into one `Rule` for each path, and builds the steps of `explain` from a rule to its backend.
+// Flattens Ingresses into one `IngressPathRule` for each path, and builds the steps of `explain` from a rule to its backend.
 // `diff` uses the rules too.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
@@ -11,7 +11,7 @@ import { next, type Plan } from './plan.ts'
 export const nginx = 'nginx.ingress.kubernetes.io/'
 
 /** One path or the default backend of an Ingress. A default backend has the `pathType` `default`. */
-export interface Rule {
+export interface IngressPathRule {
   readonly ingress: Ingress
   readonly host: string
   readonly path: string
@@ -30,7 +30,7 @@ export function hostRank(pattern: string, host: string): number | undefined {
 }
 
 /** Returns every path and default backend of the Ingresses. */
-export function rulesIn(ingresses: readonly Ingress[]): readonly Rule[] {
+export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
   return ingresses.flatMap((ingress) => [
     ...(ingress.spec?.rules ?? []).flatMap(({ host = '', http }, r) =>
       (http?.paths ?? []).map(({ path = '/', pathType = 'ImplementationSpecific', backend }, p) => ({
@@ -61,7 +61,11 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly Rule[] {
  * Returns the plan that continues from the controller to a rule's Service. A backend that is not a Service yields an
  * `unknown` hop.
  */
-export function toBackend(from: Peer, { ingress, field, backend, pathType }: Rule, servicePort?: number): Plan {
+export function toBackend(
+  from: Peer,
+  { ingress, field, backend, pathType }: IngressPathRule,
+  servicePort?: number,
+): Plan {
   const owner = refOf(ingress, 'Ingress')
   const { name, port } = backend?.service ?? {}
   const backendField = pathType === 'default' ? field : `${field}.backend`
@@ -85,7 +89,7 @@ export function toBackend(from: Peer, { ingress, field, backend, pathType }: Rul
 }
 
 /** Returns the failing hop for a request that matches no path, with a list of the host's paths. */
-export function noPath(first: Ingress, rules: readonly Rule[], { path, host }: WebRequest): Hop {
+export function noPath(first: Ingress, rules: readonly IngressPathRule[], { path, host }: WebRequest): Hop {
   const paths = [
     ...new Set(
       rules.filter((rule) => hostRank(rule.host, host) !== undefined).map((rule) => `${rule.path} (${rule.pathType})`),

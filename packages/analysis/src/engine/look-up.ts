@@ -18,7 +18,7 @@ import type { Peer } from '../policy/network-policy.ts'
 import { type ExplainContext, isNode, isOutsider } from './scene.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
-export interface Lookup extends Walk {
+export interface SimulatedLookup extends Walk {
   /** The cluster domain, with a trailing dot. */
   readonly zone: string
   /** The namespace in which unqualified names are resolved. */
@@ -32,7 +32,12 @@ export interface Lookup extends Walk {
  *
  * @param fallback - The namespace to use if the client is not a Pod.
  */
-export async function lookUp(context: ExplainContext, from: Peer, name: string, fallback: string): Promise<Lookup> {
+export async function lookUp(
+  context: ExplainContext,
+  from: Peer,
+  name: string,
+  fallback: string,
+): Promise<SimulatedLookup> {
   const corefile = context.options.corefile ?? corefileOf(context.snapshot)
   const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
     zone.replace(/\.?$/, '.'),

@@ -3,7 +3,7 @@
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
-import type { Branch, Decision } from '@kubewire/nginx-gen/internal'
+import type { Decision, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { authServiceHop } from './auth-service-hop.ts'
 import { clientHops, type FieldLocator, noteReplacedAddress } from './client-hops.ts'
 import { accessOf } from './demands.ts'
@@ -17,7 +17,7 @@ export function accessHops(
   context: ExplainContext,
   model: Model,
   ingress: Ingress,
-  branch: Branch,
+  branch: RequestBranch,
   request: WebRequest,
 ): readonly Hop[] {
   const { decision } = branch

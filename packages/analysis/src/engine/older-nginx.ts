@@ -1,6 +1,6 @@
 // Applies the snippet defaults of the ingress-nginx version that the cluster runs, for `explain`. Older releases accept
 // snippet annotations that the current defaults reject.
-import type { Controller } from '../input/find-controller.ts'
+import type { InferredController } from '../input/find-controller.ts'
 import { oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { withSettings } from '../versions/ingress-changes.ts'
@@ -10,7 +10,7 @@ import type { ExplainContext } from './scene.ts'
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
 /** Caches the variants of each controller, keyed by the number of older defaults that they apply. */
-const olderOf = oncePer((_: Controller) => new Map<number, Controller>())
+const olderOf = oncePer((_: InferredController) => new Map<number, InferredController>())
 
 /**
  * Returns the controller with the snippet defaults of the release that its Pods run, and adds a note if they differ
@@ -18,9 +18,9 @@ const olderOf = oncePer((_: Controller) => new Map<number, Controller>())
  */
 export function withOwnDefaults(
   { input, notes }: ExplainContext,
-  controller: Controller,
+  controller: InferredController,
   pods: readonly KnownPod[],
-): Controller {
+): InferredController {
   const pod = { kind: 'Pod', spec: pods[0]?.spec }
   const [version] = runningVersions('ingress-nginx', [pod])
   const defaults = changesSince('ingress-nginx', version, '').filter(({ setting }) =>

@@ -7,18 +7,18 @@ import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, Peer } from '../policy/network-policy.ts'
 import type { BackendReference, WebRequest } from './entrance.ts'
 import { either, type Hop, shared } from './hop.ts'
-import type { Lookup } from './look-up.ts'
-import type { Target } from './read-question.ts'
+import type { SimulatedLookup } from './look-up.ts'
+import type { ConnectionTarget } from './read-question.ts'
 
 /** The input of each step, by step name. */
 export interface Legs {
-  readonly namedService: { readonly from: Peer; readonly target: Target; readonly namespace: string }
-  readonly name: { readonly from: Peer; readonly target: Target; readonly lookup: Lookup }
-  readonly publicName: { readonly from: Peer; readonly target: Target; readonly name: string }
+  readonly namedService: { readonly from: Peer; readonly target: ConnectionTarget; readonly namespace: string }
+  readonly name: { readonly from: Peer; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
+  readonly publicName: { readonly from: Peer; readonly target: ConnectionTarget; readonly name: string }
   /** `named` is the Service whose DNS name resolved to the address. */
   readonly address: {
     readonly from: Peer
-    readonly target: Target
+    readonly target: ConnectionTarget
     readonly ip: Ip
     readonly named?: ObjectRef | undefined
   }

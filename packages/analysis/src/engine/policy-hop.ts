@@ -7,10 +7,10 @@ import {
   allMatch,
   type Direction,
   type Flow,
-  type Match,
   matchPeers,
   matchPorts,
   type NetworkPolicy,
+  type PolicyMatch,
   rulesOf,
 } from '../policy/network-policy.ts'
 import { otherRef, type PolicyDecision } from '../policy/policy-index.ts'
@@ -167,7 +167,7 @@ function denial(
 }
 
 function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
-  const describeMatch = (match: Match): string =>
+  const describeMatch = (match: PolicyMatch): string =>
     typeof match === 'string' ? `may match (${match})` : match ? 'match' : 'do not match'
   return isolating.map((policy) => {
     const own = rules.filter((result) => result.policy === policy)

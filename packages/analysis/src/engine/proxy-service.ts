@@ -10,12 +10,12 @@ import { unmatchedRank } from './gateway-hop.ts'
 import { fails, passes, verdictOf } from './hop.ts'
 import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
-import type { Target } from './read-question.ts'
+import type { ConnectionTarget } from './read-question.ts'
 import { type ExplainContext, peerOf, portOf } from './scene.ts'
 import { entryPointsFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
-export function requestTo(from: Peer, target: Target): WebRequest {
+export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
   const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
   const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
   return {
@@ -34,7 +34,7 @@ export function requestTo(from: Peer, target: Target): WebRequest {
 }
 
 /** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
-export function toService(context: ExplainContext, target: Target, call: ServiceCall): Plan {
+export function toService(context: ExplainContext, target: ConnectionTarget, call: ServiceCall): Plan {
   const { from, service, port, protocol, via } = call
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }

@@ -1,4 +1,4 @@
-// Parses the arguments of `explain`: the destination (`to`) into a `Target`, and the source (`from`) into client Pods
+// Parses the arguments of `explain`: the destination (`to`) into a `ConnectionTarget`, and the source (`from`) into client Pods
 // or an address.
 
 import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
@@ -38,7 +38,7 @@ export interface Question {
 }
 
 /** The parsed destination of a connection. */
-export interface Target {
+export interface ConnectionTarget {
   readonly host: string
   readonly ip: Ip | undefined
   /** A port number. For a `svc/…` destination it may also be a port name, or empty. */
@@ -62,7 +62,13 @@ export interface Target {
  *
  * @throws ArgumentError if the destination is malformed
  */
-export function readTarget({ to, method = 'GET', headers = [], resolve = '', credentials }: Question): Target {
+export function readTarget({
+  to,
+  method = 'GET',
+  headers = [],
+  resolve = '',
+  credentials,
+}: Question): ConnectionTarget {
   const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
   if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
     const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
@@ -90,14 +96,14 @@ export function readTarget({ to, method = 'GET', headers = [], resolve = '', cre
   return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
 }
 
-function hostOf(text: string, whole: string): Pick<Target, 'host' | 'ip'> {
+function hostOf(text: string, whole: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const ip = parseIp(text.replace(/^\[(.*)\]$/, '$1'))
   const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
   if (ip === undefined && !isName) throw malformed(whole)
   return { host: ip?.text ?? text.toLowerCase(), ip }
 }
 
-function resolved(entry: string, prefix: string): Pick<Target, 'host' | 'ip'> {
+function resolved(entry: string, prefix: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const address = entry.toLowerCase().startsWith(prefix) ? entry.slice(prefix.length) : ''
   const ip = parseIp(address.replace(/^\[(.*)\]$/, '$1'))
   if (ip === undefined) throw new ArgumentError(`expected --resolve ${prefix}ADDRESS, found ${quoteFound(entry)}`)

@@ -3,11 +3,11 @@
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
-import { type Controller, controllersOf } from '../input/find-controller.ts'
+import { controllersOf, type InferredController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { upstreamOf } from './ingress-by-nginx.ts'
-import { nginx, type Rule, rulesIn } from './ingress-rules.ts'
+import { type IngressPathRule, nginx, rulesIn } from './ingress-rules.ts'
 
 /** A host and path whose requests go to an Ingress. */
 export interface ServedPath {
@@ -52,7 +52,7 @@ function declaredPaths(ingress: Ingress): readonly ServedPath[] {
   }))
 }
 
-function pathsInModel({ snapshot, translation: { value: model } }: Controller): PathsOf {
+function pathsInModel({ snapshot, translation: { value: model } }: InferredController): PathsOf {
   const backends = backendsByName(model)
   const pathLocations = model.servers.flatMap(({ host, aliases, locations }) =>
     locations
@@ -95,7 +95,7 @@ function pathsInModel({ snapshot, translation: { value: model } }: Controller): 
  * Reports whether a location was generated from this rule. The location's own `field` cannot be used, because its index
  * skips the rules for hosts that another namespace owns.
  */
-function isRuleOf({ host, path, pathType, backend }: Rule, server: string, route: Route): boolean {
+function isRuleOf({ host, path, pathType, backend }: IngressPathRule, server: string, route: Route): boolean {
   return (
     pathType !== 'default' &&
     host === server &&

@@ -15,7 +15,7 @@ import type { Peer } from '../policy/network-policy.ts'
 import { type ExplainContext, peerAt } from './scene.ts'
 
 /** An endpoint that receives connections to a Service port. */
-export interface Backend {
+export interface ServiceEndpoint {
   readonly peer: Peer
   readonly ip: Ip
   readonly port: number
@@ -38,7 +38,7 @@ export function endpointsOf(
   context: ExplainContext,
   slices: readonly EndpointSlice[],
   { name = '', protocol = 'TCP' }: ServicePort,
-): readonly Backend[] {
+): readonly ServiceEndpoint[] {
   const usable = new Set(usableEndpoints(slices))
   return slices.flatMap(({ ports = [], endpoints = [], metadata }) => {
     const port = ports.find((one) => (one.name ?? '') === name && (one.protocol ?? 'TCP') === protocol)?.port
@@ -66,7 +66,7 @@ export function endpointsOf(
 }
 
 /** Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. */
-export function printBackends(backends: readonly Backend[]): string {
+export function printBackends(backends: readonly ServiceEndpoint[]): string {
   const shown = backends
     .slice(0, 3)
     .map(({ peer, ip, port }) =>

@@ -11,7 +11,7 @@ import { whyNoBackend } from './no-backend.ts'
 import type { ServiceCall } from './plan.ts'
 import { oneOf, type Plan, split, toEndpoint } from './plan.ts'
 import { type ExplainContext, externalAddresses, isOutsider, portOf } from './scene.ts'
-import { type Backend, endpointsOf, printBackends, slicesFor } from './service-endpoints.ts'
+import { endpointsOf, printBackends, type ServiceEndpoint, slicesFor } from './service-endpoints.ts'
 import { nodeIpOf, throughRules } from './service-rules.ts'
 
 /**
@@ -58,7 +58,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
       ...before,
       fails('backend', { ...probe, object: probe.pod.ref, fix: 'name a port of that container, or give its number' }),
     ]
-  const toEach = (reached: readonly Backend[], seenAs?: Peer): Plan => [
+  const toEach = (reached: readonly ServiceEndpoint[], seenAs?: Peer): Plan => [
     split(
       reached.map((backend) =>
         toEndpoint({ from, to: backend.peer, port: backend.port, protocol: call.protocol }, call, seenAs),

@@ -21,7 +21,7 @@ import { withField } from './edit.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import type { ServiceCall } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
-import { type Backend, printBackends } from './service-endpoints.ts'
+import { printBackends, type ServiceEndpoint } from './service-endpoints.ts'
 
 const mostNodes = 20
 
@@ -34,8 +34,8 @@ export function throughRules(
   call: ServiceCall,
   port: ServicePort,
   slices: readonly EndpointSlice[],
-  backends: readonly Backend[],
-): { readonly hop: Hop; readonly reached: readonly Backend[]; readonly isSnat: boolean } {
+  backends: readonly ServiceEndpoint[],
+): { readonly hop: Hop; readonly reached: readonly ServiceEndpoint[]; readonly isSnat: boolean } {
   const { service, from, via } = call
   const { spec = {} } = service
   const object = refOf(service, 'Service')
@@ -141,7 +141,7 @@ export function throughRules(
 export function nodeIpOf(
   { snapshot }: ExplainContext,
   { via, ip }: ServiceCall,
-  reached: readonly Backend[],
+  reached: readonly ServiceEndpoint[],
 ): Ip | undefined {
   if (via === 'nodePort' && ip !== undefined) return ip
   const nodes = [...snapshot.nodes]

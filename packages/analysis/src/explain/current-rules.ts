@@ -20,16 +20,19 @@ export interface CurrentRules {
   readonly gaps: string[]
 }
 
-interface Answer {
+interface ClientResult {
   readonly from: string
   readonly credentials: 'all' | 'none'
   readonly diagnosis: Diagnosis
 }
 
-type ExplainFrom = (clients: readonly string[], credentials?: Answer['credentials']) => Promise<readonly Answer[]>
+type ExplainFrom = (
+  clients: readonly string[],
+  credentials?: ClientResult['credentials'],
+) => Promise<readonly ClientResult[]>
 type Lists = readonly (readonly string[])[]
 
-const isDenied = ({ diagnosis }: Answer): boolean => diagnosis.verdict === 'fails'
+const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict === 'fails'
 
 /** Evaluates every published URL, and returns assertions that are true for this input. */
 export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
@@ -55,7 +58,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
         })),
       )
     const { answers, lists } = await answersByClient(explainFrom)
-    const add = ({ from, credentials }: Answer, expect: object): unknown =>
+    const add = ({ from, credentials }: ClientResult, expect: object): unknown =>
       rules.connections.push({ ...written(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
     if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) add(admitted, { backend })
@@ -90,7 +93,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
  */
 async function answersByClient(
   explainFrom: ExplainFrom,
-): Promise<{ readonly answers: readonly Answer[]; readonly lists: Lists }> {
+): Promise<{ readonly answers: readonly ClientResult[]; readonly lists: Lists }> {
   const outside = await explainFrom([''])
   const first =
     outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(privateAddresses))] : outside
@@ -105,7 +108,7 @@ async function answersByClient(
  * Explains the request from the addresses at the edges of the source ranges. With `satisfy: any`, credentials admit
  * every address, so if none is denied the requests are repeated without credentials.
  */
-async function answersAtBoundaries(explainFrom: ExplainFrom, lists: Lists): Promise<readonly Answer[]> {
+async function answersAtBoundaries(explainFrom: ExplainFrom, lists: Lists): Promise<readonly ClientResult[]> {
   const addresses = boundaryAddresses(lists.flat())
   const answers = await explainFrom(addresses)
   return answers.some(isDenied) ? answers : explainFrom(addresses, 'none')

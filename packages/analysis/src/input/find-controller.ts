@@ -22,7 +22,7 @@ import type { Input } from './input.ts'
 import { oncePer } from './knows.ts'
 
 /** One ingress controller, with its translation of the input. */
-export interface Controller {
+export interface InferredController {
   /** The input's snapshot, with an assumed IngressClass for the controller if the files have none. */
   readonly snapshot: ClusterSnapshot
   readonly translation: Translation
@@ -34,13 +34,15 @@ export interface Controller {
   readonly others: readonly Ingress[]
 }
 
-const controllersIn = oncePer((_: Input): { readonly given: IngressOptions; readonly controller: Controller }[] => [])
+const controllersIn = oncePer(
+  (_: Input): { readonly given: IngressOptions; readonly controller: InferredController }[] => [],
+)
 
 /**
  * Returns the main controller of an input. The given options override the arguments of a controller in the input, which
  * override the defaults. The result is cached per input and options, so all analyses share one model.
  */
-export function findController(input: Input, given: IngressOptions = {}): Controller {
+export function findController(input: Input, given: IngressOptions = {}): InferredController {
   const known = controllersIn(input)
   const found = known.find((one) => deepEqual(one.given, given))
   if (found !== undefined) return found.controller
@@ -49,7 +51,7 @@ export function findController(input: Input, given: IngressOptions = {}): Contro
   return controller
 }
 
-function readController(input: Input, given: IngressOptions): Controller {
+function readController(input: Input, given: IngressOptions): InferredController {
   const objects = input.objects.filter(isReadKind)
   const installed = objects.flatMap(argumentsOf)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
@@ -88,7 +90,10 @@ function readController(input: Input, given: IngressOptions): Controller {
  * Returns the main controller and, unless `ingressClass` is given, one for each other class that appears to be
  * ingress-nginx.
  */
-export function controllersOf(input: Input, given: IngressOptions = {}): readonly [Controller, ...Controller[]] {
+export function controllersOf(
+  input: Input,
+  given: IngressOptions = {},
+): readonly [InferredController, ...InferredController[]] {
   const main = findController(input, given)
   const classes = given.ingressClass === undefined ? nginxClasses(main) : []
   const { watchWithoutClass: _takenByMain, ...rest } = given
@@ -99,7 +104,7 @@ export function controllersOf(input: Input, given: IngressOptions = {}): readonl
  * Returns the classes of the controller's ignored Ingresses that appear to be ingress-nginx, going by the
  * IngressClass's controller, the class name or the annotations.
  */
-export function nginxClasses({ others, snapshot }: Controller): readonly string[] {
+export function nginxClasses({ others, snapshot }: InferredController): readonly string[] {
   const names = others.flatMap((ingress) => {
     const name = classOf(ingress) ?? ''
     const controller = snapshot.ingressClasses.get(name)?.spec?.controller

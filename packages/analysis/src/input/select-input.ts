@@ -22,7 +22,7 @@ import { routesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
 
 /** A namespace and a label selector. An empty string selects everything. */
-export interface Selection {
+export interface InputSelection {
   readonly namespace: string
   readonly selector: string
 }
@@ -33,12 +33,12 @@ export interface Selection {
  *
  * @throws ArgumentError when the selector does not parse or nothing is selected
  */
-export function selectInput(input: Input, selection: Selection): Input {
+export function selectInput(input: Input, selection: InputSelection): Input {
   return selectInputs([input], selection)[0] ?? input
 }
 
 /** Applies `selectInput` to inputs that will be compared. It is enough for one of them to contain a selected object. */
-export function selectInputs(inputs: readonly Input[], selection: Selection): readonly Input[] {
+export function selectInputs(inputs: readonly Input[], selection: InputSelection): readonly Input[] {
   if (selection.namespace === '' && selection.selector === '') return inputs
   const isSelected = selectedBy(selection)
   const subjects = inputs.flatMap(({ snapshot }) => [
@@ -53,7 +53,7 @@ export function selectInputs(inputs: readonly Input[], selection: Selection): re
 
 type IsSelected = (object: KubeObject) => boolean
 
-function narrowed(input: Input, selection: Selection, isSelected: IsSelected): Input {
+function narrowed(input: Input, selection: InputSelection, isSelected: IsSelected): Input {
   const { services, ingresses } = input.snapshot
   const routes = routesOf(input.snapshot).filter(isSelected)
   const named = new Set([
@@ -83,7 +83,7 @@ function isSubject({ kind }: KubeObject): boolean {
   return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }
 
-function selectedBy({ namespace, selector }: Selection): IsSelected {
+function selectedBy({ namespace, selector }: InputSelection): IsSelected {
   const requirements = parseSelector(selector)
   if (requirements === undefined) {
     throw new ArgumentError(`expected a selector such as app=tea,tier!=test, found ${quoteFound(selector)}`)
@@ -98,7 +98,7 @@ function selectedBy({ namespace, selector }: Selection): IsSelected {
  */
 function refSelector(
   { objects }: Input,
-  { namespace }: Selection,
+  { namespace }: InputSelection,
   isSelected: IsSelected,
 ): (ref: ObjectRef) => boolean {
   const known = new Map(objects.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
@@ -117,7 +117,7 @@ function servicesOf({ metadata, spec }: Ingress): readonly string[] {
   )
 }
 
-function nothingSelected({ namespace, selector }: Selection, subjects: readonly KubeObject[]): ArgumentError {
+function nothingSelected({ namespace, selector }: InputSelection, subjects: readonly KubeObject[]): ArgumentError {
   const namespaces = [...new Set(subjects.map(({ metadata }) => metadata?.namespace ?? ''))].sort()
   const wanted = [
     ...(namespace === '' ? [] : [`of namespace ${quoteFound(namespace)}`]),

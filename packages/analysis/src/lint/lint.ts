@@ -16,7 +16,7 @@ import { classOf } from '@kubewire/kube-model/infer'
 import { ArgumentError } from '../errors.ts'
 import { isReadKind } from '../input/api-versions.ts'
 import { listNames } from '../input/describe-skipped.ts'
-import { type Controller, controllersOf } from '../input/find-controller.ts'
+import { controllersOf, type InferredController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -179,7 +179,7 @@ function lintPart(
 // The rules that also apply to the Ingresses of other controllers.
 const anyClassRules = ['ingress-backend-missing', 'tls-secret-missing']
 
-function foreignGateways({ snapshot, translation }: Controller): readonly string[] {
+function foreignGateways({ snapshot, translation }: InferredController): readonly string[] {
   const handled = new Set(translation.value.gateway?.resolution.gateways.map(({ object }) => object))
   return [...((snapshot as GatewaySnapshot).gateways ?? [])]
     .filter((one) => !handled.has(one))
@@ -187,7 +187,7 @@ function foreignGateways({ snapshot, translation }: Controller): readonly string
 }
 
 /** Returns a snapshot with only this controller's Ingresses, and registers the controller's translation for it. */
-function viewOf({ snapshot, translation, others }: Controller): ClusterSnapshot {
+function viewOf({ snapshot, translation, others }: InferredController): ClusterSnapshot {
   const foreign = new Set(others)
   const view = {
     ...snapshot,

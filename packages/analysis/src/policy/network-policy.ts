@@ -80,7 +80,7 @@ export interface Flow {
 }
 
 /** The result of a match: true, false, or, if the input cannot decide it, a sentence that says what it depends on. */
-export type Match = boolean | string
+export type PolicyMatch = boolean | string
 
 /** The information about the cluster that matching needs, besides the two ends of the connection. */
 export interface PolicyEnvironment {
@@ -123,20 +123,20 @@ export function selects(selector: LabelSelector | undefined, labels: Labels): bo
 }
 
 /** Three-valued OR: true if any match is true, else the first undecided match, else false. */
-function anyMatch(matches: readonly Match[]): Match {
+function anyMatch(matches: readonly PolicyMatch[]): PolicyMatch {
   return matches.includes(true) || (matches.find((one) => one !== false) ?? false)
 }
 
 /** Three-valued AND: false if any match is false, else the first undecided match, else true. */
-export function allMatch(matches: readonly Match[]): Match {
+export function allMatch(matches: readonly PolicyMatch[]): PolicyMatch {
   return !matches.includes(false) && (matches.find((one) => one !== true) ?? true)
 }
 
 /** Matches a rule's ports against a connection. A named port is looked up in the destination Pod. */
-export function matchPorts({ ports }: PolicyRule, flow: Flow): Match {
+export function matchPorts({ ports }: PolicyRule, flow: Flow): PolicyMatch {
   if (ports.length === 0) return true
   return anyMatch(
-    ports.map(({ protocol, port, endPort }): Match => {
+    ports.map(({ protocol, port, endPort }): PolicyMatch => {
       if ((protocol || 'TCP') !== flow.protocol) return false
       if (typeof port !== 'string') return port === undefined || (flow.port >= port && flow.port <= (endPort ?? port))
       if (flow.to.kind === 'unseen') return `it depends on whether ${flow.to.name} names this port "${port}"`
@@ -156,7 +156,7 @@ export function matchPeers(
   other: Peer,
   namespace: string,
   environment: PolicyEnvironment,
-): Match {
+): PolicyMatch {
   return peers.length === 0 || anyMatch(peers.map((peer) => matchPeer(peer, other, namespace, environment)))
 }
 
@@ -164,11 +164,11 @@ export function matchPeers(
  * Matches a selector against a namespace. Without the Namespace object, only requirements on
  * `kubernetes.io/metadata.name` can be decided.
  */
-export function matchNamespace(selector: LabelSelector, name: string, environment: PolicyEnvironment): Match {
+export function matchNamespace(selector: LabelSelector, name: string, environment: PolicyEnvironment): PolicyMatch {
   const labels = environment.namespaceLabels(name)
   const own = { ...labels, [nameLabel]: name }
   return allMatch(
-    (requirementsOf(selector) ?? [undefined]).map((requirement): Match => {
+    (requirementsOf(selector) ?? [undefined]).map((requirement): PolicyMatch => {
       if (requirement === undefined) return false
       if (labels !== undefined || requirement.key === nameLabel) return matchesSelector([requirement], own)
       return `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`
@@ -183,7 +183,7 @@ function matchPeer(
   other: Peer,
   namespace: string,
   environment: PolicyEnvironment,
-): Match {
+): PolicyMatch {
   if (ipBlock !== undefined) return matchBlock(ipBlock, other, environment)
   if (other.kind === 'address' || (podSelector === undefined && namespaceSelector === undefined)) return false
   if (other.kind === 'unseen') {
@@ -215,13 +215,17 @@ const parseBlock = oncePer(({ cidr = '', except = [] }: NonNullable<PolicyPeer['
   holes: except.flatMap((text) => parseCidrSloppy(text) ?? []),
 }))
 
-function matchBlock(ipBlock: NonNullable<PolicyPeer['ipBlock']>, other: Peer, environment: PolicyEnvironment): Match {
+function matchBlock(
+  ipBlock: NonNullable<PolicyPeer['ipBlock']>,
+  other: Peer,
+  environment: PolicyEnvironment,
+): PolicyMatch {
   const { cidr, block, holes } = parseBlock(ipBlock)
   if (block === undefined) return false
   const isPod = other.kind !== 'address'
   const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
   const family = other.ip?.family ?? (isPod ? environment.podNetworks[0]?.family : 4)
-  let match: Match
+  let match: PolicyMatch
   if (ip !== undefined) match = contains(block, ip) && !holes.some((hole) => contains(hole, ip))
   else if (block.family !== family) match = false
   else {

@@ -21,12 +21,12 @@ import {
   type Direction,
   type Flow,
   hostNetworkDoubt,
-  type Match,
   matchPeers,
   matchPorts,
   type NetworkPolicy,
   type Peer,
   type PolicyEnvironment,
+  type PolicyMatch,
   type PolicyRule,
   privateNetworks,
   rulesOf,
@@ -39,13 +39,13 @@ import { unknownField } from './unknown-fields.ts'
 export interface RuleResult {
   readonly policy: NetworkPolicy
   readonly rule: PolicyRule
-  readonly peers: Match
-  readonly ports: Match
+  readonly peers: PolicyMatch
+  readonly ports: PolicyMatch
 }
 
 /** Whether the policies allow a connection in one direction, with the policies and rules that were considered. */
 export interface PolicyDecision {
-  readonly isAllowed: Match
+  readonly isAllowed: PolicyMatch
   /** The NetworkPolicies that select the Pod for this direction. */
   readonly isolating: readonly NetworkPolicy[]
   readonly rules: readonly RuleResult[]
@@ -103,7 +103,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const generators = input.isCluster ? [] : policyGenerators(input.objects)
 
   /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
-  const doubtsAbout = (pod: KnownPod, direction: Direction, isAllowed: Match): readonly Doubt[] => {
+  const doubtsAbout = (pod: KnownPod, direction: Direction, isAllowed: PolicyMatch): readonly Doubt[] => {
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
     const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment))
     const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
@@ -177,7 +177,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
 type Doubt = Pick<PolicyDecision, 'isAllowed' | 'doubted'>
 
 /** Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. */
-function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): Match {
+function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatch {
   if (client.kind === 'pod' && client.pod.spec.hostNetwork) {
     const { nodeName } = client.pod
     const isElsewhere = pod.nodeName !== undefined && nodeName !== undefined && pod.nodeName !== nodeName

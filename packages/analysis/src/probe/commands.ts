@@ -12,7 +12,7 @@ export const checkSeconds = 6
 export const mostOutputBytes = 36_000
 
 /** One DNS lookup, TCP connection or HTTP request to attempt. `host` is the Host header. */
-export interface Check {
+export interface ProbeCheck {
   readonly kind: 'resolve' | 'tcp' | 'http' | 'https'
   readonly address: string
   readonly port: number
@@ -38,7 +38,7 @@ export interface ProbeOptions {
 }
 
 /** The options, HTTP method and headers that all commands of one probe share. */
-export interface Settings extends ProbeOptions {
+export interface ProbeSettings extends ProbeOptions {
   readonly method: string
   /** Request headers other than Host, each as `Name: value`. */
   readonly headers: readonly string[]
@@ -48,13 +48,13 @@ export interface Settings extends ProbeOptions {
  * The arguments for kubectl, Node.js or both. With both, `kubectl` is a port-forward, and `node` receives its local
  * port.
  */
-export interface Command {
+export interface ProbeCommand {
   readonly kubectl?: readonly string[]
   node?(localPort?: string): readonly string[]
 }
 
 /** The output of a command. */
-export interface CommandResult {
+export interface ProbeCommandResult {
   readonly stdout: string
   /** The error output of kubectl. */
   readonly stderr: string
@@ -63,7 +63,12 @@ export interface CommandResult {
 }
 
 /** Returns the `kubectl exec` command that runs checks in a Pod. */
-export function execCommand(settings: Settings, pod: KnownPod, checks: readonly Check[], container?: string): Command {
+export function execCommand(
+  settings: ProbeSettings,
+  pod: KnownPod,
+  checks: readonly ProbeCheck[],
+  container?: string,
+): ProbeCommand {
   const argv = [
     'sh',
     '-c',
@@ -79,13 +84,13 @@ export function execCommand(settings: Settings, pod: KnownPod, checks: readonly 
  * Returns the command that lists a Pod's listening sockets. Any container will do, because they share a network
  * namespace.
  */
-export function socketsCommand(settings: Settings, pod: KnownPod, container?: string): Command {
+export function socketsCommand(settings: ProbeSettings, pod: KnownPod, container?: string): ProbeCommand {
   const tables = ['tcp', 'tcp6', 'udp', 'udp6'].map((name) => `/proc/net/${name}`)
   return exec(settings, pod, container, ['grep', '-sH', '-e', 'local_address', '-e', ':0000 0[A7] ', ...tables])
 }
 
 /** Returns the command that runs a check on this machine. */
-export function localCommand(settings: Settings, check: Check): Command {
+export function localCommand(settings: ProbeSettings, check: ProbeCheck): ProbeCommand {
   return { node: () => ['-e', settings.scripts.node, '--', ...requestArgs(settings), ...checkArgs(check)] }
 }
 
@@ -93,7 +98,7 @@ export function localCommand(settings: Settings, check: Check): Command {
  * Returns the command that runs a check through `kubectl port-forward`. It reaches the Pod's loopback address, and
  * needs no tools in the Pod's image.
  */
-export function forwardCommand(settings: Settings, pod: KnownPod, check: Check): Command {
+export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: ProbeCheck): ProbeCommand {
   return {
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
     node: (port = 'LOCAL_PORT') => [
@@ -105,10 +110,10 @@ export function forwardCommand(settings: Settings, pod: KnownPod, check: Check):
 
 /** Returns the commands that add an ephemeral container and wait until it runs. The container exits after a minute. */
 export function debugCommands(
-  settings: Settings,
+  settings: ProbeSettings,
   pod: KnownPod,
   isRestricted: boolean,
-): { readonly container: string; readonly add: Command; readonly wait: Command } {
+): { readonly container: string; readonly add: ProbeCommand; readonly wait: ProbeCommand } {
   const { ephemeralContainers = [] } = pod.spec as { ephemeralContainers?: readonly { name: string }[] }
   const numbers = ephemeralContainers.map(({ name }) => Number(/^kubewire-probe-(\d{1,9})$/.exec(name)?.[1] ?? 0))
   const container = `kubewire-probe-${Math.max(0, ...numbers) + 1}`
@@ -134,7 +139,7 @@ export function printScripts(options: ProbeOptions): string {
 }
 
 /** Prints a command as a quoted shell line. */
-export function printCommand(options: ProbeOptions, { kubectl: args, node }: Command): string {
+export function printCommand(options: ProbeOptions, { kubectl: args, node }: ProbeCommand): string {
   const variables = variablesOf(options)
   const quote = (arg: string): string =>
     variables.has(arg) ? `"$${variables.get(arg)}"` : arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
@@ -153,7 +158,12 @@ export function hostNameOf(host: string): string {
  */
 export const meshContainers: readonly string[] = ['istio-proxy', 'linkerd-proxy', 'kuma-sidecar', 'consul-dataplane']
 
-function exec(settings: Settings, pod: KnownPod, container: string | undefined, argv: readonly string[]): Command {
+function exec(
+  settings: ProbeSettings,
+  pod: KnownPod,
+  container: string | undefined,
+  argv: readonly string[],
+): ProbeCommand {
   const names = (pod.spec.containers ?? []).map(({ name = '' }) => name)
   const preferred = pod.object.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
   const own = names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
@@ -165,11 +175,11 @@ function exec(settings: Settings, pod: KnownPod, container: string | undefined, 
  * Returns the common kubectl flags. Object names are always attached to a flag or to `pod/`, so that kubectl cannot
  * mistake one for a flag.
  */
-function kubectl({ kubectlFlags = [] }: Settings, { namespace }: KnownPod): readonly string[] {
+function kubectl({ kubectlFlags = [] }: ProbeSettings, { namespace }: KnownPod): readonly string[] {
   return [...kubectlFlags, `--namespace=${namespace}`]
 }
 
-function requestArgs({ method, headers }: Settings): readonly string[] {
+function requestArgs({ method, headers }: ProbeSettings): readonly string[] {
   return [method, ['User-Agent: kubewire-probe', ...headers].slice(headers.some(isUserAgent) ? 1 : 0).join('\n')]
 }
 
@@ -181,7 +191,7 @@ function isUserAgent(line: string): boolean {
  * Returns the six script arguments of a check. The host and path may come from an annotation or a redirect, so they are
  * sanitized to prevent request injection.
  */
-function checkArgs({ kind, address, port, host, path, serverName }: Check): readonly string[] {
+function checkArgs({ kind, address, port, host, path, serverName }: ProbeCheck): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
   const isHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)

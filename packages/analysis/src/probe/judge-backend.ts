@@ -5,14 +5,14 @@ import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
 import { declaredPorts } from '../input/pod-index.ts'
-import { type Check, checkSeconds } from './commands.ts'
+import { checkSeconds, type ProbeCheck } from './commands.ts'
 import type { BackendSeen } from './observe.ts'
-import { type Backend, type ClientPath, portField } from './plan-probe.ts'
-import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
+import { type ClientPath, type ProbeBackend, portField } from './plan-probe.ts'
+import { isConnected, isGood, isLoopback, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 import { diagnoseReadiness } from './readiness.ts'
 
 /** Objects from the offline prediction that may be the cause of an observed failure. */
-export interface Suspects {
+export interface CandidateCauses {
   /** A policy that may apply but is not evaluated. */
   readonly policy: ObjectRef | undefined
   /** The Ingress or route that the request passes through. */
@@ -38,10 +38,10 @@ export interface Responder {
  */
 export function diagnoseBackend(
   clientPath: ClientPath,
-  backend: Backend,
-  direct: Reply | undefined,
+  backend: ProbeBackend,
+  direct: ProbeReply | undefined,
   seen: BackendSeen,
-  suspects: Suspects,
+  suspects: CandidateCauses,
 ): Hop | undefined {
   const { pod, check } = backend
   const { sockets, forwarded } = seen
@@ -85,8 +85,8 @@ export function diagnoseBackend(
 /** Explains a bad reply from a peer that accepted the connection. Returns undefined for a good reply. */
 export function diagnoseReply(
   responder: Responder,
-  check: Check,
-  reply: Reply,
+  check: ProbeCheck,
+  reply: ProbeReply,
   seen: BackendSeen = {},
 ): Hop | undefined {
   if (isGood(reply)) return undefined
@@ -186,7 +186,11 @@ export function diagnoseReply(
  * Returns the hop for a peer that accepts the connection but does not respond. The verdict is `unknown`, because the
  * peer may only be slower than the probe's timeout.
  */
-function silence({ stage, name, object, limits }: Responder, check: Check, otherScheme: Reply | undefined): Hop {
+function silence(
+  { stage, name, object, limits }: Responder,
+  check: ProbeCheck,
+  otherScheme: ProbeReply | undefined,
+): Hop {
   const isWebServer = otherScheme?.speaks !== undefined || otherScheme?.status !== undefined
   const waits = limits ? `; the controller waits ${limits.readSeconds} s for each attempt (proxy-read-timeout)` : ''
   const fixes = [
@@ -204,14 +208,14 @@ function silence({ stage, name, object, limits }: Responder, check: Check, other
 /** Returns a failing hop if the Pod does not listen on the endpoint's port and address. */
 function diagnoseSockets(
   name: string,
-  backend: Backend,
-  sockets: readonly Socket[],
-  direct: Reply | undefined,
+  backend: ProbeBackend,
+  sockets: readonly ListeningSocket[],
+  direct: ProbeReply | undefined,
 ): Hop | undefined {
   const { ip, check, protocol, pod } = backend
   const own = sockets.filter((one) => one.port === check.port && one.protocol === protocol)
   if (own.length === 0) return notListening(name, backend, sockets)
-  const isAny = (one: Socket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
+  const isAny = (one: ListeningSocket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
   if (own.some((one) => one.ip.text === ip.text || isAny(one, ip.family))) return undefined
   // A socket on `::` may accept IPv4 too; /proc/net does not show IPV6_V6ONLY.
   const mayBeDual = own.some((one) => isAny(one, 6))
@@ -225,7 +229,7 @@ function diagnoseSockets(
   })
 }
 
-function notListening(name: string, backend: Backend, sockets: readonly Socket[] | undefined): Hop {
+function notListening(name: string, backend: ProbeBackend, sockets: readonly ListeningSocket[] | undefined): Hop {
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
   const origin = portField(backend)
@@ -269,10 +273,10 @@ function notListening(name: string, backend: Backend, sockets: readonly Socket[]
 function blocked(
   name: string,
   clientPath: ClientPath,
-  backend: Backend,
-  direct: Reply,
+  backend: ProbeBackend,
+  direct: ProbeReply,
   seen: BackendSeen,
-  { policy }: Suspects,
+  { policy }: CandidateCauses,
 ): Hop {
   const { pod, check } = backend
   const { sockets, forwarded } = seen

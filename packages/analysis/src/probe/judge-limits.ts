@@ -6,11 +6,11 @@ import { fails, type Hop } from '../engine/hop.ts'
 import { nginx } from '../engine/ingress-rules.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
 import { checkSeconds } from './commands.ts'
-import type { Reply } from './read-output.ts'
+import type { ProbeReply } from './read-output.ts'
 
 /** A backend's reply to a direct request, and its controller's limits on responses. */
 export interface OwnAnswer {
-  readonly reply: Reply | undefined
+  readonly reply: ProbeReply | undefined
   readonly limits: ResponseLimits | undefined
 }
 
@@ -18,7 +18,7 @@ export interface OwnAnswer {
 export function diagnoseLimits(
   controller: string,
   route: ObjectRef | undefined,
-  { status, outcome }: Reply,
+  { status, outcome }: ProbeReply,
   { reply, limits }: OwnAnswer,
 ): Hop | undefined {
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined

@@ -6,12 +6,12 @@ import { missingTlsSecret, otherServerName } from '../engine/handshake.ts'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
 import type { ExplainContext } from '../engine/scene.ts'
 import { hostNameOf } from './commands.ts'
-import type { Exchange } from './observe.ts'
+import type { ProbeExchange } from './observe.ts'
 
 /** Returns a hop for the first certificate that the client rejected, or undefined if it accepted them all. */
 export function diagnoseCertificate(
   context: ExplainContext,
-  exchanges: readonly Exchange[],
+  exchanges: readonly ProbeExchange[],
   route: ObjectRef | undefined,
 ): Hop | undefined {
   const { check, reply } = exchanges.find((one) => one.reply.certificate) ?? {}
@@ -42,7 +42,7 @@ export function diagnoseCertificate(
  * Returns a failing hop if the TLS server name differs from the Host header, and the server closed the connection or
  * answered 421.
  */
-export function diagnoseServerName({ check, reply }: Exchange): Hop | undefined {
+export function diagnoseServerName({ check, reply }: ProbeExchange): Hop | undefined {
   const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.speaks ?? 'tls') === 'tls')
   if (check.serverName === undefined || !isRejected) return undefined
   const { what, fix } = otherServerName(check.serverName, hostNameOf(check.host), check.port)

@@ -5,12 +5,12 @@ import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import { fails, type Hop, shared, unknown, verdictOf } from '../engine/hop.ts'
 import { stateOf } from '../engine/no-backend.ts'
 import type { ExplainContext } from '../engine/scene.ts'
-import type { Check } from './commands.ts'
-import { diagnoseBackend, diagnoseReply, type Suspects } from './judge-backend.ts'
+import type { ProbeCheck } from './commands.ts'
+import { type CandidateCauses, diagnoseBackend, diagnoseReply } from './judge-backend.ts'
 import { diagnoseLimits, type OwnAnswer } from './judge-limits.ts'
 import { diagnoseName, leadsElsewhere } from './judge-name.ts'
 import { diagnoseCertificate, diagnoseServerName } from './judge-tls.ts'
-import type { Exchange, PathObservations, Seen } from './observe.ts'
+import type { PathObservations, ProbeExchange, Seen } from './observe.ts'
 import { isMeshed, type ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
@@ -28,7 +28,7 @@ export function diagnosePath(
   plan: ProbePlan,
   seen: PathObservations,
   backends: Seen['backends'],
-  suspects: Suspects,
+  suspects: CandidateCauses,
 ): PathDiagnosis {
   const { clientPath, exchanges, direct } = seen
   const last = exchanges.at(-1)
@@ -78,7 +78,7 @@ export function diagnosePath(
 }
 
 /** Describes a check for a message, such as `a connection to 10.0.0.1:80`. */
-export function printCheck({ kind, address, port, host, path }: Check): string {
+export function printCheck({ kind, address, port, host, path }: ProbeCheck): string {
   const hostPort = joinHostPort(address, port)
   if (kind === 'tcp') return `a connection to ${hostPort}`
   const isNamed = host === hostPort || (host === address && port === (kind === 'https' ? 443 : 80))
@@ -89,7 +89,7 @@ export function printCheck({ kind, address, port, host, path }: Check): string {
  * Reports whether a successful reply came from the final destination. A proxy can accept a connection or send a
  * redirect regardless of its backends.
  */
-function isEndToEnd(seen: PathObservations, { check, reply }: Exchange): boolean {
+function isEndToEnd(seen: PathObservations, { check, reply }: ProbeExchange): boolean {
   const { client, front, backendCount } = seen.clientPath
   if (leadsElsewhere(seen)) return false
   if (reply.location !== undefined) return !front && redirectOf(check, reply.location).kind === 'away'
@@ -104,7 +104,7 @@ function diagnoseConnection(
   name: Hop | undefined,
   behind: readonly Hop[],
   backends: Seen['backends'],
-  suspects: Suspects,
+  suspects: CandidateCauses,
 ): readonly Hop[] {
   const { clientPath, exchanges } = seen
   const last = exchanges.at(-1)
@@ -112,7 +112,7 @@ function diagnoseConnection(
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
     limits: backend.limits,
   }))
-  const answer = (exchange: Exchange): Hop | undefined => diagnoseAnswer(seen, exchange, behind, own, suspects)
+  const answer = (exchange: ProbeExchange): Hop | undefined => diagnoseAnswer(seen, exchange, behind, own, suspects)
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
     const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, suspects.route)
     const hops = [answer(last) ?? diagnoseRedirect(exchanges, suspects), diagnoseProxy(seen)].flatMap(
@@ -145,9 +145,9 @@ function diagnoseConnection(
 function diagnoseUnconnected(
   context: ExplainContext,
   { clientPath, direct, front, exchanges }: PathObservations,
-  { check, reply }: Exchange,
+  { check, reply }: ProbeExchange,
   behind: readonly Hop[],
-  { policy }: Suspects,
+  { policy }: CandidateCauses,
 ): Hop | undefined {
   const { client, service } = clientPath
   const what = `${printCheck(check)} ${printReply(reply)}`
@@ -190,10 +190,10 @@ function diagnoseUnconnected(
  */
 function diagnoseAnswer(
   { clientPath }: PathObservations,
-  { check, reply }: Exchange,
+  { check, reply }: ProbeExchange,
   behind: readonly Hop[],
   own: readonly OwnAnswer[],
-  { route, policy }: Suspects,
+  { route, policy }: CandidateCauses,
 ): Hop | undefined {
   if (isGood(reply)) return undefined
   const { front, service } = clientPath
@@ -219,7 +219,7 @@ function diagnoseAnswer(
   })
 }
 
-function diagnoseRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop | undefined {
+function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: CandidateCauses): Hop | undefined {
   const { check, reply } = exchanges.at(-1) ?? {}
   if (check === undefined || reply?.location === undefined) return undefined
   const redirect = redirectOf(check, reply.location)

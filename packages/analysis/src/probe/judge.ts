@@ -13,12 +13,12 @@ import {
   verdictOf,
 } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
-import type { Suspects } from './judge-backend.ts'
+import type { CandidateCauses } from './judge-backend.ts'
 import { diagnosePath, printCheck } from './judge-way.ts'
 import type { Seen } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
-import type { Session } from './session.ts'
+import type { ProbeSession } from './session.ts'
 
 /** One step of the connection, marked as observed or only predicted. */
 export type ProbedHop = Hop & { readonly basis: 'observed' | 'predicted' }
@@ -48,7 +48,7 @@ export function diagnoseProbe(
   plan: ProbePlan,
   predicted: Diagnosis,
   seen: Seen,
-  session: Pick<Session, 'gaps' | 'changes'>,
+  session: Pick<ProbeSession, 'gaps' | 'changes'>,
 ): Probed {
   const suspects = suspectsOf(predicted)
   const diagnoses = seen.clientPaths.map((clientPath) => diagnosePath(plan, clientPath, seen.backends, suspects))
@@ -118,7 +118,7 @@ function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
   return { ...hop, basis: 'predicted' }
 }
 
-function suspectsOf({ hops }: Diagnosis): Suspects {
+function suspectsOf({ hops }: Diagnosis): CandidateCauses {
   const doubted = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
   return {
     policy: doubted.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),

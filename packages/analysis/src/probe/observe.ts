@@ -3,74 +3,81 @@
 
 import type { KnownPod } from '../input/pod-index.ts'
 import {
-  type Check,
-  type Command,
   debugCommands,
   execCommand,
   forwardCommand,
   localCommand,
+  type ProbeCheck,
+  type ProbeCommand,
   printCommand,
   printScripts,
   socketsCommand,
 } from './commands.ts'
-import type { Backend, ClientPath, ProbePlan } from './plan-probe.ts'
-import { isGood, type Lookup, parseLookup, parseReply, type Reply, type Socket } from './read-output.ts'
+import type { ClientPath, ProbeBackend, ProbePlan } from './plan-probe.ts'
+import {
+  isGood,
+  type ListeningSocket,
+  type ObservedLookup,
+  type ProbeReply,
+  parseLookup,
+  parseReply,
+} from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
-import { isRestricted, type Session } from './session.ts'
+import { isRestricted, type ProbeSession } from './session.ts'
 
 /** A request or connection attempt, with its result. */
-export interface Exchange {
-  readonly check: Check
-  readonly reply: Reply
+export interface ProbeExchange {
+  readonly check: ProbeCheck
+  readonly reply: ProbeReply
 }
 
 /** The observations along one client's path. */
 export interface PathObservations {
   readonly clientPath: ClientPath
-  readonly lookup: Lookup | undefined
+  readonly lookup: ObservedLookup | undefined
   /** The request to the destination, followed by one for each redirect. */
-  readonly exchanges: readonly Exchange[]
-  readonly clusterIp: Reply | undefined
+  readonly exchanges: readonly ProbeExchange[]
+  readonly clusterIp: ProbeReply | undefined
   /** The result of connecting to each backend from the Pod that calls it. */
-  readonly direct: ReadonlyMap<Backend, Reply | undefined>
+  readonly direct: ReadonlyMap<ProbeBackend, ProbeReply | undefined>
   /** The controller's reply through a port-forward, tried if the client got no HTTP response. */
-  readonly front: Reply | undefined
+  readonly front: ProbeReply | undefined
 }
 
 /** The observations of one backend Pod. All replies here were obtained through a port-forward. */
 export interface BackendSeen {
-  readonly sockets?: readonly Socket[] | undefined
-  readonly forwarded?: Reply | undefined
+  readonly sockets?: readonly ListeningSocket[] | undefined
+  readonly forwarded?: ProbeReply | undefined
   /** The reply to the same request with HTTP and HTTPS swapped. */
-  readonly otherScheme?: Reply | undefined
+  readonly otherScheme?: ProbeReply | undefined
   /** The reply to the same request with `Host: localhost`. */
-  readonly otherHost?: Reply | undefined
+  readonly otherHost?: ProbeReply | undefined
   /** The reply to the request of the Pod's failing readiness probe. */
-  readonly readiness?: Reply | undefined
+  readonly readiness?: ProbeReply | undefined
 }
 
 /** All observations of one probe. */
 export interface Seen {
   readonly clientPaths: readonly PathObservations[]
-  readonly backends: ReadonlyMap<Backend, BackendSeen>
+  readonly backends: ReadonlyMap<ProbeBackend, BackendSeen>
 }
 
 const mostRedirects = 4
 
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
-export async function observe({ clientPaths }: ProbePlan, session: Session): Promise<Seen> {
+export async function observe({ clientPaths }: ProbePlan, session: ProbeSession): Promise<Seen> {
   const batches = batchesOf(clientPaths)
   const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
-  const output = async (origin: ClientPath['client'], check: Check | undefined): Promise<string> =>
+  const output = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string> =>
     (origin && check && (await running.get(origin))?.[batches.get(origin)?.indexOf(check) ?? -1]) ?? ''
-  const reply = async (origin: ClientPath['client'], check: Check | undefined): Promise<Reply | undefined> =>
+  const reply = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<ProbeReply | undefined> =>
     parseReply(await output(origin, check), check?.kind ?? '')
 
   const observePath = async (clientPath: ClientPath): Promise<PathObservations> => {
     const { client, caller, front } = clientPath
     const first = await reply(client, clientPath.destination)
     const lookup = await output(client, clientPath.lookup)
-    const direct = new Map<Backend, Reply | undefined>()
+    const direct = new Map<ProbeBackend, ProbeReply | undefined>()
     for (const backend of clientPath.backends) direct.set(backend, await reply(caller, backend.check))
     return {
       clientPath,
@@ -81,7 +88,7 @@ export async function observe({ clientPaths }: ProbePlan, session: Session): Pro
       front: !first?.status && front?.pod && front.check ? await session.forward(front.pod, front.check) : undefined,
     }
   }
-  const observeOne = async (backend: Backend): Promise<readonly [Backend, BackendSeen]> => {
+  const observeOne = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendSeen]> => {
     const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
     const direct = Promise.all(callers.map((caller) => reply(caller, backend.check)))
     return [backend, await observeBackend(session, backend, direct)]
@@ -102,11 +109,11 @@ export function printProbe(plan: ProbePlan): string {
     ...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)),
     ...backends.map(({ pod }) => pod),
   ])
-  const section = (title: string, commands: readonly Command[]): string =>
+  const section = (title: string, commands: readonly ProbeCommand[]): string =>
     commands.length === 0
       ? ''
       : `\n# ${title}\n${commands.map((command) => `${printCommand(settings, command)}\n`).join('')}`
-  const conditional = (title: string, commands: readonly Command[]): string =>
+  const conditional = (title: string, commands: readonly ProbeCommand[]): string =>
     section(title, commands).replaceAll(/^(?=[^#\n])/gm, '# ')
   return [
     printScripts(settings),
@@ -151,9 +158,9 @@ export function printProbe(plan: ProbePlan): string {
  * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The destination comes first, because
  * the script may start Node.js only for the first check.
  */
-function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly Check[]> {
-  const batches = new Map<KnownPod | 'here', readonly Check[]>()
-  const add = (origin: ClientPath['client'], checks: readonly (Check | undefined)[]): void => {
+function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
+  const batches = new Map<KnownPod | 'here', readonly ProbeCheck[]>()
+  const add = (origin: ClientPath['client'], checks: readonly (ProbeCheck | undefined)[]): void => {
     const all = new Set([...((origin && batches.get(origin)) ?? []), ...checks.flatMap((check) => check ?? [])])
     if (origin !== undefined && all.size > 0) batches.set(origin, [...all])
   }
@@ -167,15 +174,15 @@ function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | '
   return batches
 }
 
-function backendsOf(clientPaths: readonly ClientPath[]): readonly Backend[] {
+function backendsOf(clientPaths: readonly ClientPath[]): readonly ProbeBackend[] {
   return [...new Set(clientPaths.flatMap(({ backends }) => backends))]
 }
 
 async function followRedirects(
-  session: Session,
+  session: ProbeSession,
   clientPath: ClientPath,
-  first: Reply | undefined,
-): Promise<readonly Exchange[]> {
+  first: ProbeReply | undefined,
+): Promise<readonly ProbeExchange[]> {
   const { client, destination } = clientPath
   if (client === undefined || destination === undefined || first === undefined) return []
   let last = { check: destination, reply: first }
@@ -197,9 +204,9 @@ async function followRedirects(
  * variants of it through a port-forward.
  */
 async function observeBackend(
-  session: Session,
-  { pod, check, isLeftAlone, readiness }: Backend,
-  pending: Promise<readonly (Reply | undefined)[]>,
+  session: ProbeSession,
+  { pod, check, isLeftAlone, readiness }: ProbeBackend,
+  pending: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendSeen> {
   if (pod === undefined) return {}
   const [listed, direct] = await Promise.all([session.sockets(pod, false), pending])
@@ -226,10 +233,10 @@ async function observeBackend(
   return { sockets, forwarded, otherScheme, otherHost }
 }
 
-function withOtherScheme(check: Check): Check {
+function withOtherScheme(check: ProbeCheck): ProbeCheck {
   return { ...check, kind: check.kind === 'http' ? 'https' : 'http' }
 }
 
-function withOtherHost(check: Check): Check {
+function withOtherHost(check: ProbeCheck): ProbeCheck {
   return { ...check, host: 'localhost', serverName: undefined }
 }

@@ -6,23 +6,23 @@ import { followQuestion } from '../engine/diagnosis.ts'
 import { frontService } from '../engine/entrance.ts'
 import type { Leg, Legs, ResponseLimits, ServiceCall } from '../engine/plan.ts'
 import { beyondEndpoint, requestTo } from '../engine/proxy-service.ts'
-import { type Question, readTarget, type Target } from '../engine/read-question.ts'
+import { type ConnectionTarget, type Question, readTarget } from '../engine/read-question.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions, externalAddresses } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { type Check, meshContainers, type ProbeOptions, type Settings } from './commands.ts'
+import { meshContainers, type ProbeCheck, type ProbeOptions, type ProbeSettings } from './commands.ts'
 import { isLoopback } from './read-output.ts'
 import { type Readiness, readinessOf } from './readiness.ts'
 
 /** An endpoint to probe, with the request that it should receive. */
-export interface Backend {
+export interface ProbeBackend {
   readonly pod: KnownPod | undefined
   readonly ip: Ip
   readonly protocol: string
-  readonly check: Check
+  readonly check: ProbeCheck
   readonly call: ServiceCall | undefined
   /** True if the controller is not simulated, so that it may really send a different path or protocol. */
   readonly isGuess: boolean
@@ -42,7 +42,7 @@ export interface Front {
   readonly name: string
   readonly pod: KnownPod | undefined
   /** The client's request, addressed to the port of the controller's Pod. */
-  readonly check: Check | undefined
+  readonly check: ProbeCheck | undefined
   readonly addresses: readonly string[]
 }
 
@@ -50,21 +50,21 @@ export interface Front {
 export interface ClientPath {
   /** Where the checks run: a Pod, or `here` for this machine. Undefined if no command can be run on the client. */
   readonly client: KnownPod | 'here' | undefined
-  readonly lookup: Check | undefined
+  readonly lookup: ProbeCheck | undefined
   /** The addresses that the name should resolve to. Empty if they are not known. */
   readonly addresses: readonly string[]
-  readonly destination: Check | undefined
+  readonly destination: ProbeCheck | undefined
   /** The first Service on the path. */
   readonly service: Service | undefined
   /** A connection to that Service's cluster IP, which distinguishes a DNS failure from a kube-proxy failure. */
-  readonly clusterIp: Check | undefined
+  readonly clusterIp: ProbeCheck | undefined
   readonly front: Front | undefined
   /**
    * The Pod that connects to the backends: the controller, or else the client. Undefined if it has a mesh sidecar,
    * which connects on its behalf.
    */
   readonly caller: KnownPod | undefined
-  readonly backends: readonly Backend[]
+  readonly backends: readonly ProbeBackend[]
   /** The total number of backends, including those beyond the limit that are not probed. */
   readonly backendCount: number
 }
@@ -73,7 +73,7 @@ export interface ClientPath {
 export interface ProbePlan {
   readonly context: ExplainContext
   readonly asked: string
-  readonly settings: Settings
+  readonly settings: ProbeSettings
   readonly clientPaths: readonly ClientPath[]
   /** What cannot be observed, regardless of the user's permissions. */
   readonly gaps: readonly string[]
@@ -117,7 +117,7 @@ export async function planProbe(
   await followQuestion(context, question, (leg) => legs.push(leg as AnyLeg))
   const clients = byClient(legs)
   const gaps = new Set<string>()
-  const known = new Map<string, Backend>()
+  const known = new Map<string, ProbeBackend>()
   const clientPaths = [...clients].slice(0, mostClients).map(([from, own]) => {
     const clientPath = clientPathOf(context, target, from, own)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
@@ -151,7 +151,10 @@ export function isMeshed({ spec }: KnownPod): boolean {
 }
 
 /** Returns the Service's `targetPort` field for a backend, or the Pod if no Service is involved. */
-export function portField({ call, pod }: Backend): { readonly object: ObjectRef | undefined; readonly field: string } {
+export function portField({ call, pod }: ProbeBackend): {
+  readonly object: ObjectRef | undefined
+  readonly field: string
+} {
   const at =
     call?.service.spec?.ports?.findIndex(
       (one) => one.port === call.port && (one.protocol ?? 'TCP') === call.protocol,
@@ -178,14 +181,19 @@ function byClient(legs: readonly AnyLeg[]): ReadonlyMap<Peer, readonly AnyLeg[]>
   return clients
 }
 
-function clientPathOf(context: ExplainContext, target: Target, from: Peer, legs: readonly AnyLeg[]): ClientPath {
+function clientPathOf(
+  context: ExplainContext,
+  target: ConnectionTarget,
+  from: Peer,
+  legs: readonly AnyLeg[],
+): ClientPath {
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
   const routeAt = legs.findIndex(({ hop }) => hop === 'route')
   const before = routeAt < 0 ? legs : legs.slice(0, routeAt)
   const call = before.find((leg) => leg.hop === 'service')?.given
   const route = legs.find((leg) => leg.hop === 'route')?.given
   const port = target.isService ? (call?.port ?? 0) : Number(target.port)
-  const request: Check = {
+  const request: ProbeCheck = {
     kind: target.request?.scheme ?? 'tcp',
     address: target.host,
     port,
@@ -218,7 +226,7 @@ function runningPod(peer: Peer): KnownPod | undefined {
   return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
 }
 
-type HostPort = Pick<Check, 'address' | 'port'>
+type HostPort = Pick<ProbeCheck, 'address' | 'port'>
 
 function serviceAddress({ service, port }: ServiceCall): HostPort | undefined {
   const ip = parseIp(service.spec?.clusterIP ?? '')
@@ -236,7 +244,7 @@ function outerAddress({ snapshot }: ExplainContext, { service, port, via }: Serv
   return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
 }
 
-function frontOf(context: ExplainContext, route: Legs['route'], request: Check, before: readonly AnyLeg[]): Front {
+function frontOf(context: ExplainContext, route: Legs['route'], request: ProbeCheck, before: readonly AnyLeg[]): Front {
   const { entrance: entryPoint, controller } = route
   const pod = runningPod(controller)
   const service = pod && frontService(context, [pod], request.port)
@@ -257,8 +265,8 @@ function frontOf(context: ExplainContext, route: Legs['route'], request: Check, 
  * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
  * plugin may not enforce it.
  */
-function backendsOf(context: ExplainContext, request: Check, legs: readonly AnyLeg[]): readonly Backend[] {
-  const backends = new Map<string, Backend>()
+function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly AnyLeg[]): readonly ProbeBackend[] {
+  const backends = new Map<string, ProbeBackend>()
   let route: Legs['route'] | undefined
   let loopback: Ip | undefined
   for (const leg of legs) {
@@ -298,7 +306,7 @@ function backendsOf(context: ExplainContext, request: Check, legs: readonly AnyL
  * Picks one unready Pod of a Service that has no ready endpoint. Its sockets, or its reply to the readiness probe, show
  * why it is not ready.
  */
-function unreadyBackend(context: ExplainContext, request: Check, call: ServiceCall): readonly Backend[] {
+function unreadyBackend(context: ExplainContext, request: ProbeCheck, call: ServiceCall): readonly ProbeBackend[] {
   const { service, protocol } = call
   const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
   const slices = slicesFor(context, service).map((slice) => ({

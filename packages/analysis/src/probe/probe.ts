@@ -5,10 +5,10 @@ import type { Diagnosis } from '../engine/hop.ts'
 import { diagnoseProbe, type Probed } from './judge.ts'
 import { observe } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
-import { type Run, sessionOf } from './session.ts'
+import { type RunProbeCommand, sessionOf } from './session.ts'
 
 /** Runs the checks of a plan through `run`, and merges the observations with the prediction. */
-export async function probe(plan: ProbePlan, predicted: Diagnosis, run: Run): Promise<Probed> {
+export async function probe(plan: ProbePlan, predicted: Diagnosis, run: RunProbeCommand): Promise<Probed> {
   const session = sessionOf(plan, run)
   return diagnoseProbe(plan, predicted, await observe(plan, session), session)
 }

@@ -4,7 +4,7 @@
 import { type Ip, ipOf, parseIp } from '@kubewire/kube-model'
 
 /** The result of one connection attempt. */
-export interface Reply {
+export interface ProbeReply {
   /**
    * `open` means that the connection succeeded and nothing was sent. `silent` (timeout) and `closed` mean that it
    * succeeded but no HTTP response came.
@@ -23,7 +23,7 @@ export interface Reply {
 }
 
 /** The result of a DNS lookup on a client, with the client's resolver and proxy settings. */
-export interface Lookup {
+export interface ObservedLookup {
   /** Absent if the client has no lookup tool. */
   readonly outcome?: 'found' | 'missing' | 'silent'
   readonly addresses: readonly string[]
@@ -34,7 +34,7 @@ export interface Lookup {
 }
 
 /** A listening socket. */
-export interface Socket {
+export interface ListeningSocket {
   readonly protocol: string
   readonly ip: Ip
   readonly port: number
@@ -74,7 +74,7 @@ const plainToTls =
 const badHost = /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is not allowed|Invalid Hostname/i
 
 /** Parses the output of a connection check. Returns undefined if it shows neither a connection nor a known error. */
-export function parseReply(output: string, kind: string): Reply | undefined {
+export function parseReply(output: string, kind: string): ProbeReply | undefined {
   const text = output.replaceAll('\r', '')
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
   const before = text.slice(0, response?.index)
@@ -132,7 +132,7 @@ function certificateError(text: string): string | undefined {
 }
 
 /** Parses the output of a lookup check: resolv.conf, followed by the output of `getent ahosts`. */
-export function parseLookup(text: string): Lookup {
+export function parseLookup(text: string): ObservedLookup {
   const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, token = '']) => token)
   const addresses = [...new Set(all(/^(\S+)\s+STREAM/gm).flatMap((token) => parseIp(token)?.text ?? []))]
   const outcome =
@@ -154,7 +154,7 @@ export function parseLookup(text: string): Lookup {
  * Parses the listening sockets from /proc/net/{tcp,tcp6,udp,udp6}, with each line prefixed by its file name. Returns
  * undefined if the TCP table is missing.
  */
-export function parseSockets(text: string): readonly Socket[] | undefined {
+export function parseSockets(text: string): readonly ListeningSocket[] | undefined {
   if (!/^\/proc\/net\/tcp:.*local_address/m.test(text)) return undefined
   const rows = text.matchAll(
     /^\/proc\/net\/(tcp|udp)6?: *\d+: ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) 0+:0000 (0[A7]) /gm,
@@ -171,12 +171,12 @@ export function parseSockets(text: string): readonly Socket[] | undefined {
 }
 
 /** Reports whether the peer accepted the connection. */
-export function isConnected(reply: Reply | undefined): boolean {
+export function isConnected(reply: ProbeReply | undefined): boolean {
   return reply !== undefined && ['open', 'silent', 'closed', 'answered'].includes(reply.outcome)
 }
 
 /** Reports whether a check succeeded: the connection opened, or the HTTP status is below 400. */
-export function isGood(reply: Reply | undefined): boolean {
+export function isGood(reply: ProbeReply | undefined): boolean {
   return reply?.outcome === 'open' || (reply?.status !== undefined && reply.status < 400)
 }
 
@@ -191,7 +191,7 @@ const outcomes = {
 }
 
 /** Describes a reply as a verb phrase, such as `is refused` or `gets 302 to /login`. */
-export function printReply({ outcome, status, location }: Reply): string {
+export function printReply({ outcome, status, location }: ProbeReply): string {
   return outcome === 'answered' ? `gets ${status}${location ? ` to ${location}` : ''}` : outcomes[outcome]
 }
 

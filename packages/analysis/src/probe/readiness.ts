@@ -4,15 +4,15 @@
 import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
-import { type Check, checkSeconds } from './commands.ts'
-import { isGood, printReply, type Reply, type Socket } from './read-output.ts'
+import { checkSeconds, type ProbeCheck } from './commands.ts'
+import { isGood, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 
 /** The readiness probe of a container that is running but not ready. */
 export interface Readiness {
   readonly field: string
   readonly port: number
   /** The request to repeat. Defined only for an `httpGet` probe that sets no header other than Host. */
-  readonly check: Check | undefined
+  readonly check: ProbeCheck | undefined
   readonly timeoutSeconds: number
   readonly cpuLimit: string | undefined
 }
@@ -76,8 +76,8 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
 export function diagnoseReadiness(
   pod: KnownPod,
   { field, port, check, timeoutSeconds, cpuLimit }: Readiness,
-  sockets: readonly Socket[] | undefined,
-  reply: Reply | undefined,
+  sockets: readonly ListeningSocket[] | undefined,
+  reply: ProbeReply | undefined,
 ): Hop | undefined {
   const origin = { object: pod.ref, field }
   const name = printRef(pod.ref)

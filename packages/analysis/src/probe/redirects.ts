@@ -1,17 +1,17 @@
 // Decides which HTTP redirects `explain --probe` follows: only those that stay at the destination which the user named.
 
-import type { Check } from './commands.ts'
+import type { ProbeCheck } from './commands.ts'
 
 /**
  * How to handle a redirect. Only `follow` is followed. `away` leads to another host, and `port` to another explicit
  * port of this host. `unmapped` changes the scheme on a non-default port, so the new port is not known.
  */
-export type Redirect =
-  | { readonly kind: 'follow'; readonly check: Check }
+export type ProbeRedirect =
+  | { readonly kind: 'follow'; readonly check: ProbeCheck }
   | { readonly kind: 'away' | 'port' | 'unmapped' }
 
 /** Classifies the `Location` of a response to `check`. */
-export function redirectOf(check: Check, location: string): Redirect {
+export function redirectOf(check: ProbeCheck, location: string): ProbeRedirect {
   const base = `${check.kind}://${check.host}${check.path}`
   if (!URL.canParse(base) || !URL.canParse(location, base)) return { kind: 'away' }
   const [from, to] = [new URL(base), new URL(location, base)]
@@ -27,7 +27,7 @@ export function redirectOf(check: Check, location: string): Redirect {
 }
 
 /** Reports whether two checks of the same host send the same request, which indicates a redirect loop. */
-export function isSameRequest(one: Check, other: Check): boolean {
+export function isSameRequest(one: ProbeCheck, other: ProbeCheck): boolean {
   return (
     one.kind === other.kind && one.port === other.port && one.path === other.path && one.serverName === other.serverName
   )

@@ -4,30 +4,30 @@
 import { printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import {
-  type Check,
-  type Command,
-  type CommandResult,
   debugCommands,
   execCommand,
   forwardCommand,
   localCommand,
+  type ProbeCheck,
+  type ProbeCommand,
+  type ProbeCommandResult,
   socketsCommand,
 } from './commands.ts'
 import type { ProbePlan } from './plan-probe.ts'
-import { lacksTool, outputOf, parseReply, parseSockets, type Reply, type Socket } from './read-output.ts'
+import { type ListeningSocket, lacksTool, outputOf, type ProbeReply, parseReply, parseSockets } from './read-output.ts'
 
 /** Runs a command. The promise must never reject, and must resolve by the probe's deadline. */
-export type Run = (command: Command) => Promise<CommandResult>
+export type RunProbeCommand = (command: ProbeCommand) => Promise<ProbeCommandResult>
 
 /**
  * The operations of a probe. An operation that cannot be performed returns an empty result and adds the reason to
  * `gaps`.
  */
-export interface Session {
+export interface ProbeSession {
   /** Runs checks in a Pod or on this machine (`here`), and returns the output of each. */
-  check(origin: KnownPod | 'here', checks: readonly Check[]): Promise<readonly string[]>
-  sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly Socket[] | undefined>
-  forward(pod: KnownPod, check: Check): Promise<Reply | undefined>
+  check(origin: KnownPod | 'here', checks: readonly ProbeCheck[]): Promise<readonly string[]>
+  sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly ListeningSocket[] | undefined>
+  forward(pod: KnownPod, check: ProbeCheck): Promise<ProbeReply | undefined>
   readonly gaps: ReadonlySet<string>
   /** The changes that the probe made to the cluster. */
   readonly changes: readonly string[]
@@ -43,7 +43,7 @@ export function isRestricted({ context }: ProbePlan, { namespace }: KnownPod): b
 }
 
 /** Creates the session for a plan. Its `gaps` start with those of the plan. */
-export function sessionOf(plan: ProbePlan, run: Run): Session {
+export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   const { settings } = plan
   const gaps = new Set(plan.gaps)
   const changes: string[] = []
@@ -74,9 +74,9 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
    */
   async function exec(
     pod: KnownPod,
-    command: (container?: string) => Command,
+    command: (container?: string) => ProbeCommand,
     mayAdd: boolean,
-  ): Promise<CommandResult> {
+  ): Promise<ProbeCommandResult> {
     const existing = await containers.get(pod)
     const result = await run(command(existing))
     const lacks = noProgram.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
@@ -137,7 +137,7 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
 
 const late = 'time ran out before every check had ended'
 
-function whyNot({ failure, stderr }: CommandResult, pod: KnownPod, permission: string): string {
+function whyNot({ failure, stderr }: ProbeCommandResult, pod: KnownPod, permission: string): string {
   if (failure === 'no-kubectl') return 'kubectl is not on PATH'
   if (failure === 'deadline') return late
   if (/forbidden.*cannot \w+ resource/is.test(stderr))

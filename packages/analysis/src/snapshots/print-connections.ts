@@ -1,7 +1,7 @@
 // Prints which clients NetworkPolicy allows to reach each Service, as stable text for the snapshot tests of
 // `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
-import { type Access, accessOf, calleesOf, clientsOf } from '../engine/connections.ts'
+import { accessOf, calleesOf, clientsOf, type PolicyAccess } from '../engine/connections.ts'
 import { createExplainContext, type ExplainOptions, peerOf } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import type { Peer } from '../policy/network-policy.ts'
@@ -22,7 +22,7 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
       name,
       access: accessOf(context, peer, callee),
     }))
-    const note = (access: Access): string => (access === 'allowed' ? '' : ` (${access})`)
+    const note = (access: PolicyAccess): string => (access === 'allowed' ? '' : ` (${access})`)
     const callers = clients.every(({ access }) => access === 'allowed')
       ? [callee.isExposed ? 'any client, also outside the cluster' : 'any Pod']
       : clients.filter(({ access }) => access !== 'denied').map(({ name, access }) => name + note(access))

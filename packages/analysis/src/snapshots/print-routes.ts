@@ -18,11 +18,11 @@ import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { withSortedKeys } from '../diff/report/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
-import { type Rule, rulesIn } from '../engine/ingress-rules.ts'
+import { type IngressPathRule, rulesIn } from '../engine/ingress-rules.ts'
 import { sampleUrl } from '../engine/publications.ts'
 import { type ServedPath, servedPaths } from '../engine/served-paths.ts'
 import { nameOfObject } from '../input/environments.ts'
-import { type Controller, controllerConfigMaps, controllersOf } from '../input/find-controller.ts'
+import { controllerConfigMaps, controllersOf, type InferredController } from '../input/find-controller.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import { hostPortsOf } from '../input/host-ports.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
@@ -118,7 +118,10 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
  * Reports whether an invalid annotation value makes the controller deny an Ingress's requests. Problems that other
  * files or a variable substitution could resolve are ignored, so that they do not change the snapshot.
  */
-function isDenied({ translation: { value: model, problems } }: Controller, [first]: readonly ServedPath[]): boolean {
+function isDenied(
+  { translation: { value: model, problems } }: InferredController,
+  [first]: readonly ServedPath[],
+): boolean {
   if (first === undefined || placeholder.test(JSON.stringify(first.ingress.metadata?.annotations ?? {}))) return false
   const own = problems.filter(
     ({ code, effect, object }) =>
@@ -146,7 +149,7 @@ function ingressSection(
   served: readonly ServedPath[],
   outcome: 'rejected' | 'denied' | undefined,
 ): Section {
-  const hostPathOf = ({ host, path }: Pick<Rule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
+  const hostPathOf = ({ host, path }: Pick<IngressPathRule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
   const byField = groupBy(served, ({ field }) => field)
   const paths = rulesIn([ingress]).map((rule) => {
     const { host, path, pathType, backend, field } = rule

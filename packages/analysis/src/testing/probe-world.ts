@@ -3,7 +3,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import type { Question } from '../engine/read-question.ts'
 import { explain } from '../explain/explain.ts'
 import type { Input } from '../input/input.ts'
-import { type Command, type CommandResult, hostNameOf, type ProbeOptions } from '../probe/commands.ts'
+import { hostNameOf, type ProbeCommand, type ProbeCommandResult, type ProbeOptions } from '../probe/commands.ts'
 import type { Probed } from '../probe/judge.ts'
 import { type ProbePlan, planProbe } from '../probe/plan-probe.ts'
 import { probe } from '../probe/probe.ts'
@@ -48,7 +48,7 @@ export function answer(status: number, rest = ''): string {
 /** Plans and runs a probe against the fake cluster, and returns the commands that it ran. */
 export async function probeIn(
   world: World,
-): Promise<{ probed: Probed; plan: ProbePlan; commands: readonly Command[] }> {
+): Promise<{ probed: Probed; plan: ProbePlan; commands: readonly ProbeCommand[] }> {
   const { objects = [], replicas = 1 } = world
   const usual = [
     pod('client', '10.244.0.9'),
@@ -59,7 +59,7 @@ export async function probeIn(
   const input = { ...runningCluster([...byName.values()]), ...(world.partial && { partial: world.partial }) }
   const question = { from: 'pod/client', to: 'http://api', ...world }
   const plan = await planProbe(input, question, { scripts, ...world })
-  const commands: Command[] = []
+  const commands: ProbeCommand[] = []
   const probed = await probe(plan, await explain(input, question), async (command) => {
     commands.push(command)
     return resultOf(world, command)
@@ -69,8 +69,8 @@ export async function probeIn(
 
 function resultOf(
   { outputs = {}, errors = {}, sockets = ['tcp 00000000:1F90'] }: World,
-  command: Command,
-): CommandResult {
+  command: ProbeCommand,
+): ProbeCommandResult {
   const { kubectl = [], node } = command
   const find = (table: typeof outputs, line: string): string | undefined =>
     Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]

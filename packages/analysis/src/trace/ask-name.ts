@@ -18,7 +18,7 @@ export interface NameLookup {
 }
 
 /** The queries of a lookup, in order. The last one has the final answer. */
-export interface NameAnswer {
+export interface NameLookupResult {
   /** True if the search list produced several candidates, even if the first one was answered. */
   readonly isWalk: boolean
   readonly tried: readonly TriedName[]
@@ -45,7 +45,7 @@ export async function simulateLookup(
   snapshot: ClusterSnapshot,
   question: NameLookup,
   objects: Iterable<KubeObject> = snapshot.pods,
-): Promise<NameAnswer> {
+): Promise<NameLookupResult> {
   const type = typeNumber(question.type)
   if (type === undefined)
     throw new ArgumentError(`expected a record type such as A or SRV, found ${JSON.stringify(question.type)}`)
@@ -68,7 +68,7 @@ export async function simulateLookup(
 }
 
 /** Returns the lookup as one explanation tree. If the search list applied, each query is a step under a common root. */
-export function explainNameAnswer({ isWalk, tried, notes }: NameAnswer): Explanation {
+export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): Explanation {
   const steps = tried.map(({ explanation }) => explanation)
   const special = notes.map((what): Explanation => ({ where: 'resolver', what }))
   const [only] = steps

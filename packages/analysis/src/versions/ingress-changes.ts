@@ -4,7 +4,7 @@
 import { type ConfigMap, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { strictPathError } from '@kubewire/nginx-gen/internal'
-import { type Controller, configMapNamed, findController } from '../input/find-controller.ts'
+import { configMapNamed, findController, type InferredController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { changesSince, type RunningVersion } from './running-version.ts'
@@ -16,7 +16,7 @@ import type { VersionChange } from './version-changes.ts'
  */
 export function ingressChanges(
   input: Input,
-  controller: Controller,
+  controller: InferredController,
   version: RunningVersion,
 ): ReadonlyMap<VersionChange, readonly string[]> {
   const { snapshot, options, translation } = controller
@@ -52,7 +52,11 @@ export function ingressChanges(
  * Returns the controller as it would be with the settings of these changes. Keys and flags that are already set keep
  * their values.
  */
-export function withSettings(input: Input, { options }: Controller, changes: readonly VersionChange[]): Controller {
+export function withSettings(
+  input: Input,
+  { options }: InferredController,
+  changes: readonly VersionChange[],
+): InferredController {
   const { configMap = 'ingress-nginx/ingress-nginx-controller' } = options
   const [namespace = '', name = ''] = configMap.split('/')
   const keys = changes.flatMap(({ setting }) => (setting && !setting[0].startsWith('--') ? [setting] : []))

@@ -24,10 +24,10 @@ export interface ChainObserver {
 }
 
 /** The plugins of a block as one function. */
-export type Chain = (query: Query, context: ChainContext) => Eventually<Outcome>
+export type PluginChain = (query: Query, context: ChainContext) => Eventually<Outcome>
 
 /** Composes plugins in the given order, skipping those without `handle`. */
-export function composeChain(plugins: readonly NamedPlugin[]): Chain {
+export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
   const steps = plugins.filter(({ plugin }) => plugin.handle !== undefined)
   const run = (index: number, query: Query, context: ChainContext): Eventually<Outcome> => {
     const step = steps[index]

@@ -2,12 +2,12 @@
 // opens no sockets: the daemon, `createResolver` or a test passes decoded queries to `Listener.answer`.
 
 import {
-  type Chain,
   type ChainContext,
   type ChainObserver,
   composeChain,
   handlesQueries,
   type NamedPlugin,
+  type PluginChain,
 } from '../chain/chain.ts'
 import type { Context, MetadataLabels, Ports, Repeat, RepeatCondition, ServerFacts } from '../chain/plugin.ts'
 import type { BlockKey } from '../corefile/directive.ts'
@@ -79,7 +79,7 @@ export interface Listener {
 interface ZoneBlock {
   readonly zone: Name
   readonly block: RunningBlock
-  readonly chain: Chain
+  readonly chain: PluginChain
   /** Whether any plugin of the block handles queries. If not, queries get REFUSED. */
   readonly answers: boolean
   /** The plugins that decide whether this block handles a query. */

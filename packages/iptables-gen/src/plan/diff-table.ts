@@ -8,7 +8,7 @@
 import { deepEqual, type IpFamily } from '@kubewire/kube-model'
 import { isDispatchChain, isHashedChain } from '../proxy/chain-names.ts'
 import type { Chain } from '../ruleset/chain.ts'
-import { type Part, PartTable } from '../ruleset/part-table.ts'
+import { PartTable, type TablePart } from '../ruleset/part-table.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import type { Table, TableName } from '../ruleset/ruleset.ts'
 import { printSaveChain } from '../text/print-restore.ts'
@@ -78,7 +78,7 @@ interface Context extends DiffOptions {
 }
 
 // Compares two generated tables. Unchanged Services have identical part objects, so only the others are examined.
-function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>, context: Context): void {
+function diffParts<P extends TablePart>(installed: PartTable<P>, wanted: PartTable<P>, context: Context): void {
   const { draft } = context
   // The old and new rules that the changed Services have in each dispatch chain.
   const rulesByChain = new Map<string, RuleLists>()
@@ -113,7 +113,7 @@ function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>
   }
 }
 
-function createLater<P extends Part>(part: P, wanted: PartTable<P>, draft: Draft): void {
+function createLater<P extends TablePart>(part: P, wanted: PartTable<P>, draft: Draft): void {
   const ruleCount = wanted.maker.estimate(part)
   if (ruleCount > 0) draft.creates.push({ ruleCount, make: () => wanted.ownChains(part) })
 }
@@ -179,7 +179,7 @@ function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, 
 // generate.
 const groupRules = 100
 
-function createInGroups<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
+function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft): void {
   const { parts, maker } = wanted
   const add = (from: number, to: number, ruleCount: number): void => {
     if (ruleCount === 0) return

@@ -4,7 +4,7 @@
 
 import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
-import type { Part, PartMaker } from '../ruleset/part-table.ts'
+import type { PartMaker, TablePart } from '../ruleset/part-table.ts'
 import { categorizeEndpoints } from './categorize-endpoints.ts'
 import { endpointNamer, servicePortHash } from './chain-names.ts'
 import type { EndpointInfo } from './endpoint.ts'
@@ -15,7 +15,7 @@ import type { PortView, PortWithChainNames, SectionContext, SharedChainRules } f
 import { type ServicePortInfo, servicePorts } from './service-port.ts'
 
 /** A resolved Service, from which its rules can be generated. */
-export interface ServiceRules extends Part {
+export interface ServiceRules extends TablePart {
   /** The Service's `namespace/name`. */
   readonly key: string
   readonly service: Service

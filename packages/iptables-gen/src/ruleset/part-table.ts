@@ -14,13 +14,13 @@ import type { Rule } from './rule.ts'
  * An immutable value that contributes rules to a table, in practice a Service. The same object always gives the same
  * rules.
  */
-export interface Part {
+export interface TablePart {
   /** Identifies the part. Parts, and so their rules, are sorted by this key. */
   readonly key: string
 }
 
 /** Generates the rules of a part. */
-export interface PartMaker<P extends Part> {
+export interface PartMaker<P extends TablePart> {
   /** Returns the chains that belong to the part alone. */
   own(part: P): readonly Chain[]
   /** Returns the part's rules in the shared chains, in order. A chain may appear more than once. */
@@ -42,7 +42,7 @@ export interface StaticChain {
 export type StaticChains = ReadonlyMap<string, StaticChain>
 
 /** A part that differs between two tables. `before` is absent if it was added, and `after` if it was removed. */
-export interface PartChange<P extends Part> {
+export interface PartChange<P extends TablePart> {
   readonly before?: P
   readonly after?: P
 }
@@ -51,10 +51,10 @@ export interface PartChange<P extends Part> {
  * Returns a token that identifies a list of parts without retaining it. A WeakRef would keep the list alive until the
  * current job ends, and a caller may create thousands of tables in one job.
  */
-const markOf = oncePer((_: readonly Part[]) => Symbol())
+const markOf = oncePer((_: readonly TablePart[]) => Symbol())
 
 /** An immutable map from chain name to chain, generated from the static chains and the parts. */
-export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Chain> {
+export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<string, Chain> {
   readonly maker: PartMaker<P>
   readonly frame: StaticChains
   readonly parts: readonly P[]
@@ -233,7 +233,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
 }
 
 /** Compares two sorted lists of parts by identity, in a single merge pass. */
-function comparedParts<P extends Part>(old: readonly P[], now: readonly P[]): readonly PartChange<P>[] {
+function comparedParts<P extends TablePart>(old: readonly P[], now: readonly P[]): readonly PartChange<P>[] {
   const changes: PartChange<P>[] = []
   for (let i = 0, j = 0; i < old.length || j < now.length; ) {
     const [a, b] = [old[i], now[j]]

@@ -4,7 +4,7 @@
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
-import { type Decoded, decodeFields, decodeNetworkObject } from './decode-fields.ts'
+import { type DecodedFields, decodeFields, decodeNetworkObject } from './decode-fields.ts'
 import type { Json, JsonObject } from './json.ts'
 import { messageOf } from './message.ts'
 import type { FieldType } from './parse-table.ts'
@@ -51,7 +51,7 @@ export function checkStoredShape(value: JsonObject, typeName: string): CheckedSh
   return decoded === undefined ? checkShape(value, typeName) : shapeOf(decoded)
 }
 
-function shapeOf({ object, misfits, unknown }: Decoded): CheckedShape {
+function shapeOf({ object, misfits, unknown }: DecodedFields): CheckedShape {
   return {
     object,
     misfits: misfits.map(({ steps, key, type, value }) => ({

@@ -33,7 +33,7 @@ export interface StrayField {
  * The result of decoding. `object` is a copy without null fields, in which unknown fields are kept. `misfits` are the
  * type errors.
  */
-export interface Decoded {
+export interface DecodedFields {
   readonly object: JsonObject
   readonly misfits: WrongValue[]
   readonly unknown: StrayField[]
@@ -50,7 +50,7 @@ interface DecodeOptions {
 }
 
 /** The state of one run. `steps` is the path to the current value, and is pushed and popped during the descent. */
-interface Decoding extends DecodeOptions, Omit<Decoded, 'object'> {
+interface Decoding extends DecodeOptions, Omit<DecodedFields, 'object'> {
   readonly steps: (string | number)[]
 }
 
@@ -75,7 +75,7 @@ const networkOptions: DecodeOptions = {
 }
 
 /** Decodes an object to its stored form. Returns `undefined` for a kind that is not in `networkTypes`. */
-export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): Decoded | undefined {
+export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): DecodedFields | undefined {
   const typeName = networkTypes.get(String(kind))
   return typeName === undefined ? undefined : decodeFields(value, typeName, networkOptions)
 }
@@ -85,7 +85,11 @@ export function decodeNetworkObject(value: JsonObject, kind: unknown = value['ki
  *
  * @param typeName - the type's name in the field tables, such as `core.Service`
  */
-export function decodeFields(value: JsonObject, typeName: string, { messageOf, isAsStored }: DecodeOptions): Decoded {
+export function decodeFields(
+  value: JsonObject,
+  typeName: string,
+  { messageOf, isAsStored }: DecodeOptions,
+): DecodedFields {
   const decoding: Decoding = { messageOf, isAsStored, steps: [], misfits: [], unknown: [] }
   return { object: decodeMessage(value, typeName, decoding), misfits: decoding.misfits, unknown: decoding.unknown }
 }

@@ -2,7 +2,7 @@
 
 import type { ApiObject } from '../api/api-object.ts'
 import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
-import type { Decoded } from '../api/decode-fields.ts'
+import type { DecodedFields } from '../api/decode-fields.ts'
 import { shortened } from '../api/field-error.ts'
 import { validateConfigMap, validateSecret } from '../api/validate-data.ts'
 import { validateIngressClass } from '../api/validate-ingress.ts'
@@ -19,7 +19,7 @@ import { noneOf, typeError } from './object-faults.ts'
  * Returns a warning for each reason why an API server would reject an object that the generator can still use. `stored`
  * is the object with defaults applied.
  */
-export function findInvalid(stored: KubeObject, decoded: Decoded): readonly Problem[] {
+export function findInvalid(stored: KubeObject, decoded: DecodedFields): readonly Problem[] {
   return whyInvalid(stored, decoded).map(
     ({ field, message }): Problem => ({
       code: 'MODEL_FIELD_VALUE',
@@ -32,7 +32,7 @@ export function findInvalid(stored: KubeObject, decoded: Decoded): readonly Prob
   )
 }
 
-function whyInvalid(object: KubeObject, { object: given, misfits }: Decoded): readonly ObjectFault[] {
+function whyInvalid(object: KubeObject, { object: given, misfits }: DecodedFields): readonly ObjectFault[] {
   const errors = [
     ...misfits.map(typeError),
     noneOf(['apiVersion'], object.apiVersion, builtInVersions.get(object.kind ?? '') ?? ''),

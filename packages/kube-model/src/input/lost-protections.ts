@@ -4,7 +4,7 @@
 // Only the parts of an object that an API server would reject are searched, at any depth. A copy of a setting inside a
 // valid annotation or in `managedFields` is therefore not reported.
 
-import type { Decoded } from '../api/decode-fields.ts'
+import type { DecodedFields } from '../api/decode-fields.ts'
 import { type JsonObject, objectAt } from '../api/json.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { isLabelKey, isLabelValue } from '../labels.ts'
@@ -22,7 +22,7 @@ interface Part {
  * @param home - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
 export function lostProtections(
-  decoded: Decoded,
+  decoded: DecodedFields,
   home: readonly string[],
   keys: readonly string[],
 ): readonly InputError[] {
@@ -66,7 +66,7 @@ const textMaps = [['metadata', 'annotations'], ['data']]
  * Returns the parts of an object that an API server would reject: unknown fields, values of the wrong type, and invalid
  * map entries.
  */
-function rejectedParts({ object, unknown, misfits }: Decoded, home: readonly string[]): Part[] {
+function rejectedParts({ object, unknown, misfits }: DecodedFields, home: readonly string[]): Part[] {
   const parts: Part[] = []
   for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })
   for (const { steps, key, value } of misfits)

@@ -2,7 +2,7 @@
 // "unusable" if a generator cannot determine what it means. Other invalid objects are still used, because a program
 // without a cluster may reasonably omit a field such as `pathType`.
 
-import type { Decoded, StrayField, WrongValue } from '../api/decode-fields.ts'
+import type { DecodedFields, StrayField, WrongValue } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { nearestWord } from '../nearest-word.ts'
 import type { Ingress, IngressBackend } from '../objects/ingress.ts'
@@ -17,7 +17,7 @@ export interface InputError {
 }
 
 /** Returns the first reason why the object must be skipped, if there is one. */
-export function whyUnusable(object: KubeObject, { misfits }: Decoded): InputError | undefined {
+export function whyUnusable(object: KubeObject, { misfits }: DecodedFields): InputError | undefined {
   const { apiVersion, kind, metadata } = object
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))

@@ -4,7 +4,7 @@
 // A "protection" is a setting that restricts access, such as source ranges or authentication. An object whose
 // protection would be lost through a mistake is skipped.
 
-import { type Decoded, decodeNetworkObject, networkTypes, type StrayField } from '../api/decode-fields.ts'
+import { type DecodedFields, decodeNetworkObject, networkTypes, type StrayField } from '../api/decode-fields.ts'
 import type { JsonObject } from '../api/json.ts'
 import { builtInVersions, identityOf, isOtherGroup } from '../api-groups.ts'
 import { withApiDefaults } from '../infer/api-defaults.ts'
@@ -20,7 +20,7 @@ import { type InputError, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
 
 /** A generator's findings about one object's access restrictions. */
-export interface Protections {
+export interface ProtectionCheck {
   readonly isProtected: boolean
   /** Restrictions that have no effect because they are misplaced or misspelt. They cause the object to be skipped. */
   readonly misplaced: readonly InputError[]
@@ -32,7 +32,7 @@ export interface Protections {
 }
 
 /** Inspects an object's access restrictions. Returns `undefined` for a kind that has none. */
-export type FindProtections = (decoded: Decoded, given: KubeObject) => Protections | undefined
+export type FindProtections = (decoded: DecodedFields, given: KubeObject) => ProtectionCheck | undefined
 
 /** The generator-specific checks to run on each object. */
 export interface Checks {
@@ -45,11 +45,11 @@ export interface Unread {
   /** The intended kind, if it can be determined. */
   readonly kind?: string | undefined
   readonly problem: Problem
-  readonly protections?: Protections | undefined
+  readonly protections?: ProtectionCheck | undefined
 }
 
 /** The result of reading one item. Exactly one of `object` and `unread` is set. */
-export interface Reading {
+export interface ItemResult {
   readonly item: Item
   readonly identity: string
   readonly object?: KubeObject
@@ -66,7 +66,7 @@ export interface Reading {
  *
  * @param at - the item's index in the input, which identifies it in problems if it has no name
  */
-export function readItem(item: Item, at: number, { findProtections }: Checks): Reading {
+export function readItem(item: Item, at: number, { findProtections }: Checks): ItemResult {
   const given = typedObject(item)
   const kind = kindOf(given)
   const meant = meantKind(kind, given.apiVersion)
@@ -110,7 +110,7 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): R
   return { item, identity: identityOf(stored), object: stored, problems, invalid, isProtected }
 }
 
-function readUndecoded(item: Item, given: KubeObject, at: number): Reading {
+function readUndecoded(item: Item, given: KubeObject, at: number): ItemResult {
   const {
     objects: [received],
     problems,

@@ -9,16 +9,16 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 import { duplicateObjectProblem } from './duplicate-objects.ts'
 import type { ObjectSource } from './object-source.ts'
-import { type Checks, type Reading, readItem, type Unread } from './read-item.ts'
-import { type Item, isSameItem, type ParsedText, sourceItems } from './source-items.ts'
+import { type Checks, type ItemResult, readItem, type Unread } from './read-item.ts'
+import { type Item, isSameItem, type ParsedManifestText, sourceItems } from './source-items.ts'
 
-export type { Decoded } from '../api/decode-fields.ts'
+export type { DecodedFields } from '../api/decode-fields.ts'
 export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
 export { lostProtections } from './lost-protections.ts'
 export { type InputError, meantField } from './object-faults.ts'
-export type { FindProtections, Protections, Unread } from './read-item.ts'
+export type { FindProtections, ProtectionCheck, Unread } from './read-item.ts'
 
 /** The result of `readObjects`. */
 export interface ReadObjects {
@@ -37,8 +37,8 @@ export interface ReadObjects {
    * requires this.
    */
   readonly isPlain: boolean
-  readonly readings: readonly Reading[]
-  readonly texts: readonly ParsedText[]
+  readonly readings: readonly ItemResult[]
+  readonly texts: readonly ParsedManifestText[]
 }
 
 /**
@@ -60,9 +60,9 @@ export function readObjects(
   const replaced = isPlain && before?.isPlain ? replacedObjects(before, readings) : undefined
   if (before && replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
 
-  const latest = new Map<string, Reading>()
+  const latest = new Map<string, ItemResult>()
   const invalid: Problem[] = []
-  const skipped: Reading[] = []
+  const skipped: ItemResult[] = []
   for (const reading of readings) {
     for (const problem of reading.problems) problems.push(problem)
     for (const problem of reading.invalid) invalid.push(problem)
@@ -100,7 +100,7 @@ export function readObjects(
  * The fast path for the usual change, in which valid objects replace their earlier versions. Returns `undefined` for
  * any other change.
  */
-function replacedObjects(before: ReadObjects, readings: readonly Reading[]): readonly KubeObject[] | undefined {
+function replacedObjects(before: ReadObjects, readings: readonly ItemResult[]): readonly KubeObject[] | undefined {
   if (readings.length !== before.readings.length) return undefined
   const objects = [...before.objects]
   let index = 0
@@ -116,20 +116,20 @@ function replacedObjects(before: ReadObjects, readings: readonly Reading[]): rea
   return objects
 }
 
-function isRejected({ invalid, problems }: Reading): boolean {
+function isRejected({ invalid, problems }: ItemResult): boolean {
   return invalid.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
 }
 
 /** Reads the items, reusing the earlier result for each item that is unchanged, even if it has moved. */
-function readItems(items: readonly Item[], known: readonly Reading[], checks: Checks): Reading[] {
-  const moved = new Map<unknown, Reading>()
+function readItems(items: readonly Item[], known: readonly ItemResult[], checks: Checks): ItemResult[] {
+  const moved = new Map<unknown, ItemResult>()
   const inPlace = known.map((reading, at) => {
     if (isSameItem(reading.item, items[at])) return reading
     // The problem of an object without a kind may include its index, so that result cannot be reused at another index.
     if (reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(reading.item.given, reading)
     return undefined
   })
-  const readMoved = (item: Item, at: number): Reading => {
+  const readMoved = (item: Item, at: number): ItemResult => {
     const earlier = moved.get(item.given)
     return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, checks)
   }

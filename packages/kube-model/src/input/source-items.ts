@@ -17,7 +17,7 @@ export interface Item {
 }
 
 /** A parsed manifest text. `broken` has the documents that are not valid objects. */
-export interface ParsedText {
+export interface ParsedManifestText {
   readonly text: string
   readonly parsed: Manifests
   readonly broken: readonly { readonly source: string; readonly problem: Problem }[]
@@ -26,12 +26,12 @@ export interface ParsedText {
 /** The objects of an input, with its parsed texts and their problems. */
 export interface SourceItems {
   readonly items: Item[]
-  readonly texts: ParsedText[]
+  readonly texts: ParsedManifestText[]
   readonly problems: Problem[]
 }
 
 /** Flattens an input into items. A text that equals the one at the same index in `known` is not parsed again. */
-export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = []): SourceItems {
+export function sourceItems(root: ObjectSource, known: readonly ParsedManifestText[] = []): SourceItems {
   const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
   const open = new Set<object>()
   const add = (source: ObjectSource): void => {
@@ -82,7 +82,7 @@ export function typedObject({ given, listKind, listVersion }: Item): KubeObject 
   return given.kind || !kind ? given : { ...given, kind, ...(listVersion && { apiVersion: listVersion }) }
 }
 
-function parseText(text: string, number: number): ParsedText {
+function parseText(text: string, number: number): ParsedManifestText {
   const parsed = parseManifests(text, number === 1 ? 'manifests' : `manifests #${number}`)
   const lines = parsed.problems.length === 0 ? [] : text.split('\n')
   const broken = parsed.problems.map((problem) => ({ source: documentAt(lines, problem.position?.line ?? 1), problem }))

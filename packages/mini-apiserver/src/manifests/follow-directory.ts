@@ -12,7 +12,7 @@ import { ApiStatusError } from '../api-status.ts'
 import { applyDirectly, kindOfObject, storedNameOf, UnknownKindError } from '../direct-access.ts'
 import type { ServerState } from '../server-state.ts'
 import { removeObject } from '../verbs/delete.ts'
-import { type Declared, type FileContent, joinManifests, type ManifestFile, readManifestFile } from './manifest-set.ts'
+import { type Declared, type FileContent, joinManifests, readManifestFile, type ScannedFile } from './manifest-set.ts'
 import { readManifestDirectory } from './read-directory.ts'
 
 /** Options for watching a directory of manifests. */
@@ -63,7 +63,7 @@ type ReadFile = ReturnType<typeof readManifestFile>
 /**
  * Returns a function that parses the files of each scan. It reuses the previous result for files that have not changed.
  */
-export function createFileReader(): (files: readonly ManifestFile[]) => ReadonlyMap<string, ReadFile> {
+export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyMap<string, ReadFile> {
   let before = new Map<string, { readonly text: string; readonly read: ReadFile }>()
   return (files) => {
     const known = before

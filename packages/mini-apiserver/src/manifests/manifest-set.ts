@@ -5,7 +5,7 @@ import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
 import { firstDeclarations, isWholeManifest, parseManifests } from '@kubewire/kube-model/manifest'
 
 /** The text of a manifest file, or the reason why it could not be read. */
-export type ManifestFile =
+export type ScannedFile =
   | { readonly name: string; readonly kind: 'text'; readonly text: string }
   | { readonly name: string; readonly kind: 'unreadable'; readonly reason: string }
 
@@ -26,7 +26,7 @@ export interface FileContent {
  * Parses one file. `isWhole` is false if the file is unreadable or any document in it fails to parse, as when it is
  * half-written.
  */
-export function readManifestFile(file: ManifestFile): FileContent & { readonly isWhole: boolean } {
+export function readManifestFile(file: ScannedFile): FileContent & { readonly isWhole: boolean } {
   if (file.kind === 'unreadable') {
     return { declared: [], problems: [fileProblem(file.name, file.reason)], isWhole: false }
   }

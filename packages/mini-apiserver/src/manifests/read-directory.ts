@@ -4,7 +4,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { decodeText, isManifestName } from '@kubewire/kube-model/manifest'
-import type { ManifestFile } from './manifest-set.ts'
+import type { ScannedFile } from './manifest-set.ts'
 
 /** Larger files are reported as unreadable. */
 const maxFileBytes: number = 64 * 1024 * 1024
@@ -13,7 +13,7 @@ const maxFileBytes: number = 64 * 1024 * 1024
  * Reads every `*.yaml`, `*.yml` and `*.json` file, sorted by path. An unreadable directory is returned as one
  * unreadable file, so that a mistyped path is reported instead of yielding an empty cluster.
  */
-export async function readManifestDirectory(directory: string): Promise<ManifestFile[]> {
+export async function readManifestDirectory(directory: string): Promise<ScannedFile[]> {
   try {
     await readdir(directory)
   } catch (error) {
@@ -42,7 +42,7 @@ async function listFiles(directory: string): Promise<string[]> {
   }
 }
 
-async function readOne(directory: string, name: string): Promise<ManifestFile> {
+async function readOne(directory: string, name: string): Promise<ScannedFile> {
   const path = join(directory, name)
   try {
     const { size } = await stat(path)

@@ -10,7 +10,7 @@ import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
 
 /** The trace and decision for one weighted share of the requests. */
-export interface Branch extends GatewayBranch {
+export interface RequestBranch extends GatewayBranch {
   readonly decision: Decision
 }
 
@@ -21,7 +21,7 @@ export interface ControllerResult {
   /**
    * One branch for each weighted backend of a route. An Ingress has a single branch, whose decision lists any canary.
    */
-  readonly branches: readonly [Branch, ...Branch[]]
+  readonly branches: readonly [RequestBranch, ...RequestBranch[]]
 }
 
 /**
@@ -39,7 +39,7 @@ export function simulateController(
 ): ControllerResult {
   const traced = simulateGateway(model, request, gateway)
   if (traced === undefined) return { gateway: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
-  const decided = (branch: GatewayBranch): Branch => ({
+  const decided = (branch: GatewayBranch): RequestBranch => ({
     ...branch,
     decision: decideRequest(model, request, branch.trace),
   })
@@ -52,11 +52,20 @@ export function simulateController(
  *
  * @param problems - the translation's problems, which explain why a location denies requests
  */
-export function simulateIngresses(model: Model, request: SimulatedRequest, problems?: readonly Problem[]): Branch {
+export function simulateIngresses(
+  model: Model,
+  request: SimulatedRequest,
+  problems?: readonly Problem[],
+): RequestBranch {
   return ingressBranch(model, request, simulateIngress(model, request), problems)
 }
 
-function ingressBranch(model: Model, request: SimulatedRequest, trace: Trace, problems?: readonly Problem[]): Branch {
+function ingressBranch(
+  model: Model,
+  request: SimulatedRequest,
+  trace: Trace,
+  problems?: readonly Problem[],
+): RequestBranch {
   const decision = decideRequest(model, request, trace, problems)
   return { probability: 1, trace, decision, features: decision.location?.features }
 }

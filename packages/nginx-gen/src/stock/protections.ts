@@ -5,7 +5,7 @@
 import type { ConfigMap, Ingress } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
 import {
-  type Decoded,
+  type DecodedFields,
   type FindProtections,
   type InputError,
   lostProtections,
@@ -75,7 +75,7 @@ const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingress
  * Returns the routing fields (`host`, `path`, …) that an Ingress lacks because they are misspelled or in the wrong
  * place.
  */
-function lostFields(decoded: Decoded, ingress: Ingress): readonly (InputError & { readonly field: string })[] {
+function lostFields(decoded: DecodedFields, ingress: Ingress): readonly (InputError & { readonly field: string })[] {
   const unknown = [...decoded.unknown, ...straysInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
   const { spec } = ingress
@@ -105,7 +105,7 @@ function lostFields(decoded: Decoded, ingress: Ingress): readonly (InputError & 
  * Returns the labels and annotations that may be misplaced fields. None of these can occur in an Ingress that an API
  * server accepts.
  */
-function straysInMetadata({ misfits }: Decoded, { metadata, spec }: Ingress): Decoded['unknown'] {
+function straysInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
   const known = new Map()
   // `misfits` are the values of the wrong type, such as a `rules` list that was indented under `annotations`.
   const strays = misfits.flatMap(({ steps, key, value }) =>

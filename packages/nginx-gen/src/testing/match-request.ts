@@ -4,7 +4,7 @@
 import { printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { Backend } from '../read/model/backend.ts'
-import { type Branch, simulateController } from '../simulate/ask-controller.ts'
+import { type RequestBranch, simulateController } from '../simulate/ask-controller.ts'
 import { isBuiltInBackend } from '../simulate/decide.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
@@ -113,7 +113,7 @@ function namesOf({ name, service, port, servicePort }: Backend): readonly string
 /** Returns, for each backend that may get the request, all the expectations that match it. */
 function matchingExpectations(
   controller: IngressUnderTest,
-  { trace, decision }: Branch,
+  { trace, decision }: RequestBranch,
 ): readonly (readonly string[])[] {
   const { outcome } = trace
   const { backends: serving } = decision

@@ -1,6 +1,6 @@
 // A DNS answer as a path: one row for each name that was tried, the plugins of the block as its stops.
 
-import { explainNameAnswer, type NameAnswer } from '@kubewire/analysis/internal'
+import { explainNameAnswer, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import type { ObjectIndex } from './object-index.ts'
@@ -8,7 +8,7 @@ import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
 /** Who gave what to each question, and the objects behind the records. */
-export function namePath(listener: Listener, type: string, answer: NameAnswer, index: ObjectIndex): PathAnswer {
+export function namePath(listener: Listener, type: string, answer: NameLookupResult, index: ObjectIndex): PathAnswer {
   const cards: Card[] = []
   const wires: Wire[] = []
   for (const [row, tried] of answer.tried.entries()) {
@@ -34,7 +34,7 @@ export function namePath(listener: Listener, type: string, answer: NameAnswer, i
 function drawRow(
   listener: Listener,
   type: string,
-  { name, explanation }: NameAnswer['tried'][number],
+  { name, explanation }: NameLookupResult['tried'][number],
   row: number,
   index: ObjectIndex,
 ): { readonly cards: Card[]; readonly wires: Wire[] } {

@@ -13,11 +13,11 @@ import {
 } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import {
-  type Branch,
   type ControllerResult,
   type Decision,
   hostBlock,
   isBuiltInBackend,
+  type RequestBranch,
 } from '@kubewire/nginx-gen/internal'
 import { collapsePath } from './collapse-path.ts'
 import type { ObjectIndex } from './object-index.ts'
@@ -32,7 +32,7 @@ interface Drawing {
 export function urlPath(
   model: Model,
   request: SimulatedRequest,
-  { trace, decision }: Branch,
+  { trace, decision }: RequestBranch,
   index: ObjectIndex,
 ): PathAnswer {
   const explanation = explainAnswer(request, trace, model)

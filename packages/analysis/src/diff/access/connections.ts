@@ -4,19 +4,19 @@
 import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
 import type { Input } from '../../input/input.ts'
-import type { Answer } from '../answers/answer.ts'
+import type { AccessAnswer } from '../answers/answer.ts'
 import { pairAnswer, podPolicies, policyObjects } from '../answers/policy-answers.ts'
 import { classify } from '../judgement/judge.ts'
 import { clientArg, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
-import type { Sides } from '../questions/pod-classes.ts'
+import type { WorkloadSides } from '../questions/pod-classes.ts'
 import { type PolicyChecks, policyChecks } from '../questions/policy-questions.ts'
 import { clientIn, elsewhere, servicePairs } from '../questions/service-pairs.ts'
 import { workloadsOf } from '../questions/workloads.ts'
-import type { Compared, Entry } from './entry.ts'
+import type { AccessComparison, AccessEntry } from './entry.ts'
 
 /** A change in what NetworkPolicy allows. */
-export interface PolicyEntry extends Entry {
+export interface PolicyEntry extends AccessEntry {
   /** The affected workloads, each as `ingress NAME` or `egress NAME`. */
   readonly concerns: readonly string[]
   /** True if the workload was isolated in this direction and no policy selects it any more. */
@@ -26,7 +26,7 @@ export interface PolicyEntry extends Entry {
 /**
  * Returns the changes for Service ports, followed by the changes for single workloads that those do not already cover.
  */
-export function connectionEntries(inputs: readonly [Input, Input]): Compared {
+export function connectionEntries(inputs: readonly [Input, Input]): AccessComparison {
   const { entries, notCompared } = serviceEntries(inputs)
   const covered = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
   const more = workloadEntries(inputs).filter(({ section, concerns }) => !covered.has(`${section} ${concerns[0]}`))
@@ -42,7 +42,7 @@ export function connectionEntries(inputs: readonly [Input, Input]): Compared {
 export function serviceEntries(
   inputs: readonly [Input, Input],
   pairBudget = 20_000,
-): Omit<Compared, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
+): Omit<AccessComparison, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
   const [before, after] = [workloadsOf(inputs[0]), workloadsOf(inputs[1])]
   const { pairs, limit } = servicePairs(before, after, pairBudget)
   const findings = pairs.flatMap(([key, name]) => {
@@ -127,7 +127,11 @@ export function workloadEntries(inputs: readonly [Input, Input]): readonly Polic
   return policyChecks(sides).flatMap((checks) => entriesOf(inputs, sides, checks))
 }
 
-function entriesOf(inputs: readonly [Input, Input], sides: Sides, checks: PolicyChecks): readonly PolicyEntry[] {
+function entriesOf(
+  inputs: readonly [Input, Input],
+  sides: WorkloadSides,
+  checks: PolicyChecks,
+): readonly PolicyEntry[] {
   const { subject, direction, connections } = checks
   const [was, is] = [podPolicies(sides[0], 0, checks), podPolicies(sides[1], 1, checks)]
   const findings = connections.flatMap((connection) => {
@@ -165,6 +169,6 @@ function entriesOf(inputs: readonly [Input, Input], sides: Sides, checks: Policy
   })
 }
 
-function isUncertain({ old, now }: { readonly old: Answer; readonly now: Answer }): boolean {
+function isUncertain({ old, now }: { readonly old: AccessAnswer; readonly now: AccessAnswer }): boolean {
   return old.outcome === 'unknown' || now.outcome === 'unknown'
 }

@@ -1,23 +1,23 @@
 // The result types of the access comparisons in this directory. diff-all.ts sorts their entries into the sections of a
 // diff.
 
-import type { Finding } from '../judgement/judge.ts'
+import type { DiffFinding } from '../judgement/judge.ts'
 import type { EffectChange } from '../report/effect.ts'
 
 /** A change, with the section of the diff that `judge` assigned to it. */
-export interface Entry {
-  readonly section: Finding['section']
+export interface AccessEntry {
+  readonly section: DiffFinding['section']
   readonly change: EffectChange
 }
 
 /** The result of one access comparison. */
-export interface Compared {
-  readonly entries: readonly Entry[]
+export interface AccessComparison {
+  readonly entries: readonly AccessEntry[]
   /** Descriptions of what was skipped to limit the running time. */
   readonly notCompared: readonly string[]
 }
 
 /** Returns the changes that belong to `section`. */
-export function inSection(entries: readonly Entry[], section: Entry['section']): readonly EffectChange[] {
+export function inSection(entries: readonly AccessEntry[], section: AccessEntry['section']): readonly EffectChange[] {
   return entries.filter((entry) => entry.section === section).map(({ change }) => change)
 }

@@ -4,7 +4,7 @@
 // other names the rule and the protection that it lost.
 
 import type { Input } from '../../input/input.ts'
-import type { Answer, AnsweringRule, Guard } from '../answers/answer.ts'
+import type { AccessAnswer, AnsweringRule, Guard } from '../answers/answer.ts'
 import { annotatedProtections, filterGuards, gatewayExposure } from '../answers/specified-ways.ts'
 import type { RequestFinding } from '../judgement/judge-requests.ts'
 import { printRequest } from '../judgement/witness.ts'
@@ -95,7 +95,7 @@ function mayProvide(guardName: string, protection: string): boolean {
 /**
  * Returns the protections that annotations and filters declare on the Ingresses, routes and Gateways behind an answer.
  */
-function writtenGuards(input: Input, { objects = [], rule }: Answer): readonly Guard[] {
+function writtenGuards(input: Input, { objects = [], rule }: AccessAnswer): readonly Guard[] {
   return objects.flatMap((ref) => {
     if (ref.kind === 'Ingress')
       return annotatedProtections(input.snapshot.ingresses.get(ref.name, ref.namespace) ?? {}).guards

@@ -4,23 +4,23 @@
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { isPrivateAddress, printClient } from '../../engine/client.ts'
 import { publicationsOf } from '../../engine/publications.ts'
-import { type Answer, answerFor, mayGetIn } from '../answers/answer.ts'
+import { type AccessAnswer, answerFor, mayGetIn } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
 import { type PortPath, portPaths } from '../answers/port-ways.ts'
-import type { Side } from '../answers/sides.ts'
+import type { DiffSide } from '../answers/sides.ts'
 import { classify } from '../judgement/judge.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
 import { addressToExplain, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import { onlyUnrendered } from '../questions/workloads.ts'
-import type { Entry } from './entry.ts'
+import type { AccessEntry } from './entry.ts'
 
-const closed: Answer = { outcome: 'out', text: 'is not open' }
+const closed: AccessAnswer = { outcome: 'out', text: 'is not open' }
 
 /** Returns one entry for each port that is newly exposed or cut, and one for each protection that a port loses. */
-export function portEntries([before, after]: readonly [Side, Side]): readonly Entry[] {
+export function portEntries([before, after]: readonly [DiffSide, DiffSide]): readonly AccessEntry[] {
   const inputs = [before.input, after.input] as const
-  const byPort = (side: Side): ReadonlyMap<string, readonly PortPath[]> =>
+  const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
     groupBy(portPaths(side), ({ subject, what }) => `${subject} ${what}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
   const circumstances = {

@@ -12,20 +12,20 @@ import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
-import type { Answer } from '../answers/answer.ts'
+import type { AccessAnswer } from '../answers/answer.ts'
 import { portsOfWorkloads, printBackend } from '../answers/backends.ts'
 import {
   createEvaluator,
+  type EvaluationScope,
   foreignIngresses,
   type RequestEvaluator,
-  type Scope,
   specifiedGateways,
   unservedObjects,
 } from '../answers/entrances.ts'
-import { isConversion, type Side } from '../answers/sides.ts'
+import { type DiffSide, isConversion } from '../answers/sides.ts'
 import { judgeHost, type RequestFinding } from '../judgement/judge-requests.ts'
 import { addressToExplain, printRequest, witnessOf } from '../judgement/witness.ts'
-import { changedHostnames, type Hosts, hasPatternName } from '../questions/changed-hosts.ts'
+import { type ControllerModels, changedHostnames, hasPatternName } from '../questions/changed-hosts.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import { trustedProxies, withOffloadedRequests } from '../questions/offloaded-requests.ts'
 import {
@@ -39,10 +39,10 @@ import {
 } from '../questions/sample-requests.ts'
 import { differingObjects, onlyUnrendered, workloadsOf } from '../questions/workloads.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
-import type { Entry } from './entry.ts'
+import type { AccessEntry } from './entry.ts'
 import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from './lost-protections.ts'
 
-type Sides = readonly [old: Side, now: Side]
+type Sides = readonly [old: DiffSide, now: DiffSide]
 
 /** The result of sending the sample requests to both sides. */
 export interface RequestComparison {
@@ -55,7 +55,7 @@ export interface RequestComparison {
 /** Sends sample requests to both sides for every host that may have changed, and classifies the differences. */
 export function compareRequests(
   sides: Sides,
-  { hasAllControllers }: Pick<Scope, 'hasAllControllers'>,
+  { hasAllControllers }: Pick<EvaluationScope, 'hasAllControllers'>,
 ): RequestComparison {
   const [old, now] = sides
   const ofRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
@@ -121,11 +121,11 @@ function traitsOf(compared: RequestFinding): unknown {
   return [section, protection, about, answers, isPreflight(compared)]
 }
 
-function hostsOf({ input, model, otherControllers }: Side): Hosts {
+function hostsOf({ input, model, otherControllers }: DiffSide): ControllerModels {
   return { input, models: [model, ...otherControllers.map(({ translation }) => translation.value)] }
 }
 
-function sampledRoutes(side: Side, hasAllControllers: boolean): readonly Sample[] {
+function sampledRoutes(side: DiffSide, hasAllControllers: boolean): readonly Sample[] {
   const gateways = hasAllControllers ? new Set([...specifiedGateways(side).values()].flat()) : []
   const specified = [...gateways].flatMap(({ listeners, isAssumed }) => {
     const samples = routeSamples(servedRules({ gateway: { ports: [{ listeners }] } }))
@@ -138,7 +138,7 @@ function sampledRoutes(side: Side, hasAllControllers: boolean): readonly Sample[
  * Returns samples for the Ingresses that no simulated controller serves, because they are of another class or are
  * rejected.
  */
-function sampledIngresses(side: Side): readonly Sample[] {
+function sampledIngresses(side: DiffSide): readonly Sample[] {
   const unserved = [...side.snapshot.ingresses].filter(({ metadata }) =>
     unservedObjects(side).has(`Ingress ${metadata?.namespace}/${metadata?.name}`),
   )
@@ -157,7 +157,10 @@ function isPreflight({ request }: RequestFinding): boolean {
  * Returns the entries for `diff`: one for each rule that is newly exposed or cut, and one for each protection that a
  * rule loses.
  */
-export function requestEntries(inputs: readonly [Input, Input], all: readonly RequestFinding[]): readonly Entry[] {
+export function requestEntries(
+  inputs: readonly [Input, Input],
+  all: readonly RequestFinding[],
+): readonly AccessEntry[] {
   const converts = isConversion(inputs)
   const lostProtections = (compared: RequestFinding): readonly EffectChange[] => {
     const witness = requestWitness(inputs, compared)
@@ -166,7 +169,7 @@ export function requestEntries(inputs: readonly [Input, Input], all: readonly Re
     // what is lost.
     return [lostOnRequest(compared, witness), ...(converts ? [] : lostOnRule(inputs, compared, witness))]
   }
-  const entries = all.flatMap((compared): readonly Entry[] => {
+  const entries = all.flatMap((compared): readonly AccessEntry[] => {
     const { hostname, request, old, now, finding } = compared
     const { section, protection } = finding
     if (section === 'changes' || isPreflight(compared)) return []
@@ -269,7 +272,7 @@ function requestWitness(
  * Reports whether the answer relies on an assumption that `diff` makes and `explain` does not: a Service that is
  * missing from the files, or a controller that allows snippets.
  */
-function needsAssumptions({ snapshot }: Input, { backends = [], objects = [] }: Answer): boolean {
+function needsAssumptions({ snapshot }: Input, { backends = [], objects = [] }: AccessAnswer): boolean {
   const lacksService = backends.some(({ service }) => {
     const [namespace, name = ''] = service.split(/[/ ]/)
     return snapshot.services.get(name, namespace) === undefined

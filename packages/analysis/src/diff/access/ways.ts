@@ -7,14 +7,14 @@ import { type Publication, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
-import type { Answer } from '../answers/answer.ts'
+import type { AccessAnswer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
 import { classify } from '../judgement/judge.ts'
 import { type SampleDescription, witnessOf } from '../judgement/witness.ts'
 import { connectionChecks } from '../questions/way-questions.ts'
 import { workloadsOf } from '../questions/workloads.ts'
 import type { EffectChange } from '../report/effect.ts'
-import type { Compared, Entry } from './entry.ts'
+import type { AccessComparison, AccessEntry } from './entry.ts'
 
 type Inputs = readonly [Input, Input]
 type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'question' | 'url'>
@@ -24,11 +24,11 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
  *
  * @param urlBudget - the maximum number of URLs to follow
  */
-export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
+export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): AccessComparison {
   const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
   const followed = checks.flatMap((one) => {
-    const answerIn = (context: ExplainContext): Answer =>
+    const answerIn = (context: ExplainContext): AccessAnswer =>
       hopsAnswer(one.follow({ ...context, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]
     // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
@@ -45,10 +45,10 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
 function entriesOf(
   inputs: Inputs,
   sample: ConnectionSample,
-  old: Answer,
-  now: Answer,
+  old: AccessAnswer,
+  now: AccessAnswer,
   suspects?: () => readonly ObjectRef[],
-): readonly Entry[] {
+): readonly AccessEntry[] {
   const { subject, question, url } = sample
   return classify(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
     section,
@@ -64,7 +64,7 @@ function entriesOf(
 }
 
 /** Returns an entry for each Service port that had endpoints and is now missing or has none. */
-export function lostEndpoints(inputs: Inputs): readonly Entry[] {
+export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   return [...before.snapshot.services].flatMap((service) =>
     (service.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
@@ -87,7 +87,7 @@ export function lostEndpoints(inputs: Inputs): readonly Entry[] {
  * Returns an entry for each rule that now refers to a different port of a Service that is not in the input. The result
  * is `unknown` on both sides, so comparing the results would miss the change.
  */
-function uncheckedPorts(inputs: Inputs): readonly Entry[] {
+function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   const ruleOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
   const published = groupBy(publicationsOf(before), ruleOf)

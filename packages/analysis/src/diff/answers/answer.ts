@@ -1,4 +1,4 @@
-// Defines `Answer`, the result of one access check on one side of a diff, and computes it for a given client. HTTP
+// Defines `AccessAnswer`, the result of one access check on one side of a diff, and computes it for a given client. HTTP
 // requests, open ports and Pod-to-Pod connections all use this form, whether they come from manifests or from a running
 // program's configuration, so that `judge` can compare any two.
 
@@ -6,7 +6,7 @@ import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import { type AuthPolicy, type Client, isListed, printRequirement, unmetRequirement } from '../../engine/client.ts'
 
 /** Whether one client is admitted, and which backends it reaches. */
-export interface Answer {
+export interface AccessAnswer {
   /**
    * `in` means admitted and `out` not admitted. `partly` means that only some connections succeed, and `unknown` that
    * the input does not determine the result.
@@ -29,7 +29,7 @@ export interface Answer {
   readonly doubts?: readonly string[]
   /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */
   readonly ranges?: string
-  readonly backends?: readonly Backend[]
+  readonly backends?: readonly ReachedBackend[]
   /** The protections that still apply to an admitted client. */
   readonly guards?: readonly Guard[]
   /** Headers and settings that do not affect access, by name. */
@@ -65,7 +65,7 @@ export interface AnsweringRule {
 }
 
 /** A Service port that a client reaches. */
-export interface Backend {
+export interface ReachedBackend {
   /** `namespace/name`. For an ExternalName Service, the external name follows in parentheses. */
   readonly service: string
   /** The port number. Absent if only the port's name is known. */
@@ -108,7 +108,7 @@ export interface Guard {
 /** One network path that a request or connection may take, with the conditions that a client must meet to use it. */
 export interface AccessPath extends AuthPolicy {
   /** The result for a client that meets all the conditions. */
-  readonly answer: Answer
+  readonly answer: AccessAnswer
   /** The fraction of requests that take this path. Default: 1. */
   readonly probability?: number
   /** The path is reachable only from the private network. */
@@ -138,10 +138,10 @@ function printRanges(accessPath: AccessPath): string {
 }
 
 /** The answer to a request that matches no rule. */
-export const notServed: Answer = { outcome: 'out', text: 'answers 404' }
+export const notServed: AccessAnswer = { outcome: 'out', text: 'answers 404' }
 
 /** Reports whether the client is admitted or might be. */
-export function mayGetIn({ outcome }: Answer): boolean {
+export function mayGetIn({ outcome }: AccessAnswer): boolean {
   return outcome !== 'out'
 }
 
@@ -151,7 +151,11 @@ export function mayGetIn({ outcome }: Answer): boolean {
  *
  * @param otherwise - the answer if there is no path
  */
-export function answerFor(paths: readonly AccessPath[], client: Client, otherwise: Answer = notServed): Answer {
+export function answerFor(
+  paths: readonly AccessPath[],
+  client: Client,
+  otherwise: AccessAnswer = notServed,
+): AccessAnswer {
   const answers = paths.map((accessPath) => ({
     ...answerOn(accessPath, client),
     ranges: printRanges(accessPath),
@@ -177,11 +181,11 @@ export function answerFor(paths: readonly AccessPath[], client: Client, otherwis
 }
 
 /** Returns the guard of an answer that has the same name and ID as the given guard. */
-export function guardLike({ name, id }: Guard, { guards = [] }: Answer): Guard | undefined {
+export function guardLike({ name, id }: Guard, { guards = [] }: AccessAnswer): Guard | undefined {
   return guards.find((one) => one.name === name && one.id === id)
 }
 
-function weakestOnAll(guard: Guard, answers: readonly Answer[]): Guard | undefined {
+function weakestOnAll(guard: Guard, answers: readonly AccessAnswer[]): Guard | undefined {
   const alike = answers.flatMap((answer) => guardLike(guard, answer) ?? [])
   return alike.length < answers.length ? undefined : alike.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]
 }
@@ -190,8 +194,8 @@ function weakestOnAll(guard: Guard, answers: readonly Answer[]): Guard | undefin
 function answerOn(
   { answer, isInternal, filters = [], requirements = [], satisfiesAny }: AccessPath,
   client: Client,
-): Answer {
-  const refused = (text: string, barrier?: string): Answer => ({
+): AccessAnswer {
+  const refused = (text: string, barrier?: string): AccessAnswer => ({
     outcome: 'out',
     text,
     barrier,

@@ -6,7 +6,7 @@ import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
 import { endsOf, workloadsOf } from '../questions/workloads.ts'
-import type { Backend } from './answer.ts'
+import type { ReachedBackend } from './answer.ts'
 
 /**
  * Resolves the Service and port that a rule refers to. The port may be a number or a name or, as in ingress-nginx, a
@@ -17,7 +17,7 @@ export function backendAt(
   { name, namespace = 'default' }: Omit<ObjectRef, 'kind'>,
   written: string | number | undefined,
   protocol = 'TCP',
-): Backend {
+): ReachedBackend {
   const key = keyOf({ metadata: { name, namespace } })
   const { ports = [], externalName } = input.snapshot.services.get(name, namespace)?.spec ?? {}
   const text = String(written)
@@ -44,6 +44,6 @@ export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet
 })
 
 /** Formats a backend, for example as `shop/web:80`. */
-export function printBackend({ service, port }: Backend): string {
+export function printBackend({ service, port }: ReachedBackend): string {
   return port === undefined ? service : `${service}:${port}`
 }

@@ -3,7 +3,7 @@
 
 import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import { unknownOrigin } from '../questions/sample-requests.ts'
-import type { Answer, Guard } from './answer.ts'
+import type { AccessAnswer, Guard } from './answer.ts'
 
 const levels = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
 
@@ -26,7 +26,10 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
  * Returns the remaining CORS headers that a browser reads, normalized for order and letter case. The answer for a
  * redirect has no guards, so for a redirect the result also includes the CORS level.
  */
-export function corsDetails({ method, headers = {} }: SimulatedRequest, trace: Trace): NonNullable<Answer['details']> {
+export function corsDetails(
+  { method, headers = {} }: SimulatedRequest,
+  trace: Trace,
+): NonNullable<AccessAnswer['details']> {
   const { origin, 'access-control-request-method': requestedMethod } = headers
   const guard = origin === undefined ? undefined : corsGuard(origin, trace)
   if (!guard?.level) return {}

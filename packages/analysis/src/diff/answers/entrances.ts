@@ -9,13 +9,13 @@ import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { type ControllerResult, simulateController, simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { forSimulation, withPassword } from '../../engine/demands.ts'
-import { hostRank, nginx, type Rule, rulesIn } from '../../engine/ingress-rules.ts'
-import type { Controller } from '../../input/find-controller.ts'
+import { hostRank, type IngressPathRule, nginx, rulesIn } from '../../engine/ingress-rules.ts'
+import type { InferredController } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { AccessPath } from './answer.ts'
-import type { Side } from './sides.ts'
+import type { DiffSide } from './sides.ts'
 import { simulatedPaths } from './simulated-ways.ts'
 import { ingressExposure, ingressPaths, routePath } from './specified-ways.ts'
 
@@ -28,7 +28,7 @@ export type PathsByEntryPoint = ReadonlyMap<string, readonly AccessPath[]>
 export type RequestEvaluator = (request: SimulatedRequest) => PathsByEntryPoint
 
 /** Limits which parts of a side are evaluated. */
-export interface Scope {
+export interface EvaluationScope {
   /** Reports whether a server may receive any of the requests. The others are omitted from the simulation. */
   readonly isWanted: (server: Server) => boolean
   /** If false, only the main controller is evaluated, at the address that it shares with its Gateways. */
@@ -49,7 +49,11 @@ interface RankedEntryPoint {
  * Returns a function that evaluates requests against `side`. `otherSide` is used to decide which rejected objects were
  * probably meant to be served, and which hosts have clients that connect to the address of the Ingresses.
  */
-export function createEvaluator(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): RequestEvaluator {
+export function createEvaluator(
+  side: DiffSide,
+  otherSide: DiffSide,
+  { isWanted, hasAllControllers }: EvaluationScope,
+): RequestEvaluator {
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
   const simulate = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
     simulateController(simulated(model), request, gateway)
@@ -150,8 +154,10 @@ function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: stri
  * Returns the Ingresses, routes and Gateways that are rejected or that deny every request. A real cluster may still
  * serve them, because manifests often contain placeholder values or omit the settings that make them acceptable.
  */
-export const unservedObjects: (side: Side) => ReadonlySet<string> = oncePer((side: Side) => {
-  const ofController = ({ translation: { accepted, refused, problems, value } }: Controller): readonly string[] => {
+export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = oncePer((side: DiffSide) => {
+  const ofController = ({
+    translation: { accepted, refused, problems, value },
+  }: InferredController): readonly string[] => {
     const denying = problems.filter(
       ({ effect, code, severity }) => effect === 'denies' || (code === 'NGX_GATEWAY' && severity === 'error'),
     )
@@ -162,18 +168,18 @@ export const unservedObjects: (side: Side) => ReadonlySet<string> = oncePer((sid
   return new Set([side, ...side.otherControllers].flatMap(ofController))
 })
 
-const knownObjects = oncePer(({ translation, otherControllers, model }: Side): ReadonlySet<string> => {
+const knownObjects = oncePer(({ translation, otherControllers, model }: DiffSide): ReadonlySet<string> => {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
   const accepted = [translation, ...otherControllers.map((one) => one.translation)].flatMap((one) => one.accepted)
   return new Set([...accepted, ...[...gateways, ...routes].map(({ ref }) => ref)].map(printRef))
 })
 
-function isServed(side: Side, name: string): boolean {
+function isServed(side: DiffSide, name: string): boolean {
   return knownObjects(side).has(name) && !unservedObjects(side).has(name)
 }
 
 /** Returns the Ingresses that no simulated controller selects. */
-export const foreignIngresses: (side: Side) => readonly Ingress[] = oncePer((side: Side) => {
+export const foreignIngresses: (side: DiffSide) => readonly Ingress[] = oncePer((side: DiffSide) => {
   const leftByEach = side.otherControllers.map(({ others }) => new Set(others.map(keyOf)))
   return side.others.filter((ingress) => leftByEach.every((left) => left.has(keyOf(ingress))))
 })
@@ -183,7 +189,7 @@ export const foreignIngresses: (side: Side) => readonly Ingress[] = oncePer((sid
  * the rejected ones named in `meant`. Each class gives a public and an internal entry point, as needed.
  */
 function createClassEvaluator(
-  side: Side,
+  side: DiffSide,
   meant: ReadonlySet<string>,
 ): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
   const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
@@ -191,7 +197,7 @@ function createClassEvaluator(
     ({ metadata }) => metadata?.annotations?.[`${nginx}canary`] !== 'true',
   )
   const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
-  const entryPointName = ({ ingress }: Rule): string =>
+  const entryPointName = ({ ingress }: IngressPathRule): string =>
     [`class ${classOf(ingress) ?? ''} as written`, ingressExposure(ingress).isInternal ? 'internal' : 'public'].join(
       ', ',
     )
@@ -212,8 +218,8 @@ function createClassEvaluator(
 export type SpecifiedGateway = ResolvedGateway & { readonly isAssumed: boolean }
 
 /** Returns the Gateways of a side with their HTTP and HTTPS listeners, keyed by each hostname of their routes. */
-export const specifiedGateways: (side: Side) => ReadonlyMap<string, readonly SpecifiedGateway[]> = oncePer(
-  ({ input: { snapshot } }: Side) => {
+export const specifiedGateways: (side: DiffSide) => ReadonlyMap<string, readonly SpecifiedGateway[]> = oncePer(
+  ({ input: { snapshot } }: DiffSide) => {
     const byHostname = new Map<string, SpecifiedGateway[]>()
     if (routesOf(snapshot).length === 0) return byHostname
     const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)

@@ -4,19 +4,19 @@
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { accessOf, type Callee } from '../../engine/connections.ts'
 import { allMatch, type Direction, matchPeers, matchPorts, type Peer, rulesOf } from '../../policy/network-policy.ts'
-import type { Connection, PolicyChecks } from '../questions/policy-questions.ts'
+import type { PolicyChecks, PolicyConnection } from '../questions/policy-questions.ts'
 import type { Workloads } from '../questions/workloads.ts'
-import type { Answer } from './answer.ts'
+import type { AccessAnswer } from './answer.ts'
 
 const answers = {
   allowed: { outcome: 'in', text: 'allowed' },
   'partly allowed': { outcome: 'partly', text: 'partly allowed' },
   'not known': { outcome: 'unknown', text: 'not known', doubts: ['a policy may deny it'] },
   denied: { outcome: 'out', text: 'denied' },
-} as const satisfies Record<string, Answer>
+} as const satisfies Record<string, AccessAnswer>
 
 /** Evaluates whether the policies at both ends allow a client to connect to a Service port. */
-export function pairAnswer({ context }: Workloads, from: Peer, callee: Callee | undefined): Answer {
+export function pairAnswer({ context }: Workloads, from: Peer, callee: Callee | undefined): AccessAnswer {
   return answers[callee === undefined ? 'denied' : accessOf(context, from, callee)]
 }
 
@@ -34,7 +34,7 @@ export function policyObjects({ context }: Workloads, peer: Peer, direction: Dir
 export interface PodPolicies {
   /** The policies as `namespace/name`. Empty if the Pod is not isolated. */
   readonly names: readonly string[]
-  answer(connection: Connection): Answer
+  answer(connection: PolicyConnection): AccessAnswer
 }
 
 /**
@@ -47,7 +47,7 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
   const namespace = own.kind === 'pod' ? own.pod.namespace : ''
   const policies = own.kind === 'pod' ? context.policies.isolating(own.pod, direction) : []
   const rules = policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
-  const answer = ({ other, protocol, ports }: Connection): Answer => {
+  const answer = ({ other, protocol, ports }: PolicyConnection): AccessAnswer => {
     if (policies.length === 0) return answers.allowed
     const peer = other.peers[at]
     const { namespaceLabels } = other

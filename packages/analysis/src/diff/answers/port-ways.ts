@@ -11,9 +11,9 @@ import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { objectsByName } from '../questions/workloads.ts'
-import type { AccessPath, Answer } from './answer.ts'
+import type { AccessAnswer, AccessPath } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
-import type { Side } from './sides.ts'
+import type { DiffSide } from './sides.ts'
 import { annotatedProtections, gatewayExposure } from './specified-ways.ts'
 
 /** A network path to an exposed port. `subject` and `what` together identify the port on both sides. */
@@ -29,7 +29,7 @@ export interface PortPath extends AccessPath {
  * Returns the paths to all exposed ports. TCP/UDP listeners come first, because they bypass all HTTP authentication and
  * filters.
  */
-export function portPaths(side: Side): readonly PortPath[] {
+export function portPaths(side: DiffSide): readonly PortPath[] {
   const { input } = side
   return [
     ...routeStreams(input),
@@ -39,7 +39,7 @@ export function portPaths(side: Side): readonly PortPath[] {
   ]
 }
 
-function open(how: string, more: Pick<Answer, 'backends' | 'guards' | 'objects' | 'nodePort'>): Answer {
+function open(how: string, more: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>): AccessAnswer {
   const text = more.backends?.length ? `goes to ${more.backends.map(printBackend).join(' or ')}` : 'connects'
   return { outcome: 'in', text, rule: { path: '', how }, ...more }
 }
@@ -142,7 +142,7 @@ function routeStreams(input: Input): readonly PortPath[] {
 }
 
 /** Returns a path for each entry of the controllers' `tcp-services` and `udp-services` ConfigMaps. */
-function configMapStreams({ input, model, otherControllers }: Side): readonly PortPath[] {
+function configMapStreams({ input, model, otherControllers }: DiffSide): readonly PortPath[] {
   return [model, ...otherControllers.map(({ translation }) => translation.value)].flatMap(({ stream, options }) =>
     stream.map(({ port, protocol, service, servicePort }) => {
       const [namespace = '', name = ''] = (

@@ -18,7 +18,12 @@ import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { nginx } from '../../engine/ingress-rules.ts'
 import { isReadKind } from '../../input/api-versions.ts'
-import { type Controller, controllerConfigMaps, findController, nginxClasses } from '../../input/find-controller.ts'
+import {
+  controllerConfigMaps,
+  findController,
+  type InferredController,
+  nginxClasses,
+} from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
@@ -30,7 +35,7 @@ import { vendorAnnotations } from '../../input/vendor-objects.ts'
  * One input of a diff, prepared for simulation. The inherited fields describe the main controller, which also serves
  * the Gateways.
  */
-export interface Side extends Controller {
+export interface DiffSide extends InferredController {
   /** The original input, without the objects that were added. */
   readonly input: Input
   readonly model: Model
@@ -42,7 +47,7 @@ export interface Side extends Controller {
   /** The Gateways of another implementation, as formatted by `printRef`. */
   readonly foreign: ReadonlySet<string>
   /** The controllers of additional Ingress classes that appear to be ingress-nginx. */
-  readonly otherControllers: readonly Controller[]
+  readonly otherControllers: readonly InferredController[]
 }
 
 /**
@@ -72,7 +77,7 @@ export function completeSides(
   inputs: readonly [Input, Input],
   options: IngressOptions,
   converts: boolean = isConversion(inputs),
-): readonly [Side, Side] {
+): readonly [DiffSide, DiffSide] {
   const ingresses = inputs.flatMap(({ snapshot }) => [...snapshot.ingresses])
   const hasSettings = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
@@ -89,7 +94,7 @@ export function completeSides(
   return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]
 }
 
-function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): Side {
+function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): DiffSide {
   const completed = added.length === 0 ? input : toInput([...added, ...input.objects.filter(isReadKind)])
   const own = findController(completed, options)
   const classes = options.ingressClass === undefined ? nginxClasses(own) : []
@@ -100,7 +105,7 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
     ...(hasGatewayObjects(input) && { gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] } }),
   }
   const controller = findController(completed, flags)
-  const gatewaysOf = ({ translation }: Controller): readonly string[] =>
+  const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
     translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
   const handled = new Set(gatewaysOf(own))
   const foreign = new Set(gatewaysOf(controller).filter((name) => !handled.has(name)))

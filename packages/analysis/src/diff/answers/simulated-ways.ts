@@ -13,7 +13,7 @@ import {
 import { classOf } from '@kubewire/kube-model/infer'
 import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
-import type { Branch, ControllerResult } from '@kubewire/nginx-gen/internal'
+import type { ControllerResult, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { frontServices, replacingAddress } from '../../engine/client-address.ts'
 import { accessOf } from '../../engine/demands.ts'
 import { isInternalBalancer } from '../../input/access.ts'
@@ -21,7 +21,7 @@ import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isOffloaded } from '../questions/offloaded-requests.ts'
 import { flattenValue } from '../report/flatten-value.ts'
-import { type AccessPath, type Answer, type AnsweringRule, type Guard, notServed } from './answer.ts'
+import { type AccessAnswer, type AccessPath, type AnsweringRule, type Guard, notServed } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
@@ -43,7 +43,7 @@ export interface Simulation {
 interface Taken extends Exposure {
   readonly rule: AnsweringRule | undefined
   readonly guards: readonly Guard[]
-  readonly details: NonNullable<Answer['details']>
+  readonly details: NonNullable<AccessAnswer['details']>
   readonly hasDefaultBodyLimit?: boolean
 }
 
@@ -118,7 +118,7 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
 }
 
 /** Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. */
-export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): Answer {
+export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): AccessAnswer {
   const { scheme, host, path } = request
   const has = (fact: string): boolean => steps.some((step) => step.fact === fact)
   if (has('address-denied'))
@@ -151,7 +151,7 @@ export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, 
   }
 }
 
-function byIngress({ input, model, request }: Simulation, { decision }: Branch): Taken {
+function byIngress({ input, model, request }: Simulation, { decision }: RequestBranch): Taken {
   const { server, location } = decision
   const owner = location?.route.ingress
   const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
@@ -237,7 +237,7 @@ function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace
  * Reports the `ssl-client-cert` header as a detail. The trace cannot show it, because the simulated client has no
  * certificate.
  */
-function certificateDetail({ scheme }: SimulatedRequest, isPassed: boolean): Answer['details'] {
+function certificateDetail({ scheme }: SimulatedRequest, isPassed: boolean): AccessAnswer['details'] {
   return isPassed && scheme === 'https' ? { "the client's certificate": 'is sent in ssl-client-cert' } : {}
 }
 
@@ -268,7 +268,7 @@ const changedSettings = oncePer(({ plain }: Model) => {
  */
 const omittedHeader = /^(x-real-ip|x-forwarded-for|strict-transport-security|vary|access-control-.*)$/
 
-function proxyDetails({ outcome, responseHeaders }: Trace): Answer['details'] {
+function proxyDetails({ outcome, responseHeaders }: Trace): AccessAnswer['details'] {
   if (outcome.kind !== 'proxy') return {}
   const details: Record<string, string> = {}
   for (const [label, headers] of Object.entries({ request: outcome.headers, response: responseHeaders }))

@@ -15,14 +15,14 @@ import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { filterRequirements } from '../../engine/demands.ts'
 import { chooseRule } from '../../engine/http-route-match.ts'
 import { matchingRules } from '../../engine/ingress-by-spec.ts'
-import { hostRank, type Rule } from '../../engine/ingress-rules.ts'
+import { hostRank, type IngressPathRule } from '../../engine/ingress-rules.ts'
 import { gatewayAccess, ingressPrivacy, isRangeKey } from '../../input/access.ts'
 import { attachedPolicies, isAccessPolicy } from '../../input/attached-policies.ts'
 import { weighted, writtenRoute } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isProtection, vendorAnnotations } from '../../input/vendor-objects.ts'
-import type { AccessPath, Answer, Backend, Guard } from './answer.ts'
+import type { AccessAnswer, AccessPath, Guard, ReachedBackend } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 
 /** Which clients can reach the load balancer of an Ingress or Gateway, and the objects that determine this. */
@@ -87,10 +87,15 @@ export function gatewayExposure({ snapshot }: Input, ref: ObjectRef): Exposure &
  * Returns a path for each Ingress rule that matches the request best. If several match equally well, the controller may
  * choose any of them.
  */
-export function ingressPaths(input: Input, rules: readonly Rule[], request: SimulatedRequest): readonly AccessPath[] {
+export function ingressPaths(
+  input: Input,
+  rules: readonly IngressPathRule[],
+  request: SimulatedRequest,
+): readonly AccessPath[] {
   const [path = '/'] = (request.path ?? '/').split('?')
   const matching = matchingRules(rules, request.host, path)
-  const matchOf = (rule: Rule | undefined): string => `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
+  const matchOf = (rule: IngressPathRule | undefined): string =>
+    `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
   return matching
     .filter((rule) => matchOf(rule) === matchOf(matching[0]))
     .map(({ ingress, backend, path: rulePath, pathType }) => {
@@ -221,7 +226,7 @@ function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readon
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
 }
 
-function leadsTo(backends: readonly Backend[], objects: readonly ObjectRef[]): Answer {
+function leadsTo(backends: readonly ReachedBackend[], objects: readonly ObjectRef[]): AccessAnswer {
   const services = backends.map(({ service }) => {
     const [namespace = '', name = ''] = service.split(/[/ ]/)
     return { kind: 'Service', namespace, name }

@@ -5,7 +5,7 @@ import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { decidingHop, type Hop, verdictOf } from '../../engine/hop.ts'
 import type { Input } from '../../input/input.ts'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
-import type { Answer } from './answer.ts'
+import type { AccessAnswer } from './answer.ts'
 
 const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: 'out' } as const
 
@@ -13,7 +13,7 @@ const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: '
  * Converts the hops of a connection into an answer. Uncertainty about credentials, source ranges or policies is not
  * listed in `doubts`, because adding a protection would then look like a possible cut.
  */
-export function hopsAnswer(hops: readonly Hop[]): Answer {
+export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   const outcome = outcomes[verdictOf(hops)]
   const doubted = hops.filter(
     ({ verdict, stage }) => verdict === 'unknown' && ['dns', 'service', 'backend'].includes(stage),
@@ -29,7 +29,12 @@ export function hopsAnswer(hops: readonly Hop[]): Answer {
 }
 
 /** Returns whether the Service of the same name in the given input has usable endpoints for a port. */
-export function endpointsAnswer({ snapshot }: Input, { metadata }: Service, port: number, protocol: string): Answer {
+export function endpointsAnswer(
+  { snapshot }: Input,
+  { metadata }: Service,
+  port: number,
+  protocol: string,
+): AccessAnswer {
   const objects = [refOf({ metadata: metadata ?? {} }, 'Service')]
   const service = snapshot.services.get(metadata?.name ?? '', metadata?.namespace)
   if (service === undefined) return { outcome: 'out', text: 'the Service is gone', objects }

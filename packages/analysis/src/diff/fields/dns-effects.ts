@@ -3,7 +3,7 @@
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { type Corefile, corefileOf, forwardZones, startClusterDns } from '../../input/cluster-dns.ts'
-import type { Effect } from '../report/effect.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange } from '../report/effect.ts'
 import { hostnameEffects } from './hostname-effects.ts'
 
@@ -65,7 +65,11 @@ function significantLines(text = ''): string[] {
 }
 
 /** Returns one effect for each name and type. Records are sorted, so that their order does not matter. */
-function dnsEffects(snapshot: ClusterSnapshot, corefile: Corefile, zonesOf: typeof forwardZones): readonly Effect[] {
+function dnsEffects(
+  snapshot: ClusterSnapshot,
+  corefile: Corefile,
+  zonesOf: typeof forwardZones,
+): readonly ObservedEffect[] {
   const { server } = startClusterDns(snapshot, corefile)
   const answers = new Map<string, { readonly subject: string; readonly question: string; readonly data: Set<string> }>()
   for (const record of zonesOf(server).flatMap(({ records }) => records)) {

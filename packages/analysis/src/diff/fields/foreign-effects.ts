@@ -2,8 +2,8 @@
 // does not miss a change to them.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import { type Controller, controllerConfigMaps } from '../../input/find-controller.ts'
-import type { Effect } from '../report/effect.ts'
+import { controllerConfigMaps, type InferredController } from '../../input/find-controller.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
@@ -13,9 +13,9 @@ import { withSortedKeys } from '../report/flatten-value.ts'
  * of other controllers.
  */
 export function foreignEffects(
-  { snapshot, translation, others }: Controller,
+  { snapshot, translation, others }: InferredController,
   includesOthers: boolean,
-): readonly Effect[] {
+): readonly ObservedEffect[] {
   const doubted = translation.problems.filter(
     ({ object, severity, code }) => object.kind === 'Ingress' && (severity === 'error' || code === 'NGX_CANARY'),
   )
@@ -48,7 +48,7 @@ export function foreignEffects(
   ]
 }
 
-function fieldEffects(ingress: Ingress, why: string): readonly Effect[] {
+function fieldEffects(ingress: Ingress, why: string): readonly ObservedEffect[] {
   const { rules = [], ...spec } = withSortedKeys(ingress.spec ?? {})
   const annotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.'))
   const paths = rules.flatMap(({ host = '*', http }) =>

@@ -6,8 +6,8 @@ import { coveringHostnames, type GatewayRoute, gatewayKindOf } from '@kubewire/k
 import { appliedObjects } from '@kubewire/kube-model/infer'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { servedRules } from '../../input/gateway-input.ts'
-import { hasGatewayObjects, isConversion, type Side } from '../answers/sides.ts'
-import { diffEffects, type Effect, type EffectChange, leafEffects } from '../report/effect.ts'
+import { type DiffSide, hasGatewayObjects, isConversion } from '../answers/sides.ts'
+import { diffEffects, type EffectChange, leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 import { errorEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
 
@@ -24,7 +24,7 @@ export interface GatewayDiff {
 }
 
 /** Compares the Gateway API objects of two sides. Returns `undefined` if neither side has any. */
-export function diffGateways(sides: readonly [Side, Side]): GatewayDiff | undefined {
+export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff | undefined {
   const inputs = sides.map(({ input }) => input)
   if (!inputs.some(hasGatewayObjects)) return undefined
   const [before = [], after = []] = inputs.map(({ objects }) => appliedObjects(objects.filter(gatewayKindOf)))
@@ -47,7 +47,7 @@ export function diffGateways(sides: readonly [Side, Side]): GatewayDiff | undefi
   }
 }
 
-function specEffects(object: GatewayRoute): readonly Effect[] {
+function specEffects(object: GatewayRoute): readonly ObservedEffect[] {
   // Converts lists to objects, so that each field is compared separately. Listeners are keyed by name, so that
   // reordering them is not a change.
   const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {

@@ -8,8 +8,8 @@ import { isReadKind } from '../../input/api-versions.ts'
 import { listNames } from '../../input/describe-skipped.ts'
 import { servedRules, unhandledParents } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import type { Side } from '../answers/sides.ts'
-import type { Effect } from '../report/effect.ts'
+import type { DiffSide } from '../answers/sides.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 
 // Condition reasons that may only reflect a limitation of ingress-ts.
 const ownLimits = [
@@ -26,9 +26,9 @@ const ownLimits = [
  * to exist.
  */
 export function errorEffects(
-  { snapshot, translation, model, foreign }: Side,
+  { snapshot, translation, model, foreign }: DiffSide,
   isConversion: boolean,
-): readonly Effect[] {
+): readonly ObservedEffect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
   const errors = [
     ...translation.problems.filter(
@@ -76,7 +76,7 @@ export function errorEffects(
  * Returns `notCompared` lines for the routes that receive no requests, because an Ingress has their host or their
  * Gateway is not programmed.
  */
-export function unservedRoutes({ model }: Side): readonly string[] {
+export function unservedRoutes({ model }: DiffSide): readonly string[] {
   const hosts = servedRules(model)
     .map(({ hostname }) => hostname)
     .filter((host) => hasIngressHost(model, host))
@@ -89,7 +89,11 @@ export function unservedRoutes({ model }: Side): readonly string[] {
 }
 
 /** Returns `notCompared` lines for what cannot be compared when hosts move between Ingresses and routes. */
-export function limitsOf(sides: readonly Side[], inputs: readonly Input[], isConversion: boolean): readonly string[] {
+export function limitsOf(
+  sides: readonly DiffSide[],
+  inputs: readonly Input[],
+  isConversion: boolean,
+): readonly string[] {
   const isPolicy = (
     one: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },
   ): boolean =>

@@ -4,14 +4,14 @@
 import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { routesOf } from '../../input/gateway-input.ts'
-import type { Effect } from '../report/effect.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 
 /**
  * Returns one effect for each hostname in the plugin's zones. A hostname without an address is included, because
  * addresses come from `status`, which manifests lack.
  */
-export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly Effect[] {
-  const effects = new Map<string, Effect>()
+export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly ObservedEffect[] {
+  const effects = new Map<string, ObservedEffect>()
   for (const listener of listeners) {
     const zones = listener.blocks
       .flatMap(({ plan }) => plan.plugins.filter(({ definition }) => definition.name === 'k8s_gateway'))

@@ -5,23 +5,23 @@ import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
-import type { Controller } from '../../input/find-controller.ts'
+import type { InferredController } from '../../input/find-controller.ts'
 import { unknownTargets } from '../../input/slices-of.ts'
 import { printAnswer } from '../../layers/ask-request.ts'
 import { explainDataPlane } from '../../layers/ingress-backend.ts'
-import type { Effect } from '../report/effect.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
 
 /** Returns the differences between two controllers' models. Hosts that are equal in both are skipped. */
-export function ingressChanges(before: Controller, after: Controller): readonly EffectChange[] {
+export function ingressChanges(before: InferredController, after: InferredController): readonly EffectChange[] {
   return diffEffects(effectsAgainst(before, after), effectsAgainst(after, before))
 }
 
 function effectsAgainst(
-  { snapshot, translation: { value: model } }: Controller,
-  { translation: { value: other } }: Controller,
-): readonly Effect[] {
+  { snapshot, translation: { value: model } }: InferredController,
+  { translation: { value: other } }: InferredController,
+): readonly ObservedEffect[] {
   const twins = new Map(other.servers.map((server) => [server.host, server]))
   const changed = model.servers.filter(
     (server) => !deepEqual(hostState(model, server), hostState(other, twins.get(server.host))),
@@ -51,11 +51,11 @@ function hostState(model: Model, server: Server | undefined): unknown {
 }
 
 /** Returns effects for the routes and settings of a model's hosts, and for sample requests to each scheme and path. */
-function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Effect[] {
+function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly ObservedEffect[] {
   return [...model.servers.flatMap(routeEffects), ...requestEffects(model), ...settingEffects(snapshot, model)]
 }
 
-function routeEffects({ host, locations }: Server): readonly Effect[] {
+function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
   const routes = locations.map(({ route }) => route)
   return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([place, ofPath]) => ({
     subject: `host ${host}`,
@@ -67,13 +67,13 @@ function routeEffects({ host, locations }: Server): readonly Effect[] {
   }))
 }
 
-function requestEffects(model: Model): readonly Effect[] {
+function requestEffects(model: Model): readonly ObservedEffect[] {
   return model.servers.flatMap(({ host, locations }) => {
     const schemes = Object.hasOwn(model.tls.hosts, host) ? (['http', 'https'] as const) : (['http'] as const)
     const name = host === '_' ? 'unknown.example.org' : host.replace(/^\*/, 'any')
     const paths = new Set(locations.flatMap(({ route }) => examplesOf(route.rulePath, route.match)))
     return schemes.flatMap((scheme) =>
-      [...paths].map((path): Effect => {
+      [...paths].map((path): ObservedEffect => {
         const request = { scheme, host: name, path }
         const { trace, decision } = simulateIngresses(model, request)
         const { backends: serving } = decision

@@ -6,11 +6,11 @@ import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { rulesOf } from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
-import { type Effect, leafEffects } from '../report/effect.ts'
+import { leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
 /** Returns effects for the Pod selector and the rules of each NetworkPolicy. */
-export function policyEffects({ objects }: Input): readonly Effect[] {
+export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
   return networkPolicies(objects).flatMap((policy) => {
     const rules = (['ingress', 'egress'] as const).map((direction) => [
       direction,
@@ -24,7 +24,7 @@ export function policyEffects({ objects }: Input): readonly Effect[] {
 }
 
 /** Returns effects for `dnsConfig` and `hostAliases` of each workload that `other` also contains. */
-export function resolverEffects({ objects }: Input, other: Input): readonly Effect[] {
+export function resolverEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
   const shared = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
   return podIndex(objects)
     .all.filter(({ ref }) => shared.has(printRef(ref)))

@@ -21,7 +21,7 @@ import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsO
 import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
 import { frontEnds, outsideAddress } from '../questions/front-ends.ts'
-import type { Effect } from '../report/effect.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
 import { balancerEffects } from '../uncompared/not-modelled.ts'
@@ -49,7 +49,7 @@ export function proxyChanges(
   ]
 }
 
-function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readonly Effect[] {
+function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readonly ObservedEffect[] {
   const nodes = [...snapshot.nodes].flatMap((node) => {
     const options = ([4, 6] as const).map((family) =>
       proxyOptionsOf(snapshot, { ...settings, node: keyOf(node) }, family),
@@ -72,7 +72,7 @@ function proxyEffects(
   snapshot: ClusterSnapshot,
   values: ProxySettings,
   services: readonly Service[],
-): readonly Effect[] {
+): readonly ObservedEffect[] {
   const families = ([4, 6] as const).map((family) => {
     const options = proxyOptionsOf(snapshot, values, family)
     return { options, node: nodeFor(snapshot, values, options.nodeIp, family) }
@@ -114,7 +114,7 @@ function placement(snapshot: ClusterSnapshot, service: Service): object {
   return Object.fromEntries(entries) as object
 }
 
-function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): Effect[] {
+function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
   const { family } = options
   const { ruleset, ports } = buildRuleset(snapshot, options)
   const podIp = options.detector?.kind === 'cidr' ? options.detector.cidr.address : undefined
@@ -124,7 +124,7 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: S
   ]
   const packets = ports.flatMap((view) =>
     frontEnds(view, node).flatMap(({ ip, port, name }) =>
-      clients.flatMap(([from, source]): Effect[] => {
+      clients.flatMap(([from, source]): ObservedEffect[] => {
         if (source === undefined) return []
         // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
         const isForAll = options.detector === undefined && ip === view.facts.clusterIp
@@ -180,7 +180,7 @@ const fieldNames: { readonly [setting: string]: string } = {
   healthCheckNodePort: 'spec.healthCheckNodePort',
 }
 
-function policyEffects({ facts }: PortView, family: IpFamily): readonly Effect[] {
+function policyEffects({ facts }: PortView, family: IpFamily): readonly ObservedEffect[] {
   // Omits the names and addresses, which the effects of the packets already cover.
   const { id, key, service, namespace, serviceName, portName, protocol, ...others } = facts
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others

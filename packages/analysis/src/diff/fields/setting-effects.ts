@@ -5,7 +5,7 @@
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
-import type { Effect } from '../report/effect.ts'
+import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
 import { type AnnotationsBehind, createAnnotationsBehind } from './annotations-behind.ts'
@@ -14,7 +14,7 @@ import { type AnnotationsBehind, createAnnotationsBehind } from './annotations-b
  * Returns one effect for each setting of each location and host, each ConfigMap key and flag, each www redirect and
  * each TCP/UDP service.
  */
-export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonly Effect[] {
+export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonly ObservedEffect[] {
   const behind = createAnnotationsBehind(snapshot, model)
   const ofLocation = locationReader(snapshot, model, behind)
   return [
@@ -33,7 +33,7 @@ export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonl
   ]
 }
 
-type LocationReader = (server: Server, location: Location) => readonly Effect[]
+type LocationReader = (server: Server, location: Location) => readonly ObservedEffect[]
 
 function locationReader(snapshot: ClusterSnapshot, model: Model, behind: AnnotationsBehind): LocationReader {
   const defaults = flattenValue(model.plain)
@@ -46,7 +46,7 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, behind: Annotat
     const subject = `host ${host}`
     const place = route.pathType === 'Exact' ? `= ${route.rulePath}` : route.rulePath
     const effects = [...leaves].map(
-      ([leaf, answer]): Effect => ({
+      ([leaf, answer]): ObservedEffect => ({
         subject,
         place,
         question: leaf,
@@ -100,11 +100,11 @@ function ingressesOf(snapshot: ClusterSnapshot, { service }: Backend): readonly 
     .map(({ metadata }) => ({ kind: 'Ingress', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }))
 }
 
-function serverEffects(server: Server, model: Model): readonly Effect[] {
+function serverEffects(server: Server, model: Model): readonly ObservedEffect[] {
   const { host, locations: _locations, certificate, ...rest } = server
   const subject = `host ${host}`
   const effects = [...flattenValue(rest)].map(
-    ([leaf, answer]): Effect => ({
+    ([leaf, answer]): ObservedEffect => ({
       subject,
       place: 'every path',
       question: leaf,
@@ -123,7 +123,7 @@ function serverEffects(server: Server, model: Model): readonly Effect[] {
   ]
 }
 
-function globalEffects({ settings: values, global, options }: Model): readonly Effect[] {
+function globalEffects({ settings: values, global, options }: Model): readonly ObservedEffect[] {
   const because = (): readonly string[] => (options.configMap === undefined ? [] : [`ConfigMap ${options.configMap}`])
   const fallbacks = flattenValue(
     Object.fromEntries(Object.entries(settings).map(([key, { fallback }]) => [key, fallback])),
@@ -137,7 +137,7 @@ function globalEffects({ settings: values, global, options }: Model): readonly E
   }))
 }
 
-function controllerEffects({ options, tls, streamSnippets }: Model): readonly Effect[] {
+function controllerEffects({ options, tls, streamSnippets }: Model): readonly ObservedEffect[] {
   const { configMap: _byItsKeys, keyMatches: _code, gateway: _byItsObjects, ...flags } = options
   return leafEffects('every host', {
     controller: flags,
@@ -146,7 +146,7 @@ function controllerEffects({ options, tls, streamSnippets }: Model): readonly Ef
   })
 }
 
-function streamEffect({ protocol, port, service, ...rest }: Model['stream'][number]): Effect {
+function streamEffect({ protocol, port, service, ...rest }: Model['stream'][number]): ObservedEffect {
   const { namespace, name } = service
   const details = [...flattenValue(rest)].map(([leaf, text]) => `${leaf} ${text}`).join(', ')
   return { subject: `port ${port}/${protocol}`, question: 'goes to', answer: `${namespace}/${name}: ${details}` }

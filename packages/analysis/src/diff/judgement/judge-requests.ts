@@ -3,20 +3,20 @@
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
-import { type AccessPath, type Answer, answerFor, filtersOf } from '../answers/answer.ts'
+import { type AccessAnswer, type AccessPath, answerFor, filtersOf } from '../answers/answer.ts'
 import type { PathsByEntryPoint, RequestEvaluator } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostRequests } from '../questions/sample-requests.ts'
-import { type Circumstances, classify, type Finding } from './judge.ts'
+import { type ClassifyContext, classify, type DiffFinding } from './judge.ts'
 
 /** A finding, with the request, the client and the two answers that produced it. */
 export interface RequestFinding {
   readonly hostname: string
   readonly request: SimulatedRequest
   readonly client: Client
-  readonly old: Answer
-  readonly now: Answer
-  readonly finding: Finding
+  readonly old: AccessAnswer
+  readonly now: AccessAnswer
+  readonly finding: DiffFinding
   /**
    * Another Ingress class or Gateway also serves the URL with its own rule, so the answers apply at only one of the
    * addresses.
@@ -40,7 +40,7 @@ interface Sent {
 export function judgeHost(
   { hostname, sockets, requests }: HostRequests,
   [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
-  known: Pick<Circumstances, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
+  known: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
   const rounds = requests.flatMap((shape) => {
     const send = (clientAddress: string): readonly Sent[] =>
@@ -58,7 +58,7 @@ export function judgeHost(
       sent: address === outsideAddress ? first : send(address),
     }))
   })
-  const past: Circumstances = { kind: 'entry', ...known }
+  const past: ClassifyContext = { kind: 'entry', ...known }
   return rounds.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(pathsOfBoth)).flatMap((client) =>
       sent.flatMap((one) =>
@@ -92,10 +92,10 @@ function compareRequest(
   { request, old, now }: Sent,
   onAllSockets: readonly Sent[],
   client: Client,
-  past: Circumstances,
+  past: ClassifyContext,
 ): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
-  const otherAnswer = (side: 'old' | 'now'): Answer =>
+  const otherAnswer = (side: 'old' | 'now'): AccessAnswer =>
     answerFor(
       ofOtherScheme.flatMap((one) => pathsOf(one[side])),
       client,

@@ -1,11 +1,11 @@
 // Classifies the difference between the old and the new answer to one access check. This is the only code that decides
 // whether a change is reported as exposed, a lost protection, cut or opened. Every comparison in diff/access uses it.
 
-import { type Answer, type Backend, type Guard, guardLike, mayGetIn } from '../answers/answer.ts'
+import { type AccessAnswer, type Guard, guardLike, mayGetIn, type ReachedBackend } from '../answers/answer.ts'
 import { printBackend } from '../answers/backends.ts'
 
 /** One consequence of a difference between two answers. */
-export interface Finding {
+export interface DiffFinding {
   /**
    * The section of the diff. `doubtful` is not a section: it marks a connection that may be cut, but the input does not
    * show whether it is.
@@ -27,7 +27,7 @@ export interface Finding {
 }
 
 /** The information that `classify` needs in addition to the two answers. */
-export interface Circumstances {
+export interface ClassifyContext {
   /**
    * The kind of check. `entry`: whether an external client is admitted. `policy`: whether NetworkPolicy allows a
    * connection. `function`: whether a connection works end to end; if it starts working, that is not a loss of
@@ -42,7 +42,7 @@ export interface Circumstances {
   /** Report two different denials as a change, even though the client is denied on both sides. */
   readonly isExact?: boolean
   /** For a request: whether it uses HTTPS, and the old and new answers for the same client with the other scheme. */
-  readonly schemes?: { readonly isSecure: boolean; readonly oldOther: Answer; readonly newOther: Answer }
+  readonly schemes?: { readonly isSecure: boolean; readonly oldOther: AccessAnswer; readonly newOther: AccessAnswer }
   /** Reports whether an unrendered or unevaluated part of the new side might serve a request that matches no rule. */
   readonly mayBeServedUnseen?: () => boolean
   /**
@@ -55,8 +55,8 @@ export interface Circumstances {
 }
 
 /** Classifies the difference between two answers. Returns an empty list if they are equivalent. */
-export function classify(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
-  const finding = (section: Finding['section'], protection?: string): Finding => {
+export function classify(old: AccessAnswer, now: AccessAnswer, circumstances: ClassifyContext): readonly DiffFinding[] {
+  const finding = (section: DiffFinding['section'], protection?: string): DiffFinding => {
     const [before, after] = [old.ranges ?? old.text, now.ranges ?? now.text]
     const showsRanges = protection === 'source ranges' && before !== after
     return showsRanges
@@ -64,7 +64,7 @@ export function classify(old: Answer, now: Answer, circumstances: Circumstances)
       : { section, protection, before: old.text, after: now.text }
   }
   const { kind, schemes, isUnwelcome, isExact, mayBeServedUnseen } = circumstances
-  const cut = (): readonly Finding[] => {
+  const cut = (): readonly DiffFinding[] => {
     if (schemes && hasMovedToTls(now, schemes)) return [finding('changes', now.barrier)]
     return [finding(now.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut', now.barrier)]
   }
@@ -100,7 +100,7 @@ export function classify(old: Answer, now: Answer, circumstances: Circumstances)
  * Reports whether a plain HTTP client is still served over HTTPS: after a redirect, or possibly after a redirect by a
  * Gateway that is not in the input.
  */
-function hasMovedToTls(now: Answer, { isSecure, newOther }: NonNullable<Circumstances['schemes']>): boolean {
+function hasMovedToTls(now: AccessAnswer, { isSecure, newOther }: NonNullable<ClassifyContext['schemes']>): boolean {
   if (isSecure) return false
   if (now.redirect === 'https') return mayGetIn(newOther)
   return now.rule === undefined && newOther.rule?.isOnAssumedGateway === true
@@ -110,7 +110,7 @@ function hasMovedToTls(now: Answer, { isSecure, newOther }: NonNullable<Circumst
  * Reports whether a redirect that clients rely on was removed. A redirect to HTTPS does not count if no rule matched
  * the request, or if a protection now denies the client.
  */
-function hasLostRedirect(old: Answer, now: Answer): boolean {
+function hasLostRedirect(old: AccessAnswer, now: AccessAnswer): boolean {
   if (old.redirect === undefined || now.redirect !== undefined) return false
   return old.redirect === 'elsewhere' || (old.rule !== undefined && now.barrier === undefined)
 }
@@ -119,19 +119,27 @@ function hasLostRedirect(old: Answer, now: Answer): boolean {
  * Reports whether the only difference is HTTPS with the default certificate. An Ingress without a `tls` section also
  * answers HTTPS, whereas an HTTP listener does not, and clients are assumed not to rely on this.
  */
-function isOnlyDefaultCertificate(old: Answer, now: Answer, schemes: NonNullable<Circumstances['schemes']>): boolean {
+function isOnlyDefaultCertificate(
+  old: AccessAnswer,
+  now: AccessAnswer,
+  schemes: NonNullable<ClassifyContext['schemes']>,
+): boolean {
   if (now.rule === undefined)
     return old.rule?.lacksCertificate === true && (mayGetIn(schemes.oldOther) || !mayGetIn(old))
   return old.rule === undefined && now.rule.lacksCertificate === true && (mayGetIn(schemes.newOther) || !mayGetIn(now))
 }
 
 /** Classifies two answers that both admit the client, by comparing their guards, backends and details. */
-function classifyAdmitted(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
+function classifyAdmitted(
+  old: AccessAnswer,
+  now: AccessAnswer,
+  circumstances: ClassifyContext,
+): readonly DiffFinding[] {
   const texts = { before: old.text, after: now.text }
-  const lost = weakenedGuards(old, now).map((one): Finding => ({ section: 'lostProtections', ...one }))
+  const lost = weakenedGuards(old, now).map((one): DiffFinding => ({ section: 'lostProtections', ...one }))
   if (old.nodePort !== undefined && now.nodePort !== undefined && old.nodePort !== now.nodePort)
     lost.push({ section: 'cut', before: `node port ${old.nodePort}`, after: `node port ${now.nodePort}` })
-  const sections: Finding['section'][] = []
+  const sections: DiffFinding['section'][] = []
   if (isBroader(now.rule, old.rule) && reachesMore(now, old, {})) sections.push('cut')
   if (reachesMore(old, now, circumstances)) sections.push('exposed')
   if (sections.length === 0 && old.text !== now.text) sections.push('changes')
@@ -142,12 +150,12 @@ function classifyAdmitted(old: Answer, now: Answer, circumstances: Circumstances
   return [...lost, ...sections.map((section) => ({ section, ...shown })), ...details]
 }
 
-function involvesRoute(old: Answer, now: Answer): boolean {
+function involvesRoute(old: AccessAnswer, now: AccessAnswer): boolean {
   return old.rule?.isRoute === true || now.rule?.isRoute === true
 }
 
 /** Returns the guards of `old` that `now` lacks or has at a more permissive level. */
-function weakenedGuards(old: Answer, now: Answer): readonly Omit<Finding, 'section'>[] {
+function weakenedGuards(old: AccessAnswer, now: AccessAnswer): readonly Omit<DiffFinding, 'section'>[] {
   const isWeakened = (guard: Guard): boolean => {
     const twin = guardLike(guard, now)
     if (guard.matterOfRoutes && !involvesRoute(old, now)) return false
@@ -168,27 +176,32 @@ function weakenedGuards(old: Answer, now: Answer): readonly Omit<Finding, 'secti
  * Reports whether `rule` is less specific than `than`. If both have the same path length and number of conditions, a
  * rule of another object counts as broader, because it was shadowed before, as a rule for a wildcard host is.
  */
-function isBroader(rule: Answer['rule'], than: Answer['rule']): boolean {
+function isBroader(rule: AccessAnswer['rule'], than: AccessAnswer['rule']): boolean {
   if (rule?.source === undefined || than === undefined) return false
   const difference = than.path.length - rule.path.length || (than.conditions ?? 0) - (rule.conditions ?? 0)
   return difference === 0 ? rule.how !== than.how : difference > 0
 }
 
-function printWithPods({ text, backends = [] }: Answer): string {
+function printWithPods({ text, backends = [] }: AccessAnswer): string {
   const ends = new Set(backends.flatMap((one) => one.ends).map(({ workload, port }) => `port ${port} of ${workload}`))
   return `${text}, on ${[...ends].join(' or ') || 'no Pod'}`
 }
 
 /** Reports whether `second` reaches a workload, a port or a backend path that `first` does not. */
-function reachesMore(first: Answer, second: Answer, { oldWorkloads }: Pick<Circumstances, 'oldWorkloads'>): boolean {
-  const present = ({ backends = [] }: Answer): readonly Backend[] => backends.filter(({ isAbsent }) => !isAbsent)
+function reachesMore(
+  first: AccessAnswer,
+  second: AccessAnswer,
+  { oldWorkloads }: Pick<ClassifyContext, 'oldWorkloads'>,
+): boolean {
+  const present = ({ backends = [] }: AccessAnswer): readonly ReachedBackend[] =>
+    backends.filter(({ isAbsent }) => !isAbsent)
   return present(second).some((backend) => isOtherBackend(backend, present(first), oldWorkloads))
 }
 
 function isOtherBackend(
-  backend: Backend,
-  backends: readonly Backend[],
-  oldWorkloads: Circumstances['oldWorkloads'],
+  backend: ReachedBackend,
+  backends: readonly ReachedBackend[],
+  oldWorkloads: ClassifyContext['oldWorkloads'],
 ): boolean {
   const oldEnds = backends.flatMap(({ ends }) => ends)
   const newEnds = backend.ends.filter(
@@ -196,7 +209,7 @@ function isOtherBackend(
   )
   // A renamed Service is the same backend if it leads to the same Pods.
   const same = backends.filter((one) => isSamePort(one, backend) || (backend.ends.length > 0 && newEnds.length === 0))
-  const isOtherPath = ({ path }: Backend): boolean => path !== undefined && (backend.path ?? path) !== path
+  const isOtherPath = ({ path }: ReachedBackend): boolean => path !== undefined && (backend.path ?? path) !== path
   if (same.every(isOtherPath)) return true
   // A workload that was renamed or moved to a new port exposes nothing that existed before, so only existing workloads
   // and ports count.
@@ -207,7 +220,7 @@ function isOtherBackend(
   })
 }
 
-function isSamePort(a: Backend, b: Backend): boolean {
+function isSamePort(a: ReachedBackend, b: ReachedBackend): boolean {
   return a.port === undefined || b.port === undefined ? a.service === b.service : printBackend(a) === printBackend(b)
 }
 
@@ -215,7 +228,7 @@ function isSamePort(a: Backend, b: Backend): boolean {
  * Returns one finding that lists the changed headers and settings and the new or stricter guards, or none if there are
  * none.
  */
-function changedDetails(old: Answer, now: Answer): readonly Finding[] {
+function changedDetails(old: AccessAnswer, now: AccessAnswer): readonly DiffFinding[] {
   const gained = weakenedGuards(now, old)
   const [was, is] = [old.details ?? {}, now.details ?? {}]
   const names = Object.keys({ ...was, ...is }).filter((name) => {

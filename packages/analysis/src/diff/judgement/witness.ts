@@ -8,7 +8,7 @@ import { type Client, isListed, isPrivateAddress, privateAddresses } from '../..
 import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-objects.ts'
-import { type AccessPath, type Answer, filtersOf } from '../answers/answer.ts'
+import { type AccessAnswer, type AccessPath, filtersOf } from '../answers/answer.ts'
 import { differingObjects, objectsByName } from '../questions/workloads.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
@@ -32,8 +32,8 @@ const mostFields = 5
 export function witnessOf(
   inputs: readonly [Input, Input],
   { client, request, explain }: SampleDescription,
-  old: Answer,
-  now: Answer,
+  old: AccessAnswer,
+  now: AccessAnswer,
   suspects: () => readonly ObjectRef[] = () => [],
 ): Witness {
   const own = changedFields(inputs, [...(now.objects ?? []), ...(old.objects ?? [])])

@@ -10,7 +10,7 @@ import { hostnameOf } from './sample-requests.ts'
 import { endsOf, workloadsOf } from './workloads.ts'
 
 /** One side of a diff: its input, and the model of each simulated controller. */
-export interface Hosts {
+export interface ControllerModels {
   readonly input: Input
   readonly models: readonly Model[]
 }
@@ -19,7 +19,7 @@ export interface Hosts {
  * Returns the hostnames whose servers, backends or Ingresses differ. Returns only `*` if a setting that applies to all
  * hosts differs.
  */
-export function changedHostnames(old: Hosts, now: Hosts): ReadonlySet<string> {
+export function changedHostnames(old: ControllerModels, now: ControllerModels): ReadonlySet<string> {
   const [oldState, newState] = [old, now].map(({ input, models }) => models.map((model) => globalState(input, model)))
   if (!deepEqual(oldState, newState)) return new Set([hostnameOf('')])
   const [was, is] = [stateByHostname(old), stateByHostname(now)]
@@ -43,7 +43,7 @@ function globalState(input: Input, model: Model): unknown {
   return [flags, values, replacing.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
 }
 
-function stateByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly unknown[]> {
+function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<string, readonly unknown[]> {
   const states = new Map<string, unknown[]>()
   const add = (name: string, state: unknown): void => {
     const known = states.get(hostnameOf(name))

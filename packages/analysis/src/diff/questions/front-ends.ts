@@ -5,7 +5,7 @@ import type { PortView } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, joinHostPort, parseIp } from '@kubewire/kube-model'
 
 /** An address and port at which a Service port is served. */
-export interface FrontEnd {
+export interface ServiceAddress {
   readonly ip: Ip
   readonly port: number
   readonly name: string
@@ -18,7 +18,7 @@ export interface FrontEnd {
 export function frontEnds(
   { facts }: PortView,
   node: { readonly ip: Ip | undefined; readonly name: string },
-): readonly FrontEnd[] {
+): readonly ServiceAddress[] {
   const { clusterIp, externalIps, vips, port, nodePort } = facts
   const atPort = [clusterIp, ...externalIps, ...vips].map((ip) => ({ ip, port, name: joinHostPort(ip.text, port) }))
   if (nodePort === undefined || node.ip === undefined) return atPort

@@ -22,7 +22,7 @@ export interface Party {
 }
 
 /** The workloads of the old and the new side. */
-export type Sides = readonly [old: Workloads, now: Workloads]
+export type WorkloadSides = readonly [old: Workloads, now: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
 const unnamed = '(another)'
@@ -33,7 +33,7 @@ const mostExamples = 5
  * Returns the party for a workload of the new side. On the old side, the workload's old version is used if there is
  * one.
  */
-export function workloadParty([old]: Sides, pod: KnownPod): Party {
+export function workloadParty([old]: WorkloadSides, pod: KnownPod): Party {
   const name = printRef(pod.ref)
   return {
     name,
@@ -80,7 +80,7 @@ export function madeUpParty(
  * of `peers` that comes from the old side.
  */
 export function podClasses(
-  sides: Sides,
+  sides: WorkloadSides,
   namespace: string,
   peers: readonly PolicyPeer[],
   oldPeers: readonly PolicyPeer[],

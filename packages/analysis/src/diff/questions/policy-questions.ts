@@ -8,18 +8,18 @@ import { peerOf } from '../../engine/scene.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
 import { type Direction, type Peer, type PolicyPeer, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
 import { addressesAround, firstOfEach } from './clients.ts'
-import { labelSets, madeUpParty, type Party, podClasses, type Sides, workloadParty } from './pod-classes.ts'
+import { labelSets, madeUpParty, type Party, podClasses, type WorkloadSides, workloadParty } from './pod-classes.ts'
 import { policyProfile } from './service-pairs.ts'
 
 /** The connections to check for one Pod in one direction. */
 export interface PolicyChecks {
   readonly subject: Party
   readonly direction: Direction
-  readonly connections: readonly Connection[]
+  readonly connections: readonly PolicyConnection[]
 }
 
 /** A connection between the Pod under test and another party. */
-export interface Connection {
+export interface PolicyConnection {
   readonly other: Party
   readonly protocol: string
   /** The port on the old and on the new side. They differ if the destination changed the number of a port. */
@@ -32,7 +32,7 @@ const directions = ['ingress', 'egress'] as const
  * Returns the connections to check for each workload whose policies or labels differ, and for the Pods that a changed
  * policy selects but the input lacks.
  */
-export function policyChecks(sides: Sides): readonly PolicyChecks[] {
+export function policyChecks(sides: WorkloadSides): readonly PolicyChecks[] {
   const [old, now] = sides
   if (old.context.policies.all.length + now.context.policies.all.length === 0) return []
   const ofWorkloads = [...now.clients].flatMap(([name, pod]) => {
@@ -56,7 +56,7 @@ export function policyChecks(sides: Sides): readonly PolicyChecks[] {
  * Returns synthetic Pods for the changed policies that select no Pod of the input. A remote chart or an operator may
  * create such Pods.
  */
-function absentSubjects(sides: Sides): readonly Party[] {
+function absentSubjects(sides: WorkloadSides): readonly Party[] {
   const [was, is] = sides.map(({ context }) => new Map(context.policies.all.map((policy) => [keyOf(policy), policy])))
   const changed = sides.flatMap(({ context }) =>
     context.policies.all.filter((policy) => !deepEqual(was?.get(keyOf(policy))?.spec, is?.get(keyOf(policy))?.spec)),
@@ -72,7 +72,7 @@ function absentSubjects(sides: Sides): readonly Party[] {
   return firstOfEach(subjects, ({ name }) => name)
 }
 
-function connectionsOf(sides: Sides, subject: Party, direction: Direction): readonly Connection[] {
+function connectionsOf(sides: WorkloadSides, subject: Party, direction: Direction): readonly PolicyConnection[] {
   const [oldRules = [], newRules = []] = sides.map(({ context }, at) => {
     const peer = subject.peers[at]
     const policies = peer?.kind === 'pod' ? context.policies.isolating(peer.pod, direction) : []
@@ -141,7 +141,7 @@ function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
  * Returns the ports to check on a destination: its declared ports first, then those in `listed`. A port whose number
  * changed is checked with its old number on the old side and its new number on the new side.
  */
-function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<Connection, 'other'>[] {
+function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<PolicyConnection, 'other'>[] {
   const [was = [], is = []] = peers.map((peer) => (peer.kind === 'pod' ? declaredPorts(peer.pod) : []))
   const isIn = (ports: readonly Port[], { protocol, port }: Port): boolean =>
     ports.some((one) => one.protocol === protocol && one.port === port)

@@ -12,7 +12,7 @@ import { firstOfEach } from './clients.ts'
 /** The host, ports, paths and conditions that one rule matches. */
 export interface Sample {
   readonly hostname: string
-  readonly sockets: readonly Socket[]
+  readonly sockets: readonly SchemePort[]
   readonly paths: readonly string[]
   readonly conditions: readonly Conditions[]
   /** True for an Exact match of a route, which shadows other rules for that path. */
@@ -20,7 +20,7 @@ export interface Sample {
 }
 
 /** The scheme and port to which a request is sent. */
-export interface Socket {
+export interface SchemePort {
   readonly scheme: 'http' | 'https'
   readonly port: number
 }
@@ -30,14 +30,14 @@ type Conditions = Pick<SimulatedRequest, 'method' | 'headers'> & { readonly quer
 /** The sample requests for one hostname. Each request is sent to each socket. */
 export interface HostRequests {
   readonly hostname: string
-  readonly sockets: readonly Socket[]
+  readonly sockets: readonly SchemePort[]
   /** For each rule, the simplest request comes first. */
   readonly requests: readonly SimulatedRequest[]
 }
 
-const plain: Socket = { scheme: 'http', port: 80 }
+const plain: SchemePort = { scheme: 'http', port: 80 }
 /** HTTPS on its default port. */
-export const secure: Socket = { scheme: 'https', port: 443 }
+export const secure: SchemePort = { scheme: 'https', port: 443 }
 
 /**
  * Expands the samples into requests, for each hostname that `isWanted` accepts. A hostname also gets the samples of the

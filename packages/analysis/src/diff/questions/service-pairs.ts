@@ -8,7 +8,7 @@ import type { Direction, Peer } from '../../policy/network-policy.ts'
 import type { Workloads } from './workloads.ts'
 
 /** The key of a Service port in `Workloads.callees`, and the name of a client. */
-export type Pair = readonly [key: string, name: string]
+export type ServiceClientPair = readonly [key: string, name: string]
 
 const outside = 'clients outside the cluster'
 /** The name of the client that represents the Pods that are not in the input. */
@@ -26,7 +26,7 @@ export function servicePairs(
   old: Workloads,
   now: Workloads,
   pairBudget: number,
-): { readonly pairs: readonly Pair[]; readonly limit: number | undefined } {
+): { readonly pairs: readonly ServiceClientPair[]; readonly limit: number | undefined } {
   if (old.context.policies.all.length + now.context.policies.all.length === 0) return { pairs: [], limit: undefined }
   const names = [...now.clients.keys()].filter((name) => old.clients.has(name))
   const keys = [...now.callees.keys()].filter((key) => old.callees.has(key))
@@ -47,11 +47,13 @@ export function servicePairs(
   const pairs = [
     ...changedKeys.flatMap((key) =>
       [...nearest(names, clientsIn.get(ofCallee(key))), now.callees.get(key)?.isExposed ? outside : elsewhere].map(
-        (name): Pair => [key, name],
+        (name): ServiceClientPair => [key, name],
       ),
     ),
     ...changedClients.flatMap((name) =>
-      [...nearest(keys, calleesIn.get(ofClient(name))), ...commonCallees.keys()].map((key): Pair => [key, name]),
+      [...nearest(keys, calleesIn.get(ofClient(name))), ...commonCallees.keys()].map(
+        (key): ServiceClientPair => [key, name],
+      ),
     ),
   ]
   const isSampled =

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { diffEffects, type Effect, printChanges } from './effect.ts'
+import { diffEffects, type ObservedEffect, printChanges } from './effect.ts'
 
 const before = [
   { subject: 'tea', question: 'A', answer: '10.96.4.4' },
@@ -58,7 +58,7 @@ test('Markdown is a table, in which nothing breaks a cell', () => {
 })
 
 test('a family that is switched on is one line, its cause first; one that changes is told part by part', () => {
-  const part = (name: string, answer: string): Effect => ({
+  const part = (name: string, answer: string): ObservedEffect => ({
     subject: 'host a',
     place: '/',
     family: 'cors',

@@ -7,7 +7,7 @@ import { markdownList, markdownRow, printJson } from '../../report/escape.ts'
 import { flattenValue } from './flatten-value.ts'
 
 /** One observable behaviour of a cluster: a query, packet, request or setting, and its result. */
-export interface Effect {
+export interface ObservedEffect {
   /** The name that changes are grouped under, such as `Service shop/tea`, a host or a DNS name. */
   readonly subject: string
   /** The part of the subject, if the same question applies to several parts: for example, one path of a host. */
@@ -68,7 +68,7 @@ export interface Witness {
 }
 
 /** Returns one effect for each leaf of a nested value, with the leaf's path as the question. */
-export function leafEffects(subject: string, value: unknown): readonly Effect[] {
+export function leafEffects(subject: string, value: unknown): readonly ObservedEffect[] {
   return [...flattenValue(value)].map(([question, answer]) => ({ subject, question, answer }))
 }
 
@@ -76,7 +76,10 @@ export function leafEffects(subject: string, value: unknown): readonly Effect[] 
  * Returns the effects whose answers differ, sorted by subject and question. The same change in several parts of a
  * subject is reported once.
  */
-export function diffEffects(before: readonly Effect[], after: readonly Effect[]): readonly EffectChange[] {
+export function diffEffects(
+  before: readonly ObservedEffect[],
+  after: readonly ObservedEffect[],
+): readonly EffectChange[] {
   const old = new Map(before.map((effect) => [keyOf(effect), effect]))
   const now = new Map(after.map((effect) => [keyOf(effect), effect]))
   const alike = new Map<string, Group>()
@@ -129,7 +132,11 @@ function foldFamilies(groups: readonly Group[]): readonly Group[] {
   })
 }
 
-function changeOf({ subject, question }: Effect, a: Effect | undefined, b: Effect | undefined): EffectChange {
+function changeOf(
+  { subject, question }: ObservedEffect,
+  a: ObservedEffect | undefined,
+  b: ObservedEffect | undefined,
+): EffectChange {
   const because = [...new Set([...(a?.because?.() ?? []), ...(b?.because?.() ?? [])])]
   return {
     subject,
@@ -144,15 +151,15 @@ function withParts({ question }: EffectChange, places: readonly string[]): strin
   return `${[...places].sort(compareText).join(', ')}: ${question}`
 }
 
-function isSame(a: Effect | undefined, b: Effect | undefined): boolean {
+function isSame(a: ObservedEffect | undefined, b: ObservedEffect | undefined): boolean {
   return a?.answer === b?.answer || [a, b].every((effect) => effect === undefined || effect.isDefault === true)
 }
 
-function shown({ answer, isDefault }: Effect): string {
+function shown({ answer, isDefault }: ObservedEffect): string {
   return isDefault === true ? `${answer} (the default)` : answer
 }
 
-function keyOf({ subject, place = '', question }: Effect): string {
+function keyOf({ subject, place = '', question }: ObservedEffect): string {
   return `${subject}\0${place}\0${question}`
 }
 

@@ -6,7 +6,7 @@ import { digestOf } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-objects.ts'
-import { type Effect, leafEffects } from '../report/effect.ts'
+import { leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { changedValues, type Valued } from './changed-values.ts'
 
 /** An object's name, and the content of one of its definitions. */
@@ -46,7 +46,7 @@ export function changedObjects(
 /**
  * Returns effects for the fields and annotations of a LoadBalancer Service that the load balancer's controller reads.
  */
-export function balancerEffects(service: Service): readonly Effect[] {
+export function balancerEffects(service: Service): readonly ObservedEffect[] {
   const { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges } = service.spec ?? {}
   if (type !== 'LoadBalancer') return []
   const annotations = Object.fromEntries(

@@ -12,7 +12,7 @@ import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { foreignIngresses, unservedObjects } from '../answers/entrances.ts'
-import type { Side } from '../answers/sides.ts'
+import type { DiffSide } from '../answers/sides.ts'
 import { differingObjects, objectsByName } from '../questions/workloads.ts'
 import { type ChangedValues, listed } from './changed-values.ts'
 import { changedObjectValues, type ObjectValues } from './object-values.ts'
@@ -44,7 +44,10 @@ interface Coverage {
  *
  * @param reachedRules - the `source` of every rule that matched a request
  */
-export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: ReadonlySet<string>): ChangedValues {
+export function unsimulatedChanges(
+  sides: readonly [DiffSide, DiffSide],
+  reachedRules: ReadonlySet<string>,
+): ChangedValues {
   const inputs = [sides[0].input, sides[1].input] as const
   const changed = differingObjects(inputs)
   const unreached = new Set(inputs.flatMap((input) => unreachedObjects(input, reachedRules, changed)))
@@ -69,7 +72,7 @@ export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: R
         value.options.udpServices,
       ]),
   )
-  const valuesOf = (side: Side): readonly ObjectValues[] => [
+  const valuesOf = (side: DiffSide): readonly ObjectValues[] => [
     ...[...side.input.snapshot.ingresses].map((ingress) => ingressValues(side, ingress, coverage)),
     ...settingsValues(side, attached),
     ...gatewayValues(side.input, coverage),
@@ -129,7 +132,7 @@ function openValues(
   return Object.fromEntries(entries.filter(([key]) => isOpen(key)).map(([key, value]) => [key, withNamed(value)]))
 }
 
-function ingressValues({ input, model }: Side, ingress: Ingress, coverage: Coverage): ObjectValues {
+function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: Coverage): ObjectValues {
   const prefixes = [nginx, `${model.options.annotationsPrefix}/`]
   const entries = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) =>
     prefixes.some((one) => key.startsWith(one)),
@@ -152,7 +155,10 @@ function ingressValues({ input, model }: Side, ingress: Ingress, coverage: Cover
  *
  * @param attached - the ConfigMaps that a simulated controller reads, as `namespace/name`
  */
-function settingsValues({ input, model }: Side, attached: ReadonlySet<string | undefined>): readonly ObjectValues[] {
+function settingsValues(
+  { input, model }: DiffSide,
+  attached: ReadonlySet<string | undefined>,
+): readonly ObjectValues[] {
   const all = [...input.snapshot.configMaps]
   const ofSettings = new Set([
     ...controllerConfigMaps(input.snapshot),

@@ -26,7 +26,7 @@ export interface WireResponse {
 }
 
 /** An open connection. While it is idle, it does not keep the process alive. */
-export interface Connection {
+export interface HttpConnection {
   /** True for HTTP/2, which carries many requests at once. */
   readonly isMultiplexed: boolean
   /** Resolves when the socket is closed. */

@@ -7,10 +7,10 @@ import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { cancellable } from './cancellable.ts'
 import { connectTcp } from './connect-tcp.ts'
-import { type Connection, connectionError, errorCode } from './connection.ts'
+import { connectionError, errorCode, type HttpConnection } from './connection.ts'
 import { http1Connection } from './http1.ts'
 import { http2Connection } from './http2.ts'
-import type { Environment } from './proxy-of.ts'
+import type { EnvironmentVariables } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
 import { anyUsageTrust, proxyTrust, serverTrust } from './trust.ts'
 import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
@@ -30,28 +30,28 @@ const limitsMs = {
 const refusedForUsage = new WeakMap<Error, X509Certificate>()
 
 /** The server, proxy and TLS settings of a connection. */
-export interface Route {
+export interface DialOptions {
   readonly server: URL
   readonly proxy: URL | undefined
   readonly tls: TlsMaterial
-  readonly env: Environment
+  readonly env: EnvironmentVariables
 }
 
 /** Opens a connection. The signal has no effect once it is open. */
-export type Dial = (signal: AbortSignal) => Promise<Connection>
+export type Dial = (signal: AbortSignal) => Promise<HttpConnection>
 
 /**
  * Returns a function that opens connections to the server. Certificates are loaded once, here, and an invalid one
  * causes an exception.
  */
-export function createDial({ server, proxy, tls, env }: Route): Dial {
+export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   const toProxy = proxy?.protocol === 'https:' ? proxyTrust(socketAddress(proxy).host, tls, env) : undefined
   const toServer = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
   // client-go honours the same environment variable.
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
   const direct = { headers: { host: server.host }, pathPrefix: '' }
 
-  const negotiate = async (tcp: Socket, signal: AbortSignal, trust = toServer): Promise<Connection> => {
+  const negotiate = async (tcp: Socket, signal: AbortSignal, trust = toServer): Promise<HttpConnection> => {
     const socket = toProxy ? await step('the TLS handshake', signal, () => handshake(tcp, toProxy)) : tcp
     if (proxy && !isSocks(proxy) && !toServer)
       return http1Connection(socket, {
@@ -64,7 +64,7 @@ export function createDial({ server, proxy, tls, env }: Route): Dial {
     if (secure.alpnProtocol !== 'h2') return http1Connection(secure, direct)
     return step('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
   }
-  const dial = async (signal: AbortSignal, trust?: ConnectionOptions): Promise<Connection> => {
+  const dial = async (signal: AbortSignal, trust?: ConnectionOptions): Promise<HttpConnection> => {
     const { host, port } = socketAddress(proxy ?? server)
     const tcp = await step(
       'the TCP connection',

@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import tls from 'node:tls'
-import type { Environment } from './proxy-of.ts'
+import type { EnvironmentVariables } from './proxy-of.ts'
 
 const bundles = [
   '/etc/ssl/certs/ca-certificates.crt',
@@ -23,7 +23,7 @@ const directories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
  * Returns the system's CA certificates as PEM. They come from `SSL_CERT_FILE` or the default bundle, from
  * `SSL_CERT_DIR` or the default directories, and from `NODE_EXTRA_CA_CERTS`.
  */
-export function systemAuthorities(env: Environment = {}): string[] {
+export function systemAuthorities(env: EnvironmentVariables = {}): string[] {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: directory, NODE_EXTRA_CA_CERTS: extra } = { ...process.env, ...env }
   const files = (directory ? directory.split(':') : directories).flatMap(filesIn)
   if (extra) files.push(extra)

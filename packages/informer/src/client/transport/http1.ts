@@ -1,10 +1,10 @@
-// Implements `Connection` over HTTP/1.1. dial.ts uses it for plain HTTP, and for servers and proxies that do not offer
+// Implements `HttpConnection` over HTTP/1.1. dial.ts uses it for plain HTTP, and for servers and proxies that do not offer
 // HTTP/2.
 
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http'
 import type { Socket } from 'node:net'
 import { abortError } from './cancellable.ts'
-import { type Connection, connectionError, type WireRequest, type WireResponse } from './connection.ts'
+import { connectionError, type HttpConnection, type WireRequest, type WireResponse } from './connection.ts'
 
 /** The headers and path prefix that are added to every request on the connection. */
 export interface Http1Target {
@@ -20,7 +20,7 @@ export interface Http1Target {
 export const keepAliveMs = 30_000
 
 /** Wraps a connected socket as an HTTP/1.1 connection. */
-export function http1Connection(socket: Socket, target: Http1Target): Connection {
+export function http1Connection(socket: Socket, target: Http1Target): HttpConnection {
   // A dedicated agent for this one socket. Its `free` event signals that the socket can take another request.
   const agent = new Agent({ keepAlive: true, keepAliveMsecs: keepAliveMs })
   Object.assign(agent, { createConnection: () => socket })

@@ -1,4 +1,4 @@
-// Implements `Connection` over HTTP/2, for dial.ts. It multiplexes requests, and sends a ping when the connection is
+// Implements `HttpConnection` over HTTP/2, for dial.ts. It multiplexes requests, and sends a ping when the connection is
 // idle to detect a dead server.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
@@ -6,7 +6,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { abortError } from './cancellable.ts'
-import { type Connection, connectionError } from './connection.ts'
+import { connectionError, type HttpConnection } from './connection.ts'
 import { type Http2Exchange, lostError, startExchange } from './http2-stream.ts'
 
 // Idle time is counted in timer ticks, so that a blocked event loop is not mistaken for a dead server. A ping is sent
@@ -24,7 +24,7 @@ const streamWindowBytes = 1 << 20
 const connectionWindowBytes = 1 << 30
 
 /** Starts an HTTP/2 session on a connected socket. Resolves when the server's SETTINGS frame has arrived. */
-export async function http2Connection(socket: Socket, origin: string): Promise<Connection> {
+export async function http2Connection(socket: Socket, origin: string): Promise<HttpConnection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
   const wire = withoutHandle(socket)
   const session = connect(origin, {

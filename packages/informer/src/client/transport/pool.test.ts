@@ -2,12 +2,12 @@ import { getEventListeners, once } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { expect, it, vi } from 'vitest'
 import { connectionError } from './connection.ts'
-import { ConnectionPool } from './pool.ts'
+import { HttpConnectionPool } from './pool.ts'
 
 /** Creates a pool of fake connections. `states` records whether each is `open`, `retired` or `destroyed`. */
 function poolOf(overrides = {}) {
   const states = []
-  const pool = new ConnectionPool(async () => {
+  const pool = new HttpConnectionPool(async () => {
     const index = states.push('open') - 1
     const socket = new PassThrough()
     const become = (state) => () => {
@@ -104,7 +104,7 @@ it.each([
   ['at close()', (pool) => pool.close()],
 ])('aborts a connection attempt %s', async (_when, act) => {
   const dial = vi.fn((signal) => once(signal, 'abort').then(() => Promise.reject(signal.reason)))
-  const [pool, stop] = [new ConnectionPool(dial), new AbortController()]
+  const [pool, stop] = [new HttpConnectionPool(dial), new AbortController()]
   const sent = pool.send(get(stop.signal)).catch((error) => error.message)
   const [signal] = dial.mock.lastCall
   expect(signal.aborted).toBe(false)

@@ -2,7 +2,7 @@
 // if that is full or closing. With HTTP/1.1 it needs one connection for each open request.
 
 import { abortError, cancellable } from './cancellable.ts'
-import { type Connection, connectionError, errorCode, type WireRequest, type WireResponse } from './connection.ts'
+import { connectionError, errorCode, type HttpConnection, type WireRequest, type WireResponse } from './connection.ts'
 import type { Dial } from './dial.ts'
 
 /**
@@ -19,9 +19,9 @@ interface Dialing {
 }
 
 /** Sends requests over as few connections as possible. */
-export class ConnectionPool {
+export class HttpConnectionPool {
   readonly #dial: Dial
-  readonly #connections = new Set<Connection>()
+  readonly #connections = new Set<HttpConnection>()
   readonly #dialings = new Set<Dialing>()
   /**
    * Whether the latest connection used HTTP/2. It starts as true, so that the first requests share one connection
@@ -75,11 +75,11 @@ export class ConnectionPool {
     await Promise.all([...this.#connections].map(({ closed }) => closed))
   }
 
-  #available(): Connection | undefined {
+  #available(): HttpConnection | undefined {
     return [...this.#connections].find((connection) => connection.canSend())
   }
 
-  async #sendOn(connection: Connection, request: WireRequest): Promise<WireResponse> {
+  async #sendOn(connection: HttpConnection, request: WireRequest): Promise<WireResponse> {
     const sentAtMs = performance.now()
     const { signal } = request
     if (signal.aborted) throw abortError()
@@ -128,7 +128,7 @@ export class ConnectionPool {
     return dialing
   }
 
-  #add(connection: Connection): void {
+  #add(connection: HttpConnection): void {
     // Fail the request, because dialing again immediately could loop forever.
     if (this.#isClosed || !connection.canSend()) {
       connection.destroy()

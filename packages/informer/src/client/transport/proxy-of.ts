@@ -4,10 +4,10 @@
 import { contains, parseCidr, parseIp } from '@kubewire/kube-model'
 
 /** Environment variables. */
-export type Environment = { readonly [name: string]: string | undefined }
+export type EnvironmentVariables = { readonly [name: string]: string | undefined }
 
 /** Returns the proxy's URL, or `undefined` for a direct connection. Loopback addresses are never proxied. */
-export function proxyOf(server: string, env: Environment): string | undefined {
+export function proxyOf(server: string, env: EnvironmentVariables): string | undefined {
   const read = (name: string): string => env[name] || env[name.toLowerCase()] || ''
   const isTls = server.startsWith('https:')
   const proxy = read(isTls ? 'HTTPS_PROXY' : 'HTTP_PROXY')

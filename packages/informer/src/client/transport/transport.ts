@@ -4,35 +4,35 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { WireRequest, WireResponse } from './connection.ts'
 import { createDial } from './dial.ts'
-import { ConnectionPool } from './pool.ts'
-import { type Environment, parseProxyUrl, proxyOf } from './proxy-of.ts'
+import { HttpConnectionPool } from './pool.ts'
+import { type EnvironmentVariables, parseProxyUrl, proxyOf } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
 
 /** The proxy settings of a transport. */
 export interface TransportOptions {
   /** The proxy to use. Defaults to the one set in the environment. */
   readonly proxyUrl?: string | undefined
-  readonly env?: Environment
+  readonly env?: EnvironmentVariables
 }
 
 /** Sends requests over pooled connections. `close` aborts all of them. */
-export interface Transport {
+export interface HttpTransport {
   send(server: URL, tls: TlsMaterial, request: WireRequest): Promise<WireResponse>
   close(): Promise<void>
 }
 
 /** Creates a transport. Connections are opened on demand. */
-export function createTransport({ proxyUrl, env = process.env }: TransportOptions): Transport {
-  const current = new Map<string, { readonly tls: TlsMaterial; readonly pool: ConnectionPool }>()
-  let retired: readonly ConnectionPool[] = []
+export function createTransport({ proxyUrl, env = process.env }: TransportOptions): HttpTransport {
+  const current = new Map<string, { readonly tls: TlsMaterial; readonly pool: HttpConnectionPool }>()
+  let retired: readonly HttpConnectionPool[] = []
 
-  const poolFor = (server: URL, tls: TlsMaterial): ConnectionPool => {
+  const poolFor = (server: URL, tls: TlsMaterial): HttpConnectionPool => {
     const known = current.get(server.origin)
     if (known !== undefined && isDeepStrictEqual(known.tls, tls)) return known.pool
     const proxyText = proxyUrl || proxyOf(server.origin, env)
     const proxy = proxyText ? parseProxyUrl(proxyText) : undefined
     if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
-    const pool = new ConnectionPool(createDial({ server, proxy, tls, env }))
+    const pool = new HttpConnectionPool(createDial({ server, proxy, tls, env }))
     current.set(server.origin, { tls, pool })
     // A certificate was rotated. Open watches keep their connection until they end.
     if (known !== undefined) {

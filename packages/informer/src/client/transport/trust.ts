@@ -5,14 +5,14 @@ import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
 import { certificatesIn, checkName, systemAuthorities } from './go-trust.ts'
-import type { Environment } from './proxy-of.ts'
+import type { EnvironmentVariables } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
 
 /**
  * Returns the TLS options for the API server. Only the cluster's CA is trusted, or the system's CAs if the cluster has
  * none.
  */
-export function serverTrust(host: string, material: TlsMaterial, env: Environment): ConnectionOptions {
+export function serverTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
   const authorities = (): Authorities => (material.ca?.length ? listedIn(material) : systemAuthorities(env))
   return trust(material.servername || host, authorities, material)
 }
@@ -21,7 +21,7 @@ export function serverTrust(host: string, material: TlsMaterial, env: Environmen
  * Returns the TLS options for an HTTPS proxy, which trust both the cluster's CA and the system's. The API server is
  * verified separately inside the tunnel.
  */
-export function proxyTrust(host: string, material: TlsMaterial, env: Environment): ConnectionOptions {
+export function proxyTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
   return trust(host, () => [...listedIn(material), ...systemAuthorities(env)], material)
 }
 

@@ -6,7 +6,7 @@ import type { Session } from '../../read/model/session.ts'
 import type { Refusal } from './refusal.ts'
 
 /** A rule that matches a session. Lists of candidates are in the order in which nginx tries them. */
-export interface Candidate {
+export interface MatchingRule {
   /** The Ingress or route that the rule belongs to. */
   readonly owner: ObjectRef | undefined
   /** False if the match depends on a header that was not recorded, or on a regex that only nginx can evaluate. */
@@ -18,7 +18,12 @@ export interface Candidate {
 }
 
 /** Marks the point in a list where nginx stops looking, and answers 404 or closes the connection. */
-export const deadEnd: Candidate = { owner: undefined, isCertain: true, hasSameService: false, check: () => undefined }
+export const deadEnd: MatchingRule = {
+  owner: undefined,
+  isCertain: true,
+  hasSameService: false,
+  check: () => undefined,
+}
 
 /** Reports whether an object is the Ingress or route that the session belongs to. */
 export function isOwner({ owner }: Session, object: ObjectRef | undefined): boolean {

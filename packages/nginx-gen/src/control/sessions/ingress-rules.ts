@@ -12,7 +12,7 @@ import { type Location, type Route, serviceOf } from '../../read/model/location.
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import type { RequestSession } from '../../read/model/session.ts'
-import { type Candidate, deadEnd, hasService, isOwner } from './candidate.ts'
+import { deadEnd, hasService, isOwner, type MatchingRule } from './candidate.ts'
 import { checkAdmission, type Refusal } from './refusal.ts'
 import type { SessionRules, SessionServer } from './session-rules.ts'
 
@@ -23,9 +23,9 @@ import type { SessionRules, SessionServer } from './session-rules.ts'
 export function findIngressRules(
   session: RequestSession,
   rules: SessionRules,
-): Record<'named' | 'aliased' | 'hostless', readonly Candidate[]> {
+): Record<'named' | 'aliased' | 'hostless', readonly MatchingRule[]> {
   const { host } = session
-  const ofHost = (server: SessionServer | undefined): readonly Candidate[] => {
+  const ofHost = (server: SessionServer | undefined): readonly MatchingRule[] => {
     if (server === undefined) return []
     // nginx answers 404 if no path of the host matches (`deadEnd`). A host with only ACME challenge paths instead
     // leaves other paths to Gateway API routes.
@@ -46,13 +46,13 @@ export function findIngressRules(
   }
 }
 
-function rulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly Candidate[] {
+function rulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
   // Every host has a `/` location for the default backend. It counts only for a session that went to that backend.
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
   )
   const withPath = locations.filter(({ route }) => route.rulePath === session.rulePath)
-  const candidateOf = (location: Location, isCertain: boolean): Candidate => ({
+  const candidateOf = (location: Location, isCertain: boolean): MatchingRule => ({
     owner: location.route.ingress,
     isCertain,
     hasSameService: leadsToService(location.route, session, rules),
@@ -62,7 +62,7 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   // redirect.
   const mayBeRedirected = session.applied === undefined && !withPath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withPath.length > 0) return withPath.map((location) => candidateOf(location, true))
-  const found: Candidate[] = []
+  const found: MatchingRule[] = []
   for (const location of locations) {
     const matches = matchesPath(location.route, session)
     // nginx prefers an exact match to all others.

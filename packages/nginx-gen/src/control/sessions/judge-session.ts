@@ -6,7 +6,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { printOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
-import { type Candidate, deadEnd, isOwner } from './candidate.ts'
+import { deadEnd, isOwner, type MatchingRule } from './candidate.ts'
 import { findIngressRules } from './ingress-rules.ts'
 import { checkAdmission, type Refusal } from './refusal.ts'
 import { findRouteRules } from './route-rules.ts'
@@ -50,7 +50,7 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
 }
 
 /** Lists the matching rules in the order of lua/kubewire/route.lua and of nginx's server name matching. */
-function findRequestRules(session: RequestSession, rules: SessionRules): readonly Candidate[] {
+function findRequestRules(session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
   const port = String(session.port)
   // Ingress rules are skipped on a Gateway's own port, except for an Ingress's session: a snippet can make its server
   // listen on any port.

@@ -9,7 +9,7 @@ import { serveTarget } from '../../generate/routing/target-features.ts'
 import { readAdmission } from '../../read/annotations/admission.ts'
 import { extensionKey } from '../../read/model/gateway.ts'
 import { printOrigin, type RequestSession } from '../../read/model/session.ts'
-import { type Candidate, hasService, isOwner } from './candidate.ts'
+import { hasService, isOwner, type MatchingRule } from './candidate.ts'
 import { checkAdmission, type Refusal } from './refusal.ts'
 import type { SessionRules } from './session-rules.ts'
 
@@ -29,7 +29,7 @@ export function findRouteRules(
   session: RequestSession,
   socket: string,
   rules: SessionRules,
-): { readonly candidates: readonly Candidate[]; readonly isNamed: boolean } {
+): { readonly candidates: readonly MatchingRule[]; readonly isNamed: boolean } {
   const { headers } = session
   // The worker records only some header values. A condition on another header makes a match uncertain.
   const isUnrecorded = (name: string): boolean => !headers || (headers.has(name) && headers.get(name) === undefined)
@@ -80,7 +80,7 @@ function candidateOf(
   isCertain: boolean,
   session: RequestSession,
   rules: SessionRules,
-): Candidate {
+): MatchingRule {
   const { targets } = ruleOnPort.rule
   const same = targets.filter((target) => leadsToService(target, session))
   const check = (): Refusal | undefined => {

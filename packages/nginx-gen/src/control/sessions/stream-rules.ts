@@ -7,12 +7,12 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { checkAddress, unmapped } from '../../read/annotations/admission.ts'
 import { serviceOf } from '../../read/model/location.ts'
 import type { StreamSession } from '../../read/model/session.ts'
-import { type Candidate, deadEnd, hasService } from './candidate.ts'
+import { deadEnd, hasService, type MatchingRule } from './candidate.ts'
 import type { Refusal } from './refusal.ts'
 import type { SessionRules, SessionServer, StreamHost } from './session-rules.ts'
 
 /** Returns the matching rules, most specific hostname first. */
-export function findStreamRules(session: StreamSession, rules: SessionRules): readonly Candidate[] {
+export function findStreamRules(session: StreamSession, rules: SessionRules): readonly MatchingRule[] {
   const { protocol, port, host } = session
   const hasIngresses = protocol === 'TCP' && rules.isShared(String(port))
   return coveringHostnames(host).flatMap((name) => {
@@ -23,7 +23,7 @@ export function findStreamRules(session: StreamSession, rules: SessionRules): re
   })
 }
 
-function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): Candidate {
+function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): MatchingRule {
   // SSL passthrough uses the backend of the `/` location, which sorts last.
   const root = locations.at(-1)?.route
   if (!isPassthrough || root === undefined) return deadEnd
@@ -35,7 +35,7 @@ function routeCandidate(
   { gateway, route, services, ranges }: StreamHost,
   session: StreamSession,
   rules: SessionRules,
-): Candidate {
+): MatchingRule {
   if (route === undefined) return deadEnd
   const check = (): Refusal | undefined => {
     if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
