@@ -29,19 +29,19 @@ export { furtherFailures, routedServices } from './engine/hop.ts'
 export { explainOtherController } from './engine/other-controller.ts'
 export { sampleUrl } from './engine/publications.ts'
 export { readTarget } from './engine/read-question.ts'
-export { requestDoubt } from './engine/request-doubt.ts'
+export { requestUncertainty } from './engine/request-doubt.ts'
 export { type ServedPath, servedPaths } from './engine/served-paths.ts'
 export { currentRules } from './explain/current-rules.ts'
 export { explainVerdict } from './explain/explain.ts'
 export { explainAnyPath } from './explain/isolation.ts'
 export { explainAuth } from './explain/login.ts'
 export { isInternalBalancer } from './input/access.ts'
-export { otherAgeOrders } from './input/age-orders.ts'
+export { otherCreationOrders } from './input/age-orders.ts'
 export { builtInVersions, currentApis, isReadKind } from './input/api-versions.ts'
 export { isAccessPolicy } from './input/attached-policies.ts'
 export { type ClusterDns, corefileOf, forwardZones, plainListener, startClusterDns } from './input/cluster-dns.ts'
 export { describeSkipped } from './input/describe-skipped.ts'
-export { digestOf, leafDigests, meaningOf } from './input/digest.ts'
+export { digestOf, leafDigests, parseOrText } from './input/digest.ts'
 export { controllersOf, findController } from './input/find-controller.ts'
 export {
   routesOf,
@@ -73,7 +73,7 @@ export { otherPolicyKinds } from './policy/other-policies.ts'
 export { policyIndex } from './policy/policy-index.ts'
 export {
   checkSeconds,
-  mostOutputBytes,
+  maxOutputBytes,
   type ProbeCommand as ProbeCommand,
   type ProbeCommandResult,
   type ProbeOptions,

@@ -106,14 +106,14 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   const batches = new Subject<readonly InformerEvent<T>[]>()
   const tracker = createStatusTracker()
   const { status } = tracker
-  const life = new AbortController()
+  const lifetime = new AbortController()
   let running: RunningWatch | undefined
   let closing: Promise<void> | undefined
 
   const resync = async (): Promise<void> => {
     for (;;) {
-      await clock.sleep(resyncPeriodMs, life.signal)
-      if (life.signal.aborted) return
+      await clock.sleep(resyncPeriodMs, lifetime.signal)
+      if (lifetime.signal.aborted) return
       if (status.value.hasSynced) batches.next(resyncEvents(store))
     }
   }
@@ -137,9 +137,9 @@ export function createInformer<T extends KubeObject, Index extends string = neve
         void informer.close()
         return informer
       }
-      signal?.addEventListener('abort', () => void informer.close(), { once: true, signal: life.signal })
+      signal?.addEventListener('abort', () => void informer.close(), { once: true, signal: lifetime.signal })
       const forget = source.onClose?.(informer.close)
-      life.signal.addEventListener('abort', () => forget?.())
+      lifetime.signal.addEventListener('abort', () => forget?.())
       running = runWatch(source, options, {
         event: (event) => {
           const events = writer.apply(event)
@@ -161,7 +161,7 @@ export function createInformer<T extends KubeObject, Index extends string = neve
     },
     close: () => {
       closing ??= (async () => {
-        life.abort()
+        lifetime.abort()
         await running?.close()
         batches.complete()
         errors.complete()

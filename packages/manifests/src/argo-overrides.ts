@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis'
-import { meaningOf } from '@kubewire/analysis/internal'
+import { parseOrText } from '@kubewire/analysis/internal'
 import * as v from 'valibot'
 import { readFileText } from './read-file.ts'
 import { escapedValue } from './release.ts'
@@ -33,7 +33,7 @@ export function overrideFiles(directory: string): readonly string[] {
  */
 export function imageParameters(directory: string): readonly string[] {
   return overrideFiles(directory).flatMap((file) => {
-    const { success, output } = v.safeParse(onlyImages, meaningOf(readFileText(file)))
+    const { success, output } = v.safeParse(onlyImages, parseOrText(readFileText(file)))
     if (!success) throw new InputError('a file .argocd-source overrides its parameters')
     return (output.helm?.parameters ?? []).map(({ name, value }) => `${name}=${escapedValue(value)}`)
   })

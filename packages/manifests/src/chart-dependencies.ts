@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
-import { leafDigests, meaningOf } from '@kubewire/analysis/internal'
+import { leafDigests, parseOrText } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, listOf, textOf } from './fields.ts'
 import { isInside } from './kustomizations.ts'
 import { isChart, isDirectory, readFileText } from './read-file.ts'
@@ -16,7 +16,7 @@ export interface Dependency {
   readonly path: string | undefined
 }
 
-const metadataOf = (chart: string): Fields => fieldsOf(meaningOf(readFileText(join(chart, 'Chart.yaml'))))
+const metadataOf = (chart: string): Fields => fieldsOf(parseOrText(readFileText(join(chart, 'Chart.yaml'))))
 
 /** The dependencies that the chart's own directory lacks. */
 export function absentDependencies(chart: string, root: string): readonly Dependency[] {

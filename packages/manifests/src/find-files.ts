@@ -3,7 +3,7 @@
 import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { digestOf, leafDigests, meaningOf } from '@kubewire/analysis/internal'
+import { digestOf, leafDigests, parseOrText } from '@kubewire/analysis/internal'
 import { compareText, type Problem } from '@kubewire/kube-model'
 import ignore from 'ignore'
 import { templateLocator, templatesOf } from './chart-output.ts'
@@ -148,7 +148,7 @@ export function otherValuesFiles(chart: string, root: string): readonly Skipped[
   return filesIn(chart).flatMap((name) => {
     const text = readFileText(name)
     if (!relative(chart, name).includes('values') && fitOf(text, keys) === 0) return []
-    const values = leafDigests(meaningOf(text))
+    const values = leafDigests(parseOrText(text))
     return { name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }
   })
 }

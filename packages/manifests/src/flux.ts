@@ -1,7 +1,7 @@
 // Flux Kustomizations and HelmReleases.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
-import { meaningOf } from '@kubewire/analysis/internal'
+import { parseOrText } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, textOf } from './fields.ts'
 import { escapedValue, isRoot, type Lookup, type Owner, type Release } from './release.ts'
 
@@ -176,7 +176,7 @@ export function unresolvedVariables(text: string): readonly string[] {
   return (text.includes('${') ? text.split(/^---/m) : [])
     .filter((document) => document.includes('${') && networkingKind.test(document))
     .flatMap((document) => [
-      ...JSON.stringify(meaningOf(document), withoutSnippets).matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g),
+      ...JSON.stringify(parseOrText(document), withoutSnippets).matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g),
     ])
     .map(([, name = '']) => name)
 }

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
-import { digestOf, leafDigests, meaningOf } from '@kubewire/analysis/internal'
+import { digestOf, leafDigests, parseOrText } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, listOf } from './fields.ts'
 import type { Release } from './release.ts'
 import { isMapping } from './schema.ts'
@@ -14,7 +14,7 @@ export function mergedValues(texts: readonly string[]): Fields {
       ? { ...base, ...Object.fromEntries(Object.entries(over).map(([key, value]) => [key, merge(base[key], value)])) }
       : over
   const layers = texts
-    .map(meaningOf)
+    .map(parseOrText)
     .map((layer, at) => (isMapping(layer) ? layer : { [`(values file ${at + 1})`]: layer }))
   return fieldsOf(layers.reduce(merge, {}))
 }
@@ -24,7 +24,7 @@ export function meaningOfFiles(files: readonly string[], root: string): Fields {
   return Object.fromEntries(
     files.map((file) => {
       const text = readFileSync(file, 'latin1')
-      return [relative(root, file), /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{') ? meaningOf(text) : text]
+      return [relative(root, file), /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{') ? parseOrText(text) : text]
     }),
   )
 }

@@ -2,14 +2,14 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { meaningOf } from '@kubewire/analysis/internal'
+import { parseOrText } from '@kubewire/analysis/internal'
 import { fieldsOf } from './fields.ts'
 import { filesAt, readFileText } from './read-file.ts'
 
 /** The top-level values that a chart has a default for, or that its templates read. */
 export function valueKeysOf(chart: string): ReadonlySet<string> {
   const [defaults, templates] = [join(chart, 'values.yaml'), join(chart, 'templates')]
-  const written = existsSync(defaults) ? Object.keys(fieldsOf(meaningOf(readFileText(defaults)))) : []
+  const written = existsSync(defaults) ? Object.keys(fieldsOf(parseOrText(readFileText(defaults)))) : []
   const texts = existsSync(templates) ? filesAt(templates).map(readFileText) : []
   const read = texts.flatMap((text) => [...text.matchAll(/\.Values\.(\w+)/g)].map(([, key = '']) => key))
   return new Set([...written, ...read])
@@ -17,7 +17,7 @@ export function valueKeysOf(chart: string): ReadonlySet<string> {
 
 /** How many top-level keys of a file a chart knows; 0 unless that is most of them. A manifest fits no chart. */
 export function fitOf(text: string, chartKeys: ReadonlySet<string>): number {
-  const fields = fieldsOf(meaningOf(text))
+  const fields = fieldsOf(parseOrText(text))
   const keys = Object.keys(fields)
   const known = keys.filter((key) => chartKeys.has(key)).length
   return 2 * known > keys.length && !('apiVersion' in fields && 'kind' in fields) ? known : 0

@@ -1,7 +1,7 @@
 // Where the simulators answer from what the files lack. `.not` never passes there.
 
 import type { ExplainOptions, Input } from '@kubewire/analysis'
-import { isDeniedByGateway, plainListener, requestDoubt, startClusterDns } from '@kubewire/analysis/internal'
+import { isDeniedByGateway, plainListener, requestUncertainty, startClusterDns } from '@kubewire/analysis/internal'
 import { explainQuery, type QueryExplanation, queryOf, typeNumber } from '@kubewire/dns-core'
 import { type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
@@ -21,7 +21,7 @@ export function servingDoubt(
   const service = targets[0]?.backend.service
   return (
     front.doubt?.(request, trace, isServed) ??
-    (ingress?.ingressClass === undefined ? requestDoubt(input, request, isServed) : undefined) ??
+    (ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined) ??
     (kind === 'no-endpoints' && service && !isComplete ? absentPods(input, service) : undefined)
   )
 }

@@ -7,7 +7,7 @@ import {
   isReadKind,
   isUnreadable,
   oncePer,
-  otherAgeOrders,
+  otherCreationOrders,
   printConnections,
   printRoutes,
 } from '@kubewire/analysis/internal'
@@ -126,7 +126,7 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
   return {
     ...dnsOf(objects, { corefile }),
     ...front,
-    inOtherOrders: ({ host }) => otherAgeOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(frontOf),
+    inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(frontOf),
     doubt: (request, trace, isServed) => servingDoubt(input, options, front, request, trace, isServed),
     doubtAbout: (question, assertion) => answerDoubt(input, corefile, isComplete, question, assertion),
     input,

@@ -11,7 +11,7 @@ import {
   failingSections,
   leafDigests,
   mayBeHarmless,
-  meaningOf,
+  parseOrText,
 } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
@@ -143,7 +143,7 @@ function overriddenValues(
 ): readonly EditedField[] {
   const valuesIn = ({ config }: Side, file: string): ReturnType<typeof leafDigests> => {
     const path = join(config.directory, file)
-    return existsSync(path) ? leafDigests(meaningOf(readFileText(path))) : {}
+    return existsSync(path) ? leafDigests(parseOrText(readFileText(path))) : {}
   }
   // A list replaces the whole list below it.
   const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')

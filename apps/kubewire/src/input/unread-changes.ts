@@ -10,8 +10,8 @@ import {
   editedValues,
   leafDigests,
   listed,
-  meaningOf,
   networkingKindsIn,
+  parseOrText,
   unrenderedChanges,
 } from '@kubewire/analysis/internal'
 import type { FileIndex, Settings, UnreadFile } from '@kubewire/manifests/internal'
@@ -44,7 +44,7 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings
       (one) => differs(one) && !valuesFiles.has(one.id),
     )
   const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
-    unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(meaningOf(text))])
+    unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
   const ofTemplates = unrenderedChanges([templatesOf(old), templatesOf(now)])
   const ofValues = changedValues(valuesOf(old), valuesOf(now), settings?.harmlessValues)
   const title = 'changed values files that no environment reads'

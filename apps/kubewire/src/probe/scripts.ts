@@ -1,7 +1,7 @@
 // The two programs of a probe. They are constant: every name, address and header reaches them as an argument.
 // They pass on what their tools print; analysis/probe/read-output.ts interprets it. Neither follows a redirect or uses a proxy.
 
-import { checkSeconds, mostOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
+import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
 /** For `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It has no single quote. */
 const nodeScript = String.raw`
@@ -9,7 +9,7 @@ const [method, headers, kind, address, port, host, path, name] = process.argv.sl
 let got = ""
 const end = (why) => {
   const isFrame = /^\0\0[^]\x04\0{5}/.test(got)
-  process.stdout.write([why, isFrame ? "HTTP/2 frame" : /^\x15\x03/.test(got) ? "TLS alert" : got.slice(0, ${mostOutputBytes}), ""].join("\n"), () => process.exit())
+  process.stdout.write([why, isFrame ? "HTTP/2 frame" : /^\x15\x03/.test(got) ? "TLS alert" : got.slice(0, ${maxOutputBytes}), ""].join("\n"), () => process.exit())
 }
 setTimeout(end, ${checkSeconds * 1000}, "timed out")
 if (kind === "resolve") require("dns").lookup(address, { all: true }, (error, all) => end(error ? "exit 2" : all.map((one) => one.address + " STREAM").join("\n")))
@@ -22,7 +22,7 @@ else {
     const fault = mismatch ? "hostname mismatch, it is for " + (peer.subjectaltname || (peer.subject || {}).CN) : socket.authorizationError
     console.log("TLS established " + JSON.stringify(peer.subject) + (fault ? "\nverify error:num=0:" + fault : ""))
   })
-  socket.on("data", (data) => { got += data.toString("latin1"); if (got.length > ${mostOutputBytes} || !/^HTTP\//.test(got) && got.length > 8 || /^HTTP\/\S+ [23][^]*\r\n\r\n/.test(got)) end("") })
+  socket.on("data", (data) => { got += data.toString("latin1"); if (got.length > ${maxOutputBytes} || !/^HTTP\//.test(got) && got.length > 8 || /^HTTP\/\S+ [23][^]*\r\n\r\n/.test(got)) end("") })
   socket.on("error", (error) => end([error, ...(error.errors || [])].map((one) => one.code + " " + one.message).join(" "))).on("end", () => end(""))
   if (kind !== "tcp") socket.write([method + " " + path + " HTTP/1.1", "Host: " + host, "Connection: close", ...headers.split("\n"), "", ""].join("\r\n"))
 }
@@ -92,7 +92,7 @@ check() {
 has head && has sleep || { echo '0 no tool'; exit; }
 number=0
 while [ $# -ge 6 ]; do
-  check "$1" "$2" "$3" "$4" "$5" "$6" </dev/null 2>&1 | head -c ${mostOutputBytes} |
+  check "$1" "$2" "$3" "$4" "$5" "$6" </dev/null 2>&1 | head -c ${maxOutputBytes} |
     while read -r line || [ -n "$line" ]; do
       printf '%s %.400s\n' $number "$line"
       lost=$((${'$'}{#line} - 400)); [ $lost -le 0 ] || echo $number cut $lost

@@ -21,15 +21,19 @@ export interface VersionAudit {
  * Returns a section for each program whose running version is known. If the input has Ingresses but the version of
  * ingress-nginx is unknown, a note takes the place of its section.
  *
- * @param given - The ingress-nginx version that the user specified, or an empty string.
+ * @param ingressNginxVersion - The ingress-nginx version that the user specified, or an empty string.
  */
-export function auditVersions(input: Input, options: IngressOptions, given: string): readonly VersionAudit[] {
+export function auditVersions(
+  input: Input,
+  options: IngressOptions,
+  ingressNginxVersion: string,
+): readonly VersionAudit[] {
   const configurations = {
     CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
     'kube-proxy': proxyConfigurationsOf(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
   }
   return (['ingress-nginx', 'CoreDNS', 'kube-proxy'] as const).flatMap((program) => {
-    const [version] = runningVersions(program, input.objects, program === 'ingress-nginx' ? given : '')
+    const [version] = runningVersions(program, input.objects, program === 'ingress-nginx' ? ingressNginxVersion : '')
     const isInUse = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
     if (version === undefined)
       return isInUse ? { markdown: `Note: ${printVersion(program, version)}.\n`, entries: [] } : []

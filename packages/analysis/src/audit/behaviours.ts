@@ -7,7 +7,7 @@ import { catchAllHost, type Location, type Model, type Server } from '@kubewire/
 import { claimsOf } from '@kubewire/nginx-gen/internal'
 
 /** A behaviour that ingress-nginx applies by default, and that is therefore not visible in the manifests. */
-export interface HiddenBehaviour {
+export interface ImplicitBehaviour {
   readonly name: string
   readonly summary: string
   /** How to get the behaviour with Gateway API. Empty if that takes an implementation-specific policy. */
@@ -17,31 +17,33 @@ export interface HiddenBehaviour {
 }
 
 /** The implicit behaviours that `audit` looks for. */
-export const hiddenBehaviours: readonly HiddenBehaviour[] = [
+export const implicitBehaviours: readonly ImplicitBehaviour[] = [
   {
     name: 'expressions-over-host',
     summary:
       'one Ingress with use-regex or rewrite-target makes every path of its host a case-insensitive regex, Exact ones too',
     elsewhere: 'each HTTPRoute rule has its own match type and is case-sensitive',
-    find: (model) => onServers(model, ({ usesRegex }) => usesRegex),
+    find: (model) => ingressesOfServers(model, ({ usesRegex }) => usesRegex),
   },
   {
     name: 'redirect-to-https',
     summary: 'hosts of an Ingress with tls redirect plain HTTP to HTTPS with 308',
     elsewhere: 'HTTPRoute on the HTTP listener with a RequestRedirect filter, for each host',
-    find: (model) => (model.settings['ssl-redirect'] ? onServers(model, ({ host }) => hasTls(model, host)) : []),
+    find: (model) =>
+      model.settings['ssl-redirect'] ? ingressesOfServers(model, ({ host }) => hasTls(model, host)) : [],
   },
   {
     name: 'strict-transport-security',
     summary: 'HTTPS responses carry an HSTS header for one year, including subdomains',
     elsewhere: 'HTTPRoute: ResponseHeaderModifier filter with Strict-Transport-Security',
-    find: (model) => (model.settings.hsts ? onServers(model, ({ host }) => hasTls(model, host)) : []),
+    find: (model) => (model.settings.hsts ? ingressesOfServers(model, ({ host }) => hasTls(model, host)) : []),
   },
   {
     name: 'default-certificate',
     summary: 'hosts with a missing or invalid TLS Secret serve the default certificate',
     elsewhere: 'a listener without a usable certificate is not programmed at all',
-    find: (model) => onServers(model, ({ host }) => host !== catchAllHost && model.tls.hosts[host] === 'default'),
+    find: (model) =>
+      ingressesOfServers(model, ({ host }) => host !== catchAllHost && model.tls.hosts[host] === 'default'),
   },
   {
     name: 'hosts-shared-by-namespaces',
@@ -64,7 +66,7 @@ export const hiddenBehaviours: readonly HiddenBehaviour[] = [
     name: 'retries',
     summary: 'a request that fails or times out is retried on another Pod, up to three attempts; POST is not retried',
     elsewhere: 'HTTPRoute: retry; most implementations do not retry by default',
-    find: (model) => onServers(model, () => true),
+    find: (model) => ingressesOfServers(model, () => true),
   },
   {
     name: 'pods-without-kube-proxy',
@@ -79,8 +81,8 @@ function hasTls(model: Model, host: string): boolean {
   return host !== catchAllHost && Object.hasOwn(model.tls.hosts, host)
 }
 
-function onServers({ servers }: Model, holds: (server: Server) => boolean): ObjectRef[] {
-  return servers.filter(holds).flatMap(ingressesOf)
+function ingressesOfServers({ servers }: Model, predicate: (server: Server) => boolean): ObjectRef[] {
+  return servers.filter(predicate).flatMap(ingressesOf)
 }
 
 /**

@@ -28,7 +28,7 @@ import {
 } from '@kubewire/nginx-gen/internal'
 import { annotationPath, annotationPrefix } from '../lint/ingress-annotations.ts'
 import type { AuditEntry, HereStatus } from './audit-entry.ts'
-import { hiddenBehaviours } from './behaviours.ts'
+import { implicitBehaviours } from './behaviours.ts'
 
 /**
  * Returns the features in use, sorted by kind, name and object.
@@ -63,7 +63,7 @@ export function buildAudit(
           elsewhere: '',
         }),
       ),
-    ...hiddenBehaviours.flatMap(({ name, summary, elsewhere, find }): AuditEntry[] => {
+    ...implicitBehaviours.flatMap(({ name, summary, elsewhere, find }): AuditEntry[] => {
       const unique = new Map(find(model, served).map((object) => [printRef(object), object]))
       return [...unique.values()].map((object) => ({
         kind: 'behaviour',
@@ -108,9 +108,9 @@ function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditE
  * served from a routing table in shared memory, which changes without a reload.
  */
 function serverBlockEntries(model: Model): AuditEntry[] {
-  return renderRouted(model).hosts.flatMap((plan, at) => {
+  return renderRouted(model).hosts.flatMap((plan, index) => {
     if (plan.kind === 'routed') return []
-    const objects = new Set(model.servers[at]?.locations.flatMap(({ route }) => route.ingress ?? []))
+    const objects = new Set(model.servers[index]?.locations.flatMap(({ route }) => route.ingress ?? []))
     const detail = `the host gets a server block, so changing its paths reloads nginx: ${plan.reason}`
     return [...objects].map(
       (object): AuditEntry => ({

@@ -40,9 +40,9 @@ export function printAudit(
 const statuses: readonly HereStatus[] = ['supported', 'changed', 'refused', 'unavailable', 'unknown']
 
 function summary(entries: readonly AuditEntry[]): string {
-  const written = entries.filter(({ kind }) => kind !== 'behaviour')
-  const counts = statuses.map((status) => `${written.filter(({ here }) => here === status).length} ${status}`)
-  const risky = written.filter(isRisky).length
+  const explicit = entries.filter(({ kind }) => kind !== 'behaviour')
+  const counts = statuses.map((status) => `${explicit.filter(({ here }) => here === status).length} ${status}`)
+  const risky = explicit.filter(isRisky).length
   return `# ingress-nginx features in use\n\nSupport in ingress-ts: ${counts.join(', ')}. Risky: ${risky}.\n`
 }
 

@@ -19,9 +19,9 @@ import {
   type Corefile,
   forwardZones,
   mountedFiles,
+  parserEnvironmentOf,
   plainListener,
   startClusterDns,
-  surroundingsOf,
 } from '../input/cluster-dns.ts'
 import type { Input } from '../input/input.ts'
 import { changesSince, printVersion, runningVersions } from '../versions/running-version.ts'
@@ -55,12 +55,12 @@ interface QueryResult {
   readonly ttlSeconds: number
 }
 
-const mostRounds = 4
-const longestWaitSeconds = 30
-const queriesAtOnce = 8
+const maxRounds = 4
+const maxWaitSeconds = 30
+const concurrentQueries = 8
 
 /** What the comparison cannot detect. Every report lists these limitations. */
-const limits = [
+const limitations = [
   'names that the server forwards, and so its upstreams and stub domains',
   'the records in zone files, and other names than one example of each pattern of rewrite and template',
   'the order of records, header flags, EDNS sizes, cache settings, logs, metrics and health checks',
@@ -91,30 +91,34 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
     ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
   const verdicts: SampleResult[] = []
-  let open: readonly QueryResult[] | undefined
-  for (let round = 1; open?.length !== 0; round++) {
-    const earlier = new Map(open?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
+  let pending: readonly QueryResult[] | undefined
+  for (let round = 1; pending?.length !== 0; round++) {
+    const earlier = new Map(pending?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
     const { asked: results, notes } = await runRound(
       ports,
       round === 1 ? first : await ports.read(),
       changes,
-      open && [...earlier.keys()],
+      pending && [...earlier.keys()],
     )
     if (round === 1) read.push(...notes)
     const isSettled = ({ question, compared }: QueryResult): boolean =>
       compared.verdict === 'same' || earlier.get(question) === JSON.stringify(compared)
-    open = round < mostRounds ? results.filter((one) => !isSettled(one)) : []
+    pending = round < maxRounds ? results.filter((one) => !isSettled(one)) : []
     for (const one of results) {
       if (isSettled(one)) verdicts.push(one.compared)
-      else if (round === mostRounds && one.compared.verdict !== 'same')
+      else if (round === maxRounds && one.compared.verdict !== 'same')
         verdicts.push({ ...one.compared, verdict: 'not compared', cause: 'the answers keep changing' })
     }
-    if (open.length === 0) break
-    const seconds = 1 + open.reduce((most, one) => Math.max(most, Math.min(one.ttlSeconds, longestWaitSeconds)), 0)
-    ports.progress(`${open.length} answers differ; asking again in ${seconds} s`, true)
+    if (pending.length === 0) break
+    const seconds = 1 + pending.reduce((max, one) => Math.max(max, Math.min(one.ttlSeconds, maxWaitSeconds)), 0)
+    ports.progress(`${pending.length} answers differ; asking again in ${seconds} s`, true)
     await ports.sleep(seconds * 1000)
   }
-  return comparisonOf('queries', verdicts, { limits, read, changes: version ? changes.map((change) => [change]) : [] })
+  return comparisonOf('queries', verdicts, {
+    limits: limitations,
+    read,
+    changes: version ? changes.map((change) => [change]) : [],
+  })
 }
 
 function noteOn(title: string, names: readonly string[]): readonly string[] {
@@ -122,14 +126,14 @@ function noteOn(title: string, names: readonly string[]): readonly string[] {
 }
 
 /**
- * Sends one round of queries to both servers. `given` has the queries to repeat; the first round omits it and sends all
+ * Sends one round of queries to both servers. `toRepeat` has the queries to repeat; the first round omits it and sends all
  * sample queries.
  */
 async function runRound(
   ports: DnsComparePorts,
   { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
   changes: readonly VersionChange[],
-  given: readonly DnsQuestion[] | undefined,
+  toRepeat: readonly DnsQuestion[] | undefined,
 ): Promise<{ readonly asked: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
@@ -137,15 +141,15 @@ async function runRound(
     const listener = plainListener(server)
     const zones = forwardZones(server)
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
-    if (given === undefined) for (const { zone } of zones) await checkServed(ports, zone)
-    const { blocks } = parseCorefile(corefile.text, corefile.fileName, surroundingsOf(files))
-    const questions = given ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
+    if (toRepeat === undefined) for (const { zone } of zones) await checkServed(ports, zone)
+    const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
+    const questions = toRepeat ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
     const assumed = assumedServices(input)
     const results: (QueryResult | undefined)[] = []
     const remaining = questions.entries()
     const sendRemaining = async (): Promise<void> => {
-      for (const [at, question] of remaining) {
-        ports.progress(`asking ${at + 1} of ${questions.length} queries`)
+      for (const [index, question] of remaining) {
+        ports.progress(`asking ${index + 1} of ${questions.length} queries`)
         const query = queryOf(question.name, question.type, { transport: 'tcp' })
         const answer = await listener.answer(query)
         const ours = answer.kind === 'reply' && !needsUpstream(question, answer.reply) ? answer.reply : undefined
@@ -160,10 +164,10 @@ async function runRound(
             shows?.test(symptomOf(theirs, ours)),
         )
         const compared = { ...replyComparison, ...knownAs(known) }
-        results[at] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
+        results[index] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
       }
     }
-    await Promise.all(Array.from({ length: queriesAtOnce }, sendRemaining))
+    await Promise.all(Array.from({ length: concurrentQueries }, sendRemaining))
     const answered = new Set(results.map((one) => one?.question.name))
     const forwarded = questions.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
     const notes = [
@@ -253,7 +257,7 @@ function causeOf(theirs: Reply, ours: Reply): string {
 }
 
 function longestTtl({ answer, authority }: Reply): number {
-  return [...answer, ...authority].reduce((most, { ttlSeconds }) => Math.max(most, ttlSeconds), 0)
+  return [...answer, ...authority].reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
 }
 
 function printCode(reply: Reply): string {

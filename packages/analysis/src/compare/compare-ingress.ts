@@ -52,7 +52,7 @@ export interface IngressCompareOptions {
 }
 
 /** What the comparison cannot detect. Every report lists these limitations. */
-const limits = [
+const limitations = [
   'endpoints, load balancing, canaries, session affinity, certificates and SSL passthrough, which ingress-nginx keeps outside nginx.conf',
   'which passwords and certificate authorities are accepted',
   'since 1.12 also HSTS, request metrics, the status of HTTPS redirects, and whether forwarded schemes and hosts are trusted',
@@ -82,12 +82,12 @@ export function compareIngress(
   const found = findController(input, flags)
   const controller = findController(input, { ...found.options, ...found.args, ipv6, ...definedOptions(flags) })
   const configuration = describeConfigMap(input, controller, flags.configMap ?? found.args?.configMap)
-  const written = versionsOf(running)
+  const possibleVersions = versionsOf(running)
   const exact = runningVersions('ingress-nginx', input.objects, runningVersion).find(
-    (one) => runningVersion || isWithin(one, written),
+    (one) => runningVersion || isWithin(one, possibleVersions),
   )
-  const version = exact ?? { number: written.since, source: { kind: 'File', name: config.fileName } }
-  const known = { ...controller, input, changes: ingressChanges(input, controller, version) }
+  const version = exact ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
+  const context = { ...controller, input, changes: ingressChanges(input, controller, version) }
   const model = controller.translation.value
   const ours = sourceTree(renderConfig(model))
   const simulators: Simulators = [
@@ -101,16 +101,16 @@ export function compareIngress(
     ...(isPartial ? [] : streamDifferences(running, ours, model)),
   ]
   const verdicts = [
-    ...hosts.flatMap((samples, at) => {
-      progress?.(`host ${at + 1} of ${hosts.length}`)
-      return compareHost(samples, simulators, known)
+    ...hosts.flatMap((samples, index) => {
+      progress?.(`host ${index + 1} of ${hosts.length}`)
+      return compareHost(samples, simulators, context)
     }),
-    ...global.map((one) => explainDirectiveDifference(one, { question: one.name }, known)),
+    ...global.map((one) => explainDirectiveDifference(one, { question: one.name }, context)),
     ...canaryDifferences(model),
   ]
-  const read = [configuration, printVersion('ingress-nginx', exact ?? { ...version, number: written.name })]
+  const read = [configuration, printVersion('ingress-nginx', exact ?? { ...version, number: possibleVersions.name })]
   if (isPartial) read.push('with -n or -l, TCP and UDP services are not compared')
-  return comparisonOf('requests', verdicts, { limits, read, changes: known.changes })
+  return comparisonOf('requests', verdicts, { limits: limitations, read, changes: context.changes })
 }
 
 function describeConfigMap(
@@ -144,7 +144,7 @@ function withEndpoints(model: Model): LuaPort {
  * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
  * that apply to the request.
  */
-function compareHost(samples: HostRequests, simulators: Simulators, known: IngressCompareContext): SampleResult[] {
+function compareHost(samples: HostRequests, simulators: Simulators, context: IngressCompareContext): SampleResult[] {
   const subject = samples.hostname
   const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
@@ -163,18 +163,21 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Ingre
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()
   return [...sent].flatMap(([question, [theirs, ours]]): SampleResult | SampleResult[] => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
-    const cause = theirs.doubt ?? ours.doubt
-    const [running = '', kubewire = ''] = [theirs, ours].map((one) => (one.doubt ? 'not known' : one.way.answer.text))
+    const cause = theirs.uncertainty ?? ours.uncertainty
+    const [running = '', kubewire = ''] = [theirs, ours].map((one) =>
+      one.uncertainty ? 'not known' : one.way.answer.text,
+    )
     const witness = { subject, question, running, kubewire }
     if (cause !== undefined) return { verdict: 'not compared', cause, witness }
     const [first] = findings.get(question) ?? []
-    if (first !== undefined) return explainRequestDifference(first, theirs, ours, known)
+    if (first !== undefined) return explainRequestDifference(first, theirs, ours, context)
     const contextKey = theirs.contextKey + ours.contextKey
     const differences =
       differencesAt.get(contextKey) ??
-      differingDirectives(theirs.directives(), ours.directives()).filter((one) => counts(one, known))
+      differingDirectives(theirs.directives(), ours.directives()).filter((one) => isReportable(one, context))
     differencesAt.set(contextKey, differences)
-    if (differences.length > 0) return differences.map((one) => explainDirectiveDifference(one, witness, known, theirs))
+    if (differences.length > 0)
+      return differences.map((one) => explainDirectiveDifference(one, witness, context, theirs))
     // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
     if (rule === undefined) return same
@@ -191,7 +194,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, known: Ingre
  * Reports whether a directive difference should be listed. The report already covers the two exceptions: the
  * X-Original-Forwarded-Host header under the changes of 1.13, and `real_ip` with SSL passthrough under its limitations.
  */
-function counts({ name, running }: DirectiveDifference, { options }: InferredController): boolean {
+function isReportable({ name, running }: DirectiveDifference, { options }: InferredController): boolean {
   if (name.endsWith(' x-original-forwarded-host')) return running !== notSet
   return !(options.sslPassthrough && name.includes('real_ip'))
 }

@@ -5,15 +5,15 @@ import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { assumedCause, knownAs, type SampleResult, same } from './comparison.ts'
 import { isSameDistribution, printDistribution } from './packet-fate.ts'
-import type { PacketAnswer } from './proxy-sides.ts'
+import type { PacketResult } from './proxy-sides.ts'
 import type { PacketDestination, PacketSource } from './sample-packets.ts'
 
 /** What both sets of rules do with the packet of one client. */
 export interface PacketResults {
   readonly client: PacketSource
   /** Undefined if the saved rules have none for this IP family. */
-  readonly running: PacketAnswer | undefined
-  readonly generated: PacketAnswer
+  readonly running: PacketResult | undefined
+  readonly generated: PacketResult
 }
 
 /** What is known about the destination, whichever client sends the packet. */
@@ -53,11 +53,11 @@ export function comparePacket(
 }
 
 /** Describes how two results differ, or returns undefined if they agree. */
-function causeOf(running: PacketAnswer, generated: PacketAnswer): string | undefined {
+function causeOf(running: PacketResult, generated: PacketResult): string | undefined {
   if (isSameDistribution(running.outcomes, generated.outcomes))
     return running.affinitySeconds === generated.affinitySeconds ? undefined : 'other session affinity'
-  const outcomes = ({ outcomes: fate }: PacketAnswer): string => [...fate.keys()].sort().join()
-  const targets = (answer: PacketAnswer): string => outcomes(answer).replaceAll(' masqueraded', '')
+  const outcomes = ({ outcomes: fate }: PacketResult): string => [...fate.keys()].sort().join()
+  const targets = (answer: PacketResult): string => outcomes(answer).replaceAll(' masqueraded', '')
   if (targets(running) === targets(generated))
     return outcomes(running) === outcomes(generated)
       ? 'other shares of the endpoints'
@@ -69,7 +69,7 @@ function causeOf(running: PacketAnswer, generated: PacketAnswer): string | undef
     : 'other endpoints'
 }
 
-function printAnswer({ outcomes: fate, affinitySeconds, unknown }: PacketAnswer): string {
+function printAnswer({ outcomes: fate, affinitySeconds, unknown }: PacketResult): string {
   if (unknown !== undefined) return `depends on ${unknown}`
   return `${printDistribution(fate)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
 }

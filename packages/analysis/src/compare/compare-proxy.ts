@@ -38,7 +38,7 @@ export interface ProxyCompareOptions extends ProxySettings {
 }
 
 /** What the comparison cannot detect. Every report lists these limitations. */
-const limits = [
+const limitations = [
   'the rules of other programs, such as a CNI or a firewall',
   'health check node ports, the bit that marks packets for masquerading, sync periods, connection tracking and sysctls',
   'whether a Service changed after the rules were saved: save them again, and see if a difference stays',
@@ -73,7 +73,11 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const results = ([4, 6] as const).flatMap((family) =>
     compareFamily(input, settings, node, family, running.get(family), changes),
   )
-  return comparisonOf('packets', results, { limits, read, changes: version ? changes.map((change) => [change]) : [] })
+  return comparisonOf('packets', results, {
+    limits: limitations,
+    read,
+    changes: version ? changes.map((change) => [change]) : [],
+  })
 }
 
 /** Simulates the packets of one IP family, from every client to every destination. */

@@ -15,7 +15,7 @@ import {
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
 import { type AccessAnswer, type AccessPath, notServed } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
-import { ownAnswer } from '../diff/answers/simulated-ways.ts'
+import { nginxResponse } from '../diff/answers/simulated-ways.ts'
 import type { AuthRequirement } from '../engine/client.ts'
 import { type Directives, directivesAt, type Levels } from './directives.ts'
 import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
@@ -25,7 +25,7 @@ export interface ConfigResult {
   readonly way: AccessPath
   readonly outcome: Trace['outcome']
   /** Why the simulation may be wrong, such as custom Lua code. Undefined if the result is reliable. */
-  readonly doubt: string | undefined
+  readonly uncertainty: string | undefined
   /** The Ingress that the matched location belongs to. */
   readonly owner: ObjectRef | undefined
   /** A cache key: requests with the same key have the same `directives`. */
@@ -89,7 +89,7 @@ export function configSimulator(
     return {
       way,
       outcome: trace.outcome,
-      doubt: doubtOf(trace, levels),
+      uncertainty: uncertaintyOf(trace, levels),
       owner,
       contextKey: JSON.stringify([
         argumentOf(levels, 'server_name'),
@@ -137,8 +137,12 @@ function argumentOf(levels: Levels, name: string): string | undefined {
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): AccessAnswer {
   const { outcome, steps, responseHeaders } = trace
   if (outcome.kind === 'answer' && outcome.location !== undefined)
-    return ownAnswer(request, { ...trace, outcome: { ...outcome, location: withoutUsualPort(outcome.location) } }, true)
-  if (outcome.kind !== 'proxy') return ownAnswer(request, trace, true)
+    return nginxResponse(
+      request,
+      { ...trace, outcome: { ...outcome, location: withoutDefaultPort(outcome.location) } },
+      true,
+    )
+  if (outcome.kind !== 'proxy') return nginxResponse(request, trace, true)
   const errorPage = steps.find(({ phase }) => phase === 'error-page')
   if (errorPage !== undefined)
     return { outcome: 'out', text: `answers ${Number.parseInt(errorPage.what, 10)} with a page of ${outcome.upstream}` }
@@ -206,7 +210,7 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
     /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''),
   )
   const url = withoutPassword(target?.args[1] ?? argumentOf([location], 'proxy_pass')) ?? path ?? ''
-  return withoutUsualPort(
+  return withoutDefaultPort(
     url.replace(/(?<=:\/\/)[^/?]+/, (host) => {
       const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
       const own = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')?.args[1]
@@ -219,7 +223,7 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
  * Removes the scheme's default port from a URL. Also removes an empty port, which results when nginx takes the port
  * from the PROXY protocol.
  */
-function withoutUsualPort(url: string): string {
+function withoutDefaultPort(url: string): string {
   return url.replace(/^(http:\/\/[^/]+):(?:80)?(?=[/?]|$)|^(https:\/\/[^/]+):(?:443)?(?=[/?]|$)/, '$1$2')
 }
 
@@ -240,7 +244,7 @@ function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
 }
 
 /** Returns why the simulation of a request is unreliable, or undefined if it is reliable. */
-function doubtOf({ outcome, steps, unknownVariables }: Trace, levels: Levels): string | undefined {
+function uncertaintyOf({ outcome, steps, unknownVariables }: Trace, levels: Levels): string | undefined {
   if (steps.some(({ fact }) => fact === 'unknown-regex')) return 'a regular expression cannot be evaluated'
   const scripts = ['rewrite', 'access'].flatMap((phase) =>
     ['', '_block', '_file'].flatMap((kind) => effectiveDirectives(levels, `${phase}_by_lua${kind}`)),

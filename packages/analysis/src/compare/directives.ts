@@ -17,7 +17,7 @@ export type Levels = readonly (readonly SourceNode[])[]
 export type Directives = ReadonlyMap<string, string>
 
 /** The names of the directives that are not compared. */
-const leftOut = [
+const ignoredDirectives = [
   // The simulated requests already show the effect of these directives.
   /^(?:server|server_name|location|if|set|set_(?!real_ip)\w+|rewrite|return|allow|deny|satisfy|\w+_pass|mirror)$/,
   /^(?:auth_request|auth_digest\w*|certificate_name)$/,
@@ -45,7 +45,7 @@ const implied = [
 const comparedIn = oncePer((level: readonly SourceNode[]) =>
   level
     .flatMap((node) => (node.name === 'if' ? node.children.filter(({ name }) => name.startsWith('more_')) : node))
-    .filter(({ name }) => !leftOut.some((pattern) => pattern.test(name))),
+    .filter(({ name }) => !ignoredDirectives.some((pattern) => pattern.test(name))),
 )
 
 const isImplied = oncePer((node: SourceNode) => implied.some((pattern) => pattern.test(printNode(node))))

@@ -100,7 +100,7 @@ function directiveQuestions(
       : token
     return tokenQuestions(example, types).flatMap((one) => [
       one,
-      { ...one, name: `${absent}.${one.name}`, isWritten: false },
+      { ...one, name: `${absentLabel}.${one.name}`, isWritten: false },
     ])
   })
 }
@@ -117,7 +117,7 @@ function tokenQuestions(token: string, types: readonly number[]): readonly DnsQu
  */
 function nameIn(token: string): string | undefined {
   const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(token)?.[1]
-  return name === undefined || name.length + absent.length > 250 ? undefined : `${name.toLowerCase()}.`
+  return name === undefined || name.length + absentLabel.length > 250 ? undefined : `${name.toLowerCase()}.`
 }
 
 function reverseNameOf(address: string): string | undefined {
@@ -129,13 +129,13 @@ function zoneQuestions({ zone, records }: ListedZone): readonly DnsQuestion[] {
   const ofZone = [
     { name: zone, type: rrType.SOA, isListed: true },
     { name: `dns-version.${zone}`, type: rrType.TXT, isListed: false },
-    { name: `${absent}.${absent}.svc.${zone}`, type: rrType.A, isListed: false },
+    { name: `${absentLabel}.${absentLabel}.svc.${zone}`, type: rrType.A, isListed: false },
   ]
   return [...ofZone, ...records.flatMap((record) => recordQuestions(record, zone))]
 }
 
 /** A label that no real name is expected to contain. */
-const absent = 'kubewire-absent'
+const absentLabel = 'kubewire-absent'
 
 /**
  * Returns the query for a Service's record, and queries for related names and types, most of which should have no
@@ -161,11 +161,11 @@ function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonl
     ...(reverseName === undefined ? [] : [near(reverseName, rrType.PTR)]),
     ...(reverseName === undefined || below.length > 0
       ? []
-      : [near(name, type === rrType.A ? rrType.AAAA : rrType.A), near(`_${absent}._tcp.${name}`, rrType.SRV)]),
+      : [near(name, type === rrType.A ? rrType.AAAA : rrType.A), near(`_${absentLabel}._tcp.${name}`, rrType.SRV)]),
     near(inNamespace.toUpperCase(), rrType.A),
-    near(`${absent}.${inNamespace}`, rrType.A),
+    near(`${absentLabel}.${inNamespace}`, rrType.A),
     // An external name after a Pod's resolver has appended a search domain.
-    near(`${absent}.example.org.${inNamespace}`, rrType.A),
+    near(`${absentLabel}.example.org.${inNamespace}`, rrType.A),
     near(`192-0-2-1.${namespace}.pod.${zone}`, rrType.A),
   ]
 }

@@ -29,24 +29,24 @@ export function explainRequestDifference(
   judged: RequestFinding,
   theirs: ConfigResult,
   ours: ConfigResult,
-  known: IngressCompareContext,
+  context: IngressCompareContext,
 ): SampleResult {
   const { owner } = theirs
   const { hostname, request, client, old, now, finding } = judged
-  const { value: model, problems } = known.translation
+  const { value: model, problems } = context.translation
   const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
   const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
   const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
   const witness = { subject: hostname, question, running, kubewire }
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
-  const [problem = rejectionOf(hostname, owner, known)] =
+  const [problem = rejectionOf(hostname, owner, context)] =
     decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
-  if (problem !== undefined) return explainRejection(problem, witness, known)
+  if (problem !== undefined) return explainRejection(problem, witness, context)
   if (now.barrier === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
     return { verdict: 'different', cause: 'block-cidrs also applies beside source ranges', intended: stricter, witness }
   const isNotFoundToday = theirs.way.answer === notServed || old.status === 404
-  if (isCanary(owner, known) || (isNotFoundToday && decision.targets[0]?.backend.canary !== undefined))
+  if (isCanary(owner, context) || (isNotFoundToday && decision.targets[0]?.backend.canary !== undefined))
     return {
       verdict: 'different',
       cause: 'a canary shares its Service with another Ingress',
@@ -57,11 +57,11 @@ export function explainRequestDifference(
   if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
     return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
-    return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, witness, known)
+    return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, witness, context)
   return {
     verdict: 'different',
     cause: causeOf(judged, theirs, ours),
-    ...knownAs(neededBy(owner, known.changes)),
+    ...knownAs(changesAffecting(owner, context.changes)),
     witness,
   }
 }
@@ -92,12 +92,12 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Infer
  * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
  * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
  */
-function isImprovement(name: string, { owner, way, directives }: ConfigResult, known: InferredController): boolean {
+function isImprovement(name: string, { owner, way, directives }: ConfigResult, context: InferredController): boolean {
   if (name.startsWith('error_page')) return Boolean(way.answer.details?.['sign-in page']) && !directives().has(name)
-  const isGlobalHeader = known.translation.value.global.requestHeaders.some(
+  const isGlobalHeader = context.translation.value.global.requestHeaders.some(
     ([header]) => name === `proxy_set_header ${header.toLowerCase()}`,
   )
-  return isCanary(owner, known) || (isGlobalHeader && directives().get(name)?.includes('; ') === true)
+  return isCanary(owner, context) || (isGlobalHeader && directives().get(name)?.includes('; ') === true)
 }
 
 /**
@@ -123,7 +123,10 @@ function rejectionOf(
  * Returns the version changes that affect an Ingress, which needs their settings for all its values to be accepted.
  * Omits `strict-validate-path-type`, which affects only the admission webhook and no response.
  */
-function neededBy(ingress: ObjectRef | undefined, changes: IngressCompareContext['changes']): readonly VersionChange[] {
+function changesAffecting(
+  ingress: ObjectRef | undefined,
+  changes: IngressCompareContext['changes'],
+): readonly VersionChange[] {
   return [...changes.keys()].filter(
     (one) =>
       ingress && changes.get(one)?.includes(printRef(ingress)) && one.setting?.[0] !== 'strict-validate-path-type',
@@ -139,10 +142,10 @@ function explainRejection(
   const witness = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
   if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
     return { verdict: 'not compared', cause: 'the input has no Secrets; read the cluster with --context', witness }
-  const lifting = neededBy(problem.object, changes)
+  const relevantChanges = changesAffecting(problem.object, changes)
   const cause =
-    lifting.length > 0
-      ? { cause: 'ingress-ts refuses an Ingress by default', ...knownAs(lifting) }
+    relevantChanges.length > 0
+      ? { cause: 'ingress-ts refuses an Ingress by default', ...knownAs(relevantChanges) }
       : { cause: 'ingress-ts refuses where a setting is invalid', intended: stricter, fix: 'correct the Ingress' }
   return { verdict: 'different', ...cause, witness }
 }
@@ -178,11 +181,11 @@ const keyOfDirective = new Map([
 export function explainDirectiveDifference(
   { name, ...values }: DirectiveDifference,
   sample: Pick<ComparedSample, 'subject' | 'question'>,
-  known: IngressCompareContext,
+  context: IngressCompareContext,
   theirs?: ConfigResult,
 ): SampleResult {
   const witness = { ...sample, ...values }
-  if (theirs && isImprovement(name, theirs, known))
+  if (theirs && isImprovement(name, theirs, context))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
   const spellings = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))
   const key = keyOfDirective.get(name) ?? spellings.find((one) => Object.hasOwn(settings, one))
@@ -190,7 +193,7 @@ export function explainDirectiveDifference(
     verdict: 'different',
     cause: `${name} differs`,
     ...(key && { fix: `check ${key}` }),
-    ...knownAs([...known.changes.keys()].filter(({ shows }) => shows?.test(name))),
+    ...knownAs([...context.changes.keys()].filter(({ shows }) => shows?.test(name))),
     witness,
   }
 }

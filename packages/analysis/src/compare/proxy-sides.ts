@@ -20,7 +20,7 @@ import { distributionOf, type OutcomeDistribution } from './packet-fate.ts'
 export type SourceRange = Pick<Cidr, 'first' | 'last'>
 
 /** What one ruleset does with a packet. */
-export interface PacketAnswer {
+export interface PacketResult {
   readonly outcomes: OutcomeDistribution
   /** The session affinity timeout, or 0 without session affinity. */
   readonly affinitySeconds: number
@@ -40,7 +40,7 @@ export interface RuleDestination {
 /** One of the two rulesets of `proxy compare`. `targets` lists its destinations, and `simulate` simulates a packet. */
 export interface ProxySide {
   readonly targets: () => readonly RuleDestination[]
-  readonly simulate: (packet: Packet, machine: Machine) => PacketAnswer
+  readonly simulate: (packet: Packet, machine: Machine) => PacketResult
 }
 
 /**

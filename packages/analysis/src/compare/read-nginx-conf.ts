@@ -70,8 +70,8 @@ export function versionsOf(nodes: readonly SourceNode[]): {
   readonly since: string
   readonly until?: string
 } {
-  const has = (holds: (node: SourceNode) => boolean, level = nodes): boolean =>
-    level.some((node) => holds(node) || has(holds, node.children))
+  const has = (predicate: (node: SourceNode) => boolean, level = nodes): boolean =>
+    level.some((node) => predicate(node) || has(predicate, node.children))
   if (!has(({ code = '' }) => code.includes(`${rewriteCode}{`)))
     return has(({ args }) => args[0] === 'X-Original-Forwarded-Host')
       ? { name: '1.13 or later', since: '1.13' }
@@ -101,9 +101,9 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
   return (code, state) => {
     if (!code.includes(rewriteCode)) return undefined
     const isOn = (name: string): boolean => (luaValue(code, name) ?? state.values.get(name)) === 'true'
-    const wish = isOn('force_ssl_redirect') ? 'force' : isOn('ssl_redirect') ? 'tls' : 'off'
+    const redirectMode = isOn('force_ssl_redirect') ? 'force' : isOn('ssl_redirect') ? 'tls' : 'off'
     const values = new Map(state.values)
-      .set('ssl_redirect', isOn('force_no_ssl_redirect') ? 'off' : wish)
+      .set('ssl_redirect', isOn('force_no_ssl_redirect') ? 'off' : redirectMode)
       .set('redirect_slash', isOn('preserve_trailing_slash') ? 'keep' : '')
       .set('redirect_port', isOn('use_port_in_redirects') ? String(httpsPort) : '')
       .set('redirect_code', String(model.settings['http-redirect-code']))

@@ -30,8 +30,9 @@ function nftablesSides({ text, fileName }: Dump): SidesByFamily {
     throw new InputError(`${fileName}: cut off: its last table does not end`)
   return ([4, 6] as const).flatMap((family) => {
     const read = parseNftRuleset(text, family)
-    const doubt = read?.assumptions.find((one) => !one.startsWith('the other tables'))
-    if (doubt !== undefined) throw new InputError(`${fileName}: cannot be compared without assuming that ${doubt}`)
+    const assumption = read?.assumptions.find((one) => !one.startsWith('the other tables'))
+    if (assumption !== undefined)
+      throw new InputError(`${fileName}: cannot be compared without assuming that ${assumption}`)
     return read === undefined ? [] : [[family, nftablesSide(read.table)] as const]
   })
 }

@@ -65,11 +65,11 @@ export function clientsOf(
   return [
     { name: 'a Pod', entry: 'arriving', source: pod, inInterface },
     ...(nodeIp === undefined ? [] : [{ name: 'the node', entry: 'local', source: nodeIp } as const]),
-    outsider(outsideAddress(family), 'outside'),
+    externalClient(outsideAddress(family), 'outside'),
   ]
 }
 
-function outsider(source: Ip, name = source.text): PacketSource {
+function externalClient(source: Ip, name = source.text): PacketSource {
   return { name, entry: 'arriving', source, inInterface: 'uplink0' }
 }
 
@@ -79,5 +79,5 @@ function outsider(source: Ip, name = source.text): PacketSource {
  */
 export function clientsAround(ranges: readonly SourceRange[], family: IpFamily): readonly PacketSource[] {
   const ends = ranges.flatMap(({ first, last }) => [ipOf(family, first), ipOf(family, last)])
-  return [...new Map(ends.map((ip) => [ip.text, outsider(ip)])).values()]
+  return [...new Map(ends.map((ip) => [ip.text, externalClient(ip)])).values()]
 }

@@ -41,8 +41,8 @@ export function diff(
   } = {},
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
-  const { doubts, ...whole } = compare(inputs, options)
-  const { pairs, left } = environmentPairs(inputs)
+  const { uncertainties, ...whole } = compare(inputs, options)
+  const { pairs, uncovered: left } = environmentPairs(inputs)
   const environments = pairs.map(({ directory, inputs: own }) => ({ directory, result: compare(own, options) }))
   const sections = sectionNames.map((section) => {
     const known = new Set(whole[section].map((change) => JSON.stringify(change)))
@@ -55,9 +55,9 @@ export function diff(
   })
   const values = [whole, ...environments.map(({ result }) => result)].flatMap((one) => one.uncomparedValues ?? [])
   const shadowed = listed('objects with several definitions that differ', left)
-  const doubtsOfOverlays = environments.flatMap(({ result }) => result.doubts)
+  const overlayUncertainties = environments.flatMap(({ result }) => result.uncertainties)
   const uncomparedChanges = [
-    ...new Set([...shadowed, ...doubts, ...uncomparedOf(inputs).differing, ...doubtsOfOverlays]),
+    ...new Set([...shadowed, ...uncertainties, ...uncomparedOf(inputs).differing, ...overlayUncertainties]),
   ]
   const hasUncomparedChanges = uncomparedChanges.length > 0
   return {
@@ -65,17 +65,17 @@ export function diff(
     ...Object.fromEntries(sections),
     ...(values.length > 0 && { uncomparedValues: [...new Set(values)] }),
     hasChanges: whole.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [...new Set([...shadowed, ...whole.notCompared, ...doubtsOfOverlays])],
+    notCompared: [...new Set([...shadowed, ...whole.notCompared, ...overlayUncertainties])],
     hasUncomparedChanges,
     ...(hasUncomparedChanges && { uncomparedChanges }),
   }
 }
 
-/** Compares one pair of inputs. `doubts` lists the changes that may affect access but could not be evaluated. */
+/** Compares one pair of inputs. `uncertainties` lists the changes that may affect access but could not be evaluated. */
 function compare(
   inputs: readonly [Input, Input],
   options: NonNullable<Parameters<typeof diff>[2]>,
-): NetworkDiff & { readonly doubts: readonly string[] } {
+): NetworkDiff & { readonly uncertainties: readonly string[] } {
   const [before, after] = inputs
   const sides = completeSides(inputs, options.ingress ?? {})
   const requests = compareRequests(sides, { hasAllControllers: true })
@@ -91,10 +91,10 @@ function compare(
   const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, fromOutside)]
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', unrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
-  const doubts = [...unsimulated.differing]
+  const uncertainties = [...unsimulated.differing]
   if (doubtful.length > 0) {
     const subjects = doubtful.map(({ subject }) => subject)
-    doubts.unshift(`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`)
+    uncertainties.unshift(`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`)
   }
 
   const onlyBefore = onlyUnrendered(before, after)
@@ -115,18 +115,24 @@ function compare(
     ],
   }
   const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
-  doubts.push(...applications.differing)
+  uncertainties.push(...applications.differing)
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
   // If a protection is lost, a changed value may be the cause, so no value is suggested for `diff.harmlessValues`.
   const values = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
-  const gaps = [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...endToEnd.notCompared]
+  const gaps = [
+    ...uncertainties,
+    ...notCompared,
+    ...unsimulated.harmless,
+    ...connections.notCompared,
+    ...endToEnd.notCompared,
+  ]
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,
     notCompared: [...gaps, ...applications.harmless],
     ...(values.length > 0 && { uncomparedValues: values }),
-    doubts,
+    uncertainties,
     problems: parts[0]?.problems ?? [],
   }
 }

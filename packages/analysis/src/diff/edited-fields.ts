@@ -5,12 +5,12 @@
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations } from '@kubewire/nginx-gen'
-import { nginx } from '../engine/ingress-rules.ts'
+import { nginxPrefix } from '../engine/ingress-rules.ts'
 import { isReadKind } from '../input/api-versions.ts'
 import { leafDigests } from '../input/digest.ts'
 import { nameOfObject } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
-import { differingPaths, endsLike, type Valued } from './uncompared/changed-values.ts'
+import { differingPaths, endsLike, type NamedDigests } from './uncompared/changed-values.ts'
 
 /** A changed field. `before` and `after` are digests, and are `undefined` on the side that lacks the field. */
 export interface EditedField {
@@ -25,7 +25,7 @@ const releaseFields = ['labels["app.kubernetes.io/version"]', 'labels["helm.sh/c
 const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[*].image', 'containers[*].resources.*']
 const tuningAnnotations = annotations
   .flatMap(({ names, access }) => (access === 'harmless' ? names : []))
-  .map((name) => `annotations[${JSON.stringify(nginx + name)}]`)
+  .map((name) => `annotations[${JSON.stringify(nginxPrefix + name)}]`)
 
 /**
  * Returns the fields that differ, except those that cannot affect access and those that the old side declares harmless.
@@ -38,15 +38,15 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
   }
   const [old, now] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
   const ofObjects = [...new Map([...old, ...now])].flatMap(([name, definitions]) => {
-    const valued = (objects: readonly KubeObject[] = []): readonly Valued[] =>
+    const valued = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
     return editedValues(valued(old.get(name)), valued(now.get(name)), definitions.slice(0, 1).flatMap(harmlessIn))
   })
-  const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly Valued[] => [
-    ...skipped.flatMap(({ name, id = name, digest, values }): readonly Valued[] =>
+  const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] => [
+    ...skipped.flatMap(({ name, id = name, digest, values }): readonly NamedDigests[] =>
       digest === undefined ? [] : [[id, values ?? { '': digest }]],
     ),
-    ...[...origins].map(([id, origin]): Valued => [`origin of ${id}`, { '': origin }]),
+    ...[...origins].map(([id, origin]): NamedDigests => [`origin of ${id}`, { '': origin }]),
   ]
   return [...ofObjects, ...editedValues(unrendered(before), unrendered(after), harmlessValues)]
 }
@@ -56,8 +56,8 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
  * of one name are compared in order.
  */
 export function editedValues(
-  before: readonly Valued[],
-  after: readonly Valued[],
+  before: readonly NamedDigests[],
+  after: readonly NamedDigests[],
   harmless: readonly string[] = [],
 ): readonly EditedField[] {
   const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]

@@ -11,11 +11,11 @@ import { changedNames, contentOf, type Version } from './uncompared/not-modelled
 export interface EnvironmentPairs {
   readonly pairs: readonly { readonly directory: string; readonly inputs: readonly [Input, Input] }[]
   /** The changed objects that none of the pairs covers. */
-  readonly left: readonly string[]
+  readonly uncovered: readonly string[]
 }
 
 // Each pair costs a full comparison.
-const mostPairs = 6
+const maxPairs = 6
 
 /** The old and the new version of one directory. One of them is `undefined` if the directory was added or deleted. */
 interface DirectoryPair {
@@ -26,7 +26,7 @@ interface DirectoryPair {
 /** Returns a pair of inputs for each directory in which an object with several definitions has changed. */
 export function environmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
   const repeated = new Set([...repeatedNames(before), ...repeatedNames(after)])
-  if (repeated.size === 0) return { pairs: [], left: [] }
+  if (repeated.size === 0) return { pairs: [], uncovered: [] }
   const repeatedIn = (input: Input | undefined): readonly Version[] =>
     (input?.objects ?? [])
       .filter((object) => repeated.has(nameOfObject(object)))
@@ -35,16 +35,16 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
   const oldDirectories = before.directories?.() ?? []
   const newDirectories = after.directories?.() ?? []
   if (oldDirectories.length === 0 || newDirectories.length === 0)
-    return { pairs: [], left: changedNames(repeatedIn(before), repeatedIn(after)) }
+    return { pairs: [], uncovered: changedNames(repeatedIn(before), repeatedIn(after)) }
 
   const pairs: EnvironmentPairs['pairs'][number][] = []
-  const left: string[] = []
+  const uncovered: string[] = []
   for (const { old, now } of pairDirectories(oldDirectories, newDirectories)) {
     const changed = changedNames(repeatedIn(old), repeatedIn(now))
     if (changed.length === 0) continue
     const directory = now?.directory ?? old?.directory ?? ''
-    if (old === undefined || now === undefined || pairs.length === mostPairs) {
-      left.push(...changed.map((name) => `${name} in ${directory}`))
+    if (old === undefined || now === undefined || pairs.length === maxPairs) {
+      uncovered.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
     // A directory that defines one of the same objects belongs to another environment and is excluded. Namespaces do
@@ -55,7 +55,7 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
     const newEnvironment = environmentOf(after, now, directoriesWith(after, contested))
     pairs.push({ directory, inputs: [oldEnvironment, newEnvironment] })
   }
-  return { pairs, left }
+  return { pairs, uncovered }
 }
 
 /**

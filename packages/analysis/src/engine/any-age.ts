@@ -1,8 +1,8 @@
 // Handles conflicting Ingresses or routes that have no `creationTimestamp`, as in manifest files. The oldest object
 // wins a conflict, so `explain` follows the request for the other possible creation orders too.
-import { otherAgeOrders, undatedContenders } from '../input/age-orders.ts'
+import { otherCreationOrders, undatedContenders } from '../input/age-orders.ts'
 import { nameOfObject } from '../input/environments.ts'
-import { either, type Hop, unknown, verdictOf } from './hop.ts'
+import { combineAlternatives, type Hop, unknown, verdictOf } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
 
 /**
@@ -12,7 +12,7 @@ import type { ExplainContext } from './scene.ts'
  * @param compared - With `verdict`, orders that all succeed but reach different backends only add a note. With
  * `verdict-and-backends`, they make the verdict `unknown`.
  */
-export function atAnyAge(
+export function forEachCreationOrder(
   context: ExplainContext,
   host: string,
   compared: 'verdict' | 'verdict-and-backends',
@@ -20,7 +20,7 @@ export function atAnyAge(
 ): readonly Hop[] {
   const start = context.arrivals.length
   const hops = followIn(context)
-  const orders = hops.some(({ stage }) => stage === 'route') ? otherAgeOrders(context.input, host) : []
+  const orders = hops.some(({ stage }) => stage === 'route') ? otherCreationOrders(context.input, host) : []
   if (orders.length === 0) return hops
   const backendsSince = (at: number): string =>
     [...new Set(context.arrivals.slice(at).map((one) => JSON.stringify(one)))].sort().join()
@@ -36,11 +36,11 @@ export function atAnyAge(
     .sort()
   const what = `it depends on which is older of ${names.slice(0, 5).join(', ')}${names.length > 5 ? ', …' : ''}`
   const fix = 'remove the conflict, or ask a cluster'
-  const path = either([hops, ...others], what, fix)
+  const path = combineAlternatives([hops, ...others], what, fix)
   if (backends.size === 1) return path
-  const doubt = `another backend may get the request: ${what}`
+  const warning = `another backend may get the request: ${what}`
   if (compared === 'verdict-and-backends' && verdictOf(path) === 'reaches')
-    return [...path, unknown('route', { what: doubt, fix })]
-  context.notes.add(doubt)
+    return [...path, unknown('route', { what: warning, fix })]
+  context.notes.add(warning)
   return path
 }

@@ -6,10 +6,10 @@ import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } f
 import { simulationOf } from './client-hops.ts'
 import type { RequestAccess } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
-import { fails, type Hop, type Trouble } from './hop.ts'
+import { fails, type Hop, type HopProblem } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
 
-type Field = Pick<Trouble, 'object' | 'field'>
+type Field = Pick<HopProblem, 'object' | 'field'>
 
 const isIngressNginx = oncePer(runsIngressNginx)
 

@@ -7,14 +7,14 @@ import { similarServices } from '../input/similar-services.ts'
 import { type Edit, withField } from './edit.ts'
 import type { BackendReference } from './entrance.ts'
 import { fails } from './hop.ts'
-import { type Legs, next, type Plan } from './plan.ts'
+import { next, type Plan, type StepInputs } from './plan.ts'
 import { type ExplainContext, missing } from './scene.ts'
 
 /**
  * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop that
  * suggests a similar one.
  */
-export function backendHop(context: ExplainContext, { from, reference }: Legs['backend']): Plan {
+export function backendHop(context: ExplainContext, { from, reference }: StepInputs['backend']): Plan {
   const { owner, field, service: ref, port, protocol = 'TCP' } = reference
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) {

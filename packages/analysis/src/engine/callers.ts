@@ -4,8 +4,8 @@
 import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import { usualDnsPod } from '../policy/network-policy.ts'
-import { accessOf, type Callee, calleesOf, clientsOf, type PolicyAccess } from './connections.ts'
+import { typicalDnsPod } from '../policy/network-policy.ts'
+import { type Callee, calleesOf, clientsOf, type PolicyAccess, policyAccessOf } from './connections.ts'
 import { createExplainContext, type ExplainContext, peerOf } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
@@ -36,7 +36,7 @@ export interface ServiceCallers {
 }
 
 /** Represents every Pod that is not in the input: it has no labels, and no policy names its namespace. */
-const stranger: KnownPod = { ...usualDnsPod, namespace: '(another)', labels: {} }
+const unknownPod: KnownPod = { ...typicalDnsPod, namespace: '(another)', labels: {} }
 
 /**
  * Returns a function that summarizes one Service. The work is done on demand, because summarizing every Service of a
@@ -88,13 +88,13 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
   const isBackend = (pod: KnownPod): boolean => callee.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
   const decided = clients
     .filter((pod) => !isBackend(pod))
-    .map((pod) => ({ pod, access: accessOf(context, peerOf(pod), callee) }))
-  const strangers = accessOf(context, peerOf(stranger), callee)
+    .map((pod) => ({ pod, access: policyAccessOf(context, peerOf(pod), callee) }))
+  const unknownPodAccess = policyAccessOf(context, peerOf(unknownPod), callee)
   const [end] = callee.ends
   const nearby = decided.find(({ pod }) => end?.peer.kind === 'pod' && pod.namespace === end.peer.pod.namespace)
   const example = (nearby ?? decided[0])?.pod.ref
-  if (decided.every(({ access }) => access === strangers))
-    return [{ name: strangers === 'denied' ? 'no Pod' : 'any Pod', access: strangers, example }]
+  if (decided.every(({ access }) => access === unknownPodAccess))
+    return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
   const groups = [...groupBy(decided, ({ pod }) => pod.namespace)].flatMap(([namespace, own]): readonly Callers[] => {
     const [first] = own
     if (first !== undefined && own.length > 1 && own.every(({ access }) => access === first.access))
@@ -106,7 +106,7 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
       example: pod.ref,
     }))
   })
-  return [...groups, { name: 'other Pods', access: strangers, example: undefined }].filter(
+  return [...groups, { name: 'other Pods', access: unknownPodAccess, example: undefined }].filter(
     ({ access }) => access !== 'denied',
   )
 }

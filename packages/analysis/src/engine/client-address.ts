@@ -37,7 +37,7 @@ export function frontServices(input: Objects, { options }: Model, gateway?: Obje
  * with IP targets, which bypass kube-proxy. Returns none if nginx takes the address from the PROXY protocol or a
  * header.
  */
-export function replacingAddress(services: readonly Service[], { settings }: Model): readonly Service[] {
+export function servicesWithSnat(services: readonly Service[], { settings }: Model): readonly Service[] {
   if (settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip']) return []
   return services.filter(
     ({ spec, metadata }) =>
@@ -49,6 +49,6 @@ export function replacingAddress(services: readonly Service[], { settings }: Mod
 /**
  * Returns the warning for such a Service. It says "may", because some network plugins preserve the client's address.
  */
-export function printAddressDoubt(service: Service): string {
+export function printSnatWarning(service: Service): string {
   return `source ranges may see a node's address in place of the client's, since Service ${keyOf(service)} has externalTrafficPolicy: Cluster`
 }

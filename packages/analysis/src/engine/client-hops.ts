@@ -7,16 +7,16 @@ import type { Decision } from '@kubewire/nginx-gen/internal'
 import { admitsAll } from '../input/access.ts'
 import { oncePer } from '../input/knows.ts'
 import { type AuthPolicy, type Credential, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
-import { frontServices, printAddressDoubt, replacingAddress } from './client-address.ts'
+import { frontServices, printSnatWarning, servicesWithSnat } from './client-address.ts'
 import { forSimulation, type RequestAccess, withPassword } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
-import { fails, type Hop, type Trouble, unknown } from './hop.ts'
+import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
 
 /** Returns the object and field that configure an access control. */
 export type FieldLocator = (
   protection: Credential['kind'] | 'allow list' | 'deny list',
-) => Pick<Trouble, 'object' | 'field'>
+) => Pick<HopProblem, 'object' | 'field'>
 
 const withEveryBackend = oncePer((model: Model) =>
   forSimulation(
@@ -50,10 +50,10 @@ export function clientHops(
   const auth = authHops(access, request, fieldOf)
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
-    const doubt = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
+    const unknownHop = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
     const missing = credentials && unmetRequirement(access, credentials)
     const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
-    return mayBeExempt && credentials ? [{ ...doubt, needsLogin: true }] : [doubt, ...auth]
+    return mayBeExempt && credentials ? [{ ...unknownHop, needsLogin: true }] : [unknownHop, ...auth]
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return auth
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
@@ -78,6 +78,6 @@ export function noteReplacedAddress(
   gateway?: ObjectRef,
 ): void {
   if (protections.allowed.length + protections.denied.length === 0) return
-  for (const service of replacingAddress(frontServices(input, model, gateway), model))
-    notes.add(printAddressDoubt(service))
+  for (const service of servicesWithSnat(frontServices(input, model, gateway), model))
+    notes.add(printSnatWarning(service))
 }

@@ -59,7 +59,7 @@ export function isPrivateAddress(address: string): boolean {
 }
 
 /** Reports whether a credential satisfies a requirement. */
-export function meets({ kind, id }: Credential, requirement: AuthRequirement): boolean {
+export function satisfies({ kind, id }: Credential, requirement: AuthRequirement): boolean {
   return requirement.kind === kind && (id === undefined || requirement.accepts.includes(id))
 }
 
@@ -92,7 +92,9 @@ export function unmetRequirement(
   { requirements = [], satisfiesAny }: AuthPolicy,
   credentials: readonly Credential[],
 ): AuthRequirement | undefined {
-  const unmet = requirements.filter((requirement) => !credentials.some((credential) => meets(credential, requirement)))
+  const unmet = requirements.filter(
+    (requirement) => !credentials.some((credential) => satisfies(credential, requirement)),
+  )
   const isReplaceable = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
   const isAuthenticated = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
   return unmet.find((requirement) => !(isAuthenticated && isReplaceable(requirement)))

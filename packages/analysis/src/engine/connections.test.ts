@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { deployment, peer, pod, policy, service, slice } from '../testing/objects.ts'
-import { accessOf, calleesOf, clientsOf, commonCallees } from './connections.ts'
+import { calleesOf, clientsOf, commonCallees, policyAccessOf } from './connections.ts'
 import { followQuestion } from './diagnosis.ts'
 import { verdictOf } from './hop.ts'
 import { createExplainContext, nameOf, peerOf } from './scene.ts'
@@ -39,7 +39,7 @@ it('says for each client and Service what explain says', async () => {
     const scene = createExplainContext(input, {})
     for (const client of clientsOf(scene).values())
       for (const to of ['a', 'b']) {
-        const access = accessOf(scene, peerOf(client), calleesOf(scene).get(`Service default/${to} TCP 80`))
+        const access = policyAccessOf(scene, peerOf(client), calleesOf(scene).get(`Service default/${to} TCP 80`))
         const hops = await followQuestion(scene, {
           from: `deploy/${client.namespace}/${client.ref.name}`,
           to: `svc/default/${to}:80`,
@@ -134,7 +134,7 @@ it.each([
     ...policies,
   )
   const client = peerOf(clientsOf(scene).get('Deployment default/client'))
-  expect([...calleesOf(scene).values()].map((callee) => accessOf(scene, client, callee)).join(', ')).toBe(wanted)
+  expect([...calleesOf(scene).values()].map((callee) => policyAccessOf(scene, client, callee)).join(', ')).toBe(wanted)
 })
 
 it('names DNS and the internet as snapshots have them', () => {

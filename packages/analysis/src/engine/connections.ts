@@ -3,7 +3,7 @@
 // kube-proxy.
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
-import { allMatch, type Peer, usualDnsPod } from '../policy/network-policy.ts'
+import { allMatch, type Peer, typicalDnsPod } from '../policy/network-policy.ts'
 import { type ExplainContext, peerOf } from './scene.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
@@ -27,7 +27,10 @@ export type PolicyAccess = 'allowed' | 'denied' | 'partly allowed' | 'not known'
 
 /** The cluster DNS and the internet, which are checked for every client in addition to the Services. */
 export const commonCallees: ReadonlyMap<string, Callee> = new Map([
-  ['dns', { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', ends: [{ peer: peerOf(usualDnsPod), port: 53 }] }],
+  [
+    'dns',
+    { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', ends: [{ peer: peerOf(typicalDnsPod), port: 53 }] },
+  ],
   [
     'internet',
     { subject: 'the internet', name: 'TCP 443', protocol: 'TCP', ends: [{ peer: { kind: 'address' }, port: 443 }] },
@@ -56,9 +59,9 @@ export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> 
 }
 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
-export function accessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): PolicyAccess {
+export function policyAccessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): PolicyAccess {
   const matches = ends.map(({ peer: to, port }) => {
-    const isElsewhere = to.kind === 'pod' && to.pod === usualDnsPod
+    const isElsewhere = to.kind === 'pod' && to.pod === typicalDnsPod
     const directions = isElsewhere ? (['egress'] as const) : (['egress', 'ingress'] as const)
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
   })
@@ -90,7 +93,7 @@ function expectedEnds(
   const selected = pods.select(namespace, { matchLabels: labels })
   const number = typeof targetPort === 'number' ? targetPort : port
   const spec = { containers: [{ ports: [{ name: String(targetPort), containerPort: number }] }] }
-  const assumed: KnownPod = { ...usualDnsPod, ref, name, namespace, labels, spec }
+  const assumed: KnownPod = { ...typicalDnsPod, ref, name, namespace, labels, spec }
   return (selected.length > 0 ? selected : [assumed]).flatMap((pod) => {
     const found =
       typeof targetPort === 'number' ? targetPort : declaredPorts(pod).find((one) => one.name === targetPort)?.port

@@ -13,7 +13,7 @@ import { isHttp, type WebRequest } from './entrance.ts'
 import { unmatchedRank as noClaim } from './gateway-hop.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import type { EntryPoint, ServiceCall } from './plan.ts'
-import { after, type Legs, next, oneOf, type Plan, toEndpoint } from './plan.ts'
+import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
 import { requestTo, toService } from './proxy-service.ts'
 import {
   assume,
@@ -34,7 +34,7 @@ import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop }
  */
 export function namedServiceHop(
   context: ExplainContext,
-  { from, target, namespace: preferred }: Legs['namedService'],
+  { from, target, namespace: preferred }: StepInputs['namedService'],
 ): Plan {
   const { host, port, protocol } = target
   const { name, namespace, service } = namedService(context, from, host, preferred)
@@ -87,17 +87,16 @@ export function namedService(
 ): { readonly name: string; readonly namespace: string; readonly service: Service | undefined } {
   const [name = '', written] = text.split('/').reverse()
   const namespace = written ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
-  const namesakes =
-    written === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
+  const sameName = written === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
   return {
     name,
     namespace,
-    service: snapshot.services.get(name, namespace) ?? (namesakes.length === 1 ? namesakes[0] : undefined),
+    service: snapshot.services.get(name, namespace) ?? (sameName.length === 1 ? sameName[0] : undefined),
   }
 }
 
 /** Handles an IP address, and continues to the Service, node port, controller or Pod that owns it. */
-export function addressHop(context: ExplainContext, leg: Legs['address']): Plan {
+export function addressHop(context: ExplainContext, leg: StepInputs['address']): Plan {
   const { from, target, ip, named } = leg
   const isLoopback = ['127.0.0.0/8', '::1/128']
     .flatMap((text) => parseCidr(text) ?? [])
@@ -142,17 +141,17 @@ export function addressHop(context: ExplainContext, leg: Legs['address']): Plan 
     field: `spec.ports[${headless.spec?.ports?.indexOf(entry)}]`,
     fix: `connect to the Pod's port (${targetPort})`,
   })
-  const isDoubted = ({ stage, verdict }: Hop): boolean => stage === 'backend' && verdict === 'unknown'
-  return [after(plan, (hops) => hops.map((hop) => (isDoubted(hop) ? unmapped : hop)))]
+  const isUnknownBackend = ({ stage, verdict }: Hop): boolean => stage === 'backend' && verdict === 'unknown'
+  return [after(plan, (hops) => hops.map((hop) => (isUnknownBackend(hop) ? unmapped : hop)))]
 }
 
 /**
  * Handles a loopback address on a client that is not a Pod. It reaches the cluster only through a port mapping, as with
  * kind. No object shows such a mapping, so the verdict is `unknown`.
  */
-function throughPortMapping(context: ExplainContext, { from, target }: Legs['address']): Plan {
+function throughPortMapping(context: ExplainContext, { from, target }: StepInputs['address']): Plan {
   const request = requestTo(from, target)
-  const doubt = unknown('client', {
+  const unknownHop = unknown('client', {
     what: `${target.host} is the client's own machine; whether port ${request.port} is mapped to the cluster is not known`,
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
   })
@@ -161,7 +160,7 @@ function throughPortMapping(context: ExplainContext, { from, target }: Legs['add
   const plan = exposed
     ? toService(context, target, { from, ...exposed })
     : [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
-  return [doubt, oneOf([plan, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
+  return [unknownHop, oneOf([plan, []], 'the port may be mapped elsewhere', unknownHop.fix ?? '')]
 }
 
 /** Finds the Service port whose node port is the request's port. */
@@ -198,7 +197,7 @@ function atAddress(
  * Handles a name that the cluster DNS does not answer, and continues to the Ingress class, Gateway or Service that
  * publishes it.
  */
-export function publicNameHop(context: ExplainContext, { from, target, name }: Legs['publicName']): Plan {
+export function publicNameHop(context: ExplainContext, { from, target, name }: StepInputs['publicName']): Plan {
   const request = requestTo(from, target)
   const { port, protocol } = request
   const owners = [...context.snapshot.services].filter((one) =>

@@ -3,16 +3,16 @@
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
-import { atAnyAge } from './any-age.ts'
+import { forEachCreationOrder } from './any-age.ts'
 import { namedService } from './destination.ts'
 import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
 import { follow } from './hops.ts'
 import { lookUp } from './look-up.ts'
-import { type Leg, next, type Plan, split } from './plan.ts'
+import { next, type PendingStep, type Plan, split } from './plan.ts'
 import { requestTo } from './proxy-service.ts'
 import { followPublished } from './publications.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
-import { type ExplainContext, isOutsider } from './scene.ts'
+import { type ExplainContext, isExternalClient } from './scene.ts'
 import { mostOpen, publishedPaths } from './ways-in.ts'
 
 /**
@@ -22,7 +22,7 @@ import { mostOpen, publishedPaths } from './ways-in.ts'
 export async function followQuestion(
   context: ExplainContext,
   question: Question,
-  onLeg?: (leg: Leg) => void,
+  onLeg?: (leg: PendingStep) => void,
 ): Promise<readonly Hop[]> {
   const target = readTarget(question)
   const clients = readClients(context, question)
@@ -36,11 +36,11 @@ export async function followQuestion(
   }
   const [first] = clients
   if (first === undefined) return []
-  const hops = atAnyAge(context, requestTo(first, target).host, 'verdict-and-backends', (one) =>
+  const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (one) =>
     follow(one, [split(plans, 'client Pods')], one === context ? onLeg : undefined),
   )
   const { service } =
-    target.isService && isOutsider(context, first) && verdictOf(hops) === 'fails'
+    target.isService && isExternalClient(context, first) && verdictOf(hops) === 'fails'
       ? namedService(context, first, target.host, namespace)
       : {}
   if (service === undefined) return hops
@@ -58,26 +58,26 @@ export async function followQuestion(
  * Weakens the verdict to `unknown` where input that could not be read or rendered may contain the deciding policy or
  * Service.
  */
-export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
-  const doubted = (doubt: Hop): readonly Hop[] => [
-    doubt,
+export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
+  const asUnknown = (unknownHop: Hop): readonly Hop[] => [
+    unknownHop,
     ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' })),
   ]
   const namespaces = hops.flatMap(({ objects }) => objects.map(({ namespace }) => namespace))
   const altering = skipped.find(({ alters }) => alters?.some((namespace) => namespaces.includes(namespace)))
   if (altering !== undefined)
-    return doubted(unknown('client', { what: `${altering.name} may decide: ${altering.why}`, fix: 'ask a cluster' }))
+    return asUnknown(unknown('client', { what: `${altering.name} may decide: ${altering.why}`, fix: 'ask a cluster' }))
   const problem = problems.find(isUnreadable)
   if (problem === undefined) return hops
-  const doubt = unknown('client', {
+  const unknownHop = unknown('client', {
     what: `${printRef(problem.object)} cannot be read and may decide: ${problem.message}`,
     object: problem.object,
     field: problem.path,
     fix: 'correct it, or leave it out with --exclude',
   })
   // The unrendered overlay may also fix a failure in its base, so failures become `unknown` too.
-  if (problem.code === 'CLI_NOT_RENDERED') return doubted(doubt)
-  return verdictOf(hops) === 'reaches' ? [...hops, doubt] : hops
+  if (problem.code === 'CLI_NOT_RENDERED') return asUnknown(unknownHop)
+  return verdictOf(hops) === 'reaches' ? [...hops, unknownHop] : hops
 }
 
 /**

@@ -9,12 +9,12 @@ import type { KnownPod } from '../input/pod-index.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { usesClusterDns } from '../layers/pod-resolver.ts'
-import { rulesOf, usualDnsPod } from '../policy/network-policy.ts'
+import { rulesOf, typicalDnsPod } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
 import { decidingHop, fails, type Hop, passes, type UntriedHop, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
-import { after, type Legs, next, type Plan, split } from './plan.ts'
-import { type ExplainContext, isNode, isOutsider, isPrivate, missing, peerOf } from './scene.ts'
+import { after, next, type Plan, type StepInputs, split } from './plan.ts'
+import { type ExplainContext, isExternalClient, isNode, isPrivate, missing, peerOf } from './scene.ts'
 
 /** The API server's Service, which every cluster has even if the input omits it. */
 const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
@@ -22,11 +22,11 @@ const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 /**
  * Resolves the destination's name, and continues to its addresses or, for an external name, to the `publicName` step.
  */
-export function nameHop(context: ExplainContext, leg: Legs['name']): Plan {
+export function nameHop(context: ExplainContext, leg: StepInputs['name']): Plan {
   const { from, target, lookup } = leg
   const { host: name } = target
   const pod = from.kind === 'pod' ? from.pod : undefined
-  const meant = serviceMeant(context, name, lookup.namespace, lookup.zone)
+  const intended = intendedService(context, name, lookup.namespace, lookup.zone)
   const outside = next('publicName', { from, target, name })
   const pinned = (
     pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
@@ -36,36 +36,40 @@ export function nameHop(context: ExplainContext, leg: Legs['name']): Plan {
   if (ip !== undefined)
     return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
   const isFromNode = isNode(context, from)
-  if (isFromNode || isOutsider(context, from)) {
-    if (meant === undefined || isRouted(context, name)) return [outside]
+  if (isFromNode || isExternalClient(context, from)) {
+    if (intended === undefined || isRouted(context, name)) return [outside]
     if (isFromNode) {
       const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
-      return [unknown('dns', { what, object: meant, fix: 'use the cluster IP, or ask with --from a Pod' })]
+      return [unknown('dns', { what, object: intended, fix: 'use the cluster IP, or ask with --from a Pod' })]
     }
     return [
       fails('dns', {
         what: `${name} resolves only inside the cluster`,
-        object: meant,
+        object: intended,
         fix: 'use the host of an Ingress or route, or ask with --from a Pod',
       }),
     ]
   }
-  if (pod === undefined) return answered(context, leg, meant)
+  if (pod === undefined) return interpretLookup(context, leg, intended)
   if (!usesClusterDns(pod.spec, context.snapshot))
-    return meant
+    return intended
       ? [withoutClusterDns(pod)]
       : [passes('dns', `${name} is left to resolvers outside the cluster`), outside]
-  return [...pathToDns(context, pod), after([], () => answered(context, leg, meant))]
+  return [...pathToDns(context, pod), after([], () => interpretLookup(context, leg, intended))]
 }
 
 /**
- * Turns the result of the lookup into a hop and the next step. `meant` is the Service that the name appears to refer
+ * Turns the result of the lookup into a hop and the next step. `intended` is the Service that the name appears to refer
  * to.
  */
-function answered(context: ExplainContext, { from, target, lookup }: Legs['name'], meant: ObjectRef | undefined): Plan {
+function interpretLookup(
+  context: ExplainContext,
+  { from, target, lookup }: StepInputs['name'],
+  intended: ObjectRef | undefined,
+): Plan {
   const { steps, addresses, found, openAlias, isForwarded, names, namespace, zone } = lookup
   const { host: name } = target
-  const serviceOf = (full: string): ObjectRef | undefined => serviceMeant(context, full, namespace, zone)
+  const serviceOf = (full: string): ObjectRef | undefined => intendedService(context, full, namespace, zone)
   const done = (hop: Hop, ...rest: Plan): Plan => [{ ...hop, steps }, ...rest]
   const outside = (full: string): Plan => [next('publicName', { from, target, name: full.replace(/\.$/, '') })]
   if (addresses.length > 0) {
@@ -86,10 +90,10 @@ function answered(context: ExplainContext, { from, target, lookup }: Legs['name'
     )
   }
   const alias = openAlias === undefined ? undefined : serviceOf(openAlias)
-  const service = meant && context.snapshot.services.get(meant.name, meant.namespace)
-  if (meant && service?.spec?.type === 'ExternalName') {
+  const service = intended && context.snapshot.services.get(intended.name, intended.namespace)
+  if (intended && service?.spec?.type === 'ExternalName') {
     const { externalName = '' } = service.spec
-    const trouble = { object: meant, field: 'spec.externalName' }
+    const trouble = { object: intended, field: 'spec.externalName' }
     if (parseIp(externalName) !== undefined)
       return done(
         fails('dns', {
@@ -100,7 +104,7 @@ function answered(context: ExplainContext, { from, target, lookup }: Legs['name'
       )
     const inside = alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
     if (inside === undefined)
-      return done(passes('dns', `${name} is an alias of ${externalName}`, [meant]), ...outside(externalName))
+      return done(passes('dns', `${name} is an alias of ${externalName}`, [intended]), ...outside(externalName))
     const real = context.snapshot.services.get(inside.name, inside.namespace)
     return done(
       real
@@ -112,7 +116,7 @@ function answered(context: ExplainContext, { from, target, lookup }: Legs['name'
           }),
     )
   }
-  if (meant === undefined) {
+  if (intended === undefined) {
     const misnamed = openAlias === undefined && inOtherDomain(context, name, zone)
     if (misnamed) return done(misnamed)
     if (isForwarded || openAlias !== undefined)
@@ -128,7 +132,7 @@ function answered(context: ExplainContext, { from, target, lookup }: Legs['name'
       }),
     )
   }
-  return done(whyNoRecord(context, name, meant, names, zone, from.kind === 'pod' ? from.pod : undefined))
+  return done(whyNoRecord(context, name, intended, names, zone, from.kind === 'pod' ? from.pod : undefined))
 }
 
 /** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */
@@ -175,22 +179,22 @@ function withoutGatewayAddress({ input }: ExplainContext, name: string, object: 
 function whyNoRecord(
   context: ExplainContext,
   name: string,
-  meant: ObjectRef,
+  intended: ObjectRef,
   names: readonly string[],
   zone: string,
   pod: KnownPod | undefined,
 ): Hop {
-  const service = context.snapshot.services.get(meant.name, meant.namespace)
-  const full = `${meant.name}.${meant.namespace}.svc.${zone}`
+  const service = context.snapshot.services.get(intended.name, intended.namespace)
+  const full = `${intended.name}.${intended.namespace}.svc.${zone}`
   if (service === undefined) {
-    const isApi = keyOf({ metadata: meant }) === keyOf(apiService)
+    const isApi = keyOf({ metadata: intended }) === keyOf(apiService)
     const all = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
-    const [close] = similarServices(all, meant.name, meant.namespace)
+    const [close] = similarServices(all, intended.name, intended.namespace)
     const better = close && `${close.metadata?.name}.${close.metadata?.namespace}`
     return missing(
       context,
       'dns',
-      meant,
+      intended,
       { fix: better ? `use the name ${better}` : 'create the Service, or correct the name' },
       close ? `; there is Service ${keyOf(close)}` : '',
     )
@@ -204,13 +208,13 @@ function whyNoRecord(
     })
   if (service.spec?.clusterIP === 'None') {
     const ready = context.pods
-      .select(meant.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
+      .select(intended.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
       .filter(({ isReady }) => isReady)
     if (names.includes(full) || ready.length === 0) return whyNoBackend(context, service)
     const [hostname] = name.split('.')
     const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
     const trouble = {
-      what: `no Pod of the headless ${printRef(meant)} has the hostname ${hostname}`,
+      what: `no Pod of the headless ${printRef(intended)} has the hostname ${hostname}`,
       object: named?.ref,
     }
     if (
@@ -220,24 +224,24 @@ function whyNoRecord(
       return fails('dns', {
         ...trouble,
         field: named?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
-        fix: `check the replica number, and that serviceName or subdomain is ${meant.name}`,
+        fix: `check the replica number, and that serviceName or subdomain is ${intended.name}`,
       })
     return fails('dns', {
       ...trouble,
       field: `${podSpecField(named)}.${named.spec.hostname === hostname ? 'subdomain' : 'hostname'}`,
-      fix: `set hostname: ${hostname} and subdomain: ${meant.name}`,
+      fix: `set hostname: ${hostname} and subdomain: ${intended.name}`,
     })
   }
   if (!names.includes(full))
     return fails('dns', {
       what: `${name} does not resolve: only headless Services have names for their Pods`,
-      object: meant,
+      object: intended,
       field: 'spec.clusterIP',
       fix: 'use a Service with clusterIP: None',
     })
   const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
   return fails('dns', {
-    what: `${printRef(meant)} exists, but the Corefile gives no address for it`,
+    what: `${printRef(intended)} exists, but the Corefile gives no address for it`,
     object,
     field: 'data.Corefile',
     fix: 'check the kubernetes plugin and what comes before it',
@@ -248,7 +252,12 @@ function whyNoRecord(
  * Guesses which Service a name refers to, even if that Service does not exist. Returns undefined for a name outside the
  * cluster.
  */
-function serviceMeant(context: ExplainContext, name: string, namespace: string, zone: string): ObjectRef | undefined {
+function intendedService(
+  context: ExplainContext,
+  name: string,
+  namespace: string,
+  zone: string,
+): ObjectRef | undefined {
   const { snapshot, pods } = context
   const bare = name.toLowerCase().replace(/\.$/, '')
   const suffix = [`.svc.${zone.slice(0, -1)}`, '.svc'].find((one) => bare.endsWith(one))
@@ -317,7 +326,7 @@ function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
       (context.input.isCluster &&
         slicesOf(context.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0) &&
         context.knows('Pod', 'kube-system')))
-  const flow = { from, to: peerOf(usualDnsPod), port: 53, protocol: 'UDP' }
+  const flow = { from, to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
   const query =
     service && isKnown
       ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
@@ -333,12 +342,12 @@ function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
 function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined, isKnown: boolean): readonly Hop[] {
   if (hop === undefined) return []
   const lookup = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
-  const doubt = (fix: string): UntriedHop => ({ ...lookup, verdict: 'unknown', fix, edits: [] })
+  const unknownHop = (fix: string): UntriedHop => ({ ...lookup, verdict: 'unknown', fix, edits: [] })
   if (
     hop.verdict === 'fails' &&
     context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0
   )
-    return [doubt('NodeLocal DNSCache may answer it instead; try the lookup')]
+    return [unknownHop('NodeLocal DNSCache may answer it instead; try the lookup')]
   if (isKnown || hop.verdict !== 'fails') return [lookup]
   // An egress rule that allows a DNS port to other peers may match this cluster's real DNS Pods.
   const isElsewhere = context.policies
@@ -350,5 +359,5 @@ function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined,
         peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
     )
   const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
-  return [isElsewhere ? doubt(fix) : lookup]
+  return [isElsewhere ? unknownHop(fix) : lookup]
 }

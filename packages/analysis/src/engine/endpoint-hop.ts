@@ -6,9 +6,9 @@ import { printLabels } from '../input/selector-miss.ts'
 import { runsSameProgram, strayPods } from '../input/stray-pods.ts'
 import { type Flow, rulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
-import { type Hop, passes, type Trouble, unknown } from './hop.ts'
+import { type Hop, type HopProblem, passes, unknown } from './hop.ts'
 import { stateOf } from './no-backend.ts'
-import type { Legs, Plan, ServiceCall } from './plan.ts'
+import type { Plan, ServiceCall, StepInputs } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
 import { assume, type ExplainContext, nameOf, portOf } from './scene.ts'
 
@@ -16,12 +16,12 @@ import { assume, type ExplainContext, nameOf, portOf } from './scene.ts'
  * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Records a final destination in
  * `scene.arrivals`.
  */
-export function endpointHop(context: ExplainContext, { flow, call }: Legs['endpoint']): Plan {
+export function endpointHop(context: ExplainContext, { flow, call }: StepInputs['endpoint']): Plan {
   const { to, port, protocol } = flow
   const pod = to.kind === 'pod' ? to.pod : undefined
-  const doubts = to.kind === 'unseen' && call ? unseenHops(context, flow, call) : []
+  const unknownHops = to.kind === 'unseen' && call ? unseenHops(context, flow, call) : []
   const onward = beyondEndpoint(context, pod, call?.purpose)
-  if (onward !== undefined) return [...doubts, ...onward]
+  if (onward !== undefined) return [...unknownHops, ...onward]
   if (pod === undefined && call === undefined)
     return [
       unknown('backend', {
@@ -35,7 +35,9 @@ export function endpointHop(context: ExplainContext, { flow, call }: Legs['endpo
     port,
   })
   if (pod !== undefined) return [podHop(context, pod, flow, call)]
-  return doubts.length > 0 ? doubts : [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
+  return unknownHops.length > 0
+    ? unknownHops
+    : [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
 }
 
 /** Returns an `unknown` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
@@ -110,7 +112,7 @@ function wideSelector(
   stray: KnownPod,
   port: number,
   { service }: ServiceCall,
-): Partial<Trouble> | undefined {
+): Partial<HopProblem> | undefined {
   const { selector = {} } = service.spec ?? {}
   const { meant, strays } = strayPods(pods, service, port)
   const [first] = meant

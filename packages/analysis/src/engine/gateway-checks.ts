@@ -15,16 +15,16 @@ import {
 import type { Model } from '@kubewire/nginx-gen'
 import { admitsAll, gatewayAccess } from '../input/access.ts'
 import { attachedPolicies, writtenTarget } from '../input/attached-policies.ts'
-import { howToKnow } from '../input/knows.ts'
+import { completenessAdvice } from '../input/knows.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import { isListed } from './client.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
-import { fails, type Hop, type Trouble, unknown } from './hop.ts'
+import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
 import { type ExplainContext, missing } from './scene.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */
-export interface Parent {
+export interface ParentGateway {
   readonly gateway: ResolvedGateway
   /** The routes that refer to the Gateway and could take the connection, whether or not the Gateway accepts them. */
   readonly routes: readonly ResolvedRoute[]
@@ -40,7 +40,7 @@ export interface Parent {
  */
 export function listenerHops(
   context: ExplainContext,
-  { gateway, model, routes, isAssumed }: Parent,
+  { gateway, model, routes, isAssumed }: ParentGateway,
   listener: ResolvedListener,
 ): readonly Hop[] {
   if (isAssumed)
@@ -129,7 +129,7 @@ function statusHops(
  */
 export function sourceRangeHops(
   { snapshot }: ExplainContext,
-  { gateway, model }: Parent,
+  { gateway, model }: ParentGateway,
   { clientIp, path }: WebRequest,
   hasService: boolean,
 ): readonly Hop[] {
@@ -189,9 +189,9 @@ export function sourceRangeHops(
 /**
  * Returns an `unknown` hop for each authentication setting in the Gateway's parameters or the ConfigMap of ingress-ts.
  */
-export function authenticationHops({ snapshot }: ExplainContext, { gateway, model }: Parent): readonly Hop[] {
+export function authenticationHops({ snapshot }: ExplainContext, { gateway, model }: ParentGateway): readonly Hop[] {
   if (model === undefined) return []
-  const doubt = (setting: string, origin: Pick<Trouble, 'object' | 'field'>): Hop =>
+  const unknownHop = (setting: string, origin: Pick<HopProblem, 'object' | 'field'>): Hop =>
     unknown('route', {
       what: `not evaluated: ${setting}, which decides whether the request passes`,
       ...origin,
@@ -199,16 +199,16 @@ export function authenticationHops({ snapshot }: ExplainContext, { gateway, mode
     })
   return [
     ...gatewayAccess(snapshot, gateway.object).authentication.map((key) =>
-      doubt(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
+      unknownHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
     ),
-    ...(model.settings['global-auth-url'] ? [doubt('global-auth-url', settingOf(model, 'global-auth-url'))] : []),
+    ...(model.settings['global-auth-url'] ? [unknownHop('global-auth-url', settingOf(model, 'global-auth-url'))] : []),
   ]
 }
 
 /** Returns the hop for a connection that matches no listener. `wanted` is the listener protocol that it needs. */
 export function noListener(
   context: ExplainContext,
-  parent: Parent,
+  parent: ParentGateway,
   { port, protocol, host }: WebRequest,
   wanted: string,
 ): Hop {
@@ -240,7 +240,7 @@ export function noListener(
 /** Returns a hop if the Gateway does not accept the route, and undefined otherwise. */
 export function notAttached(
   context: ExplainContext,
-  { gateway, model }: Parent,
+  { gateway, model }: ParentGateway,
   route: ResolvedRoute,
 ): Hop | undefined {
   const keys = [gateway, ...gateway.listenerSets].map(({ ref }) => printRef(ref))
@@ -262,7 +262,7 @@ export function notAttached(
     return unknown('route', {
       ...trouble,
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
-      fix: howToKnow(context.input, 'Namespace'),
+      fix: completenessAdvice(context.input, 'Namespace'),
     })
   return (model !== undefined || isSpecReason(failure.reason) ? fails : unknown)('route', trouble)
 }

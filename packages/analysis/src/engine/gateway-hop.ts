@@ -19,7 +19,7 @@ import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService, nameLabels } from './controller-pods.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
-import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
+import { noListener, type ParentGateway, sourceRangeHops } from './gateway-checks.ts'
 import { andThen } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import type { EntryPoint, RouteResult } from './plan.ts'
@@ -70,7 +70,7 @@ export function gatewayEntryPoints(context: ExplainContext, model: Model, reques
 
 function entryPointOf(
   context: ExplainContext,
-  parent: Parent,
+  parent: ParentGateway,
   services: readonly Service[],
   request: WebRequest,
 ): EntryPoint {
@@ -127,7 +127,7 @@ function entryPointOf(
   }
 }
 
-function throughListener(context: ExplainContext, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+function throughListener(context: ExplainContext, parent: ParentGateway, from: Peer, request: WebRequest): RouteResult {
   const { host, protocol, isOpaque } = request
   const { carries, listener } = portUse(parent, request)
   if (carries === 'streams') {
@@ -151,7 +151,7 @@ interface PortUse {
   readonly listener: ResolvedListener | undefined
 }
 
-function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
+function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): PortUse {
   const { host, port, protocol, scheme, isOpaque } = request
   const names = coveringHostnames(host)
   const hasName = ({ routes }: ResolvedListener): boolean =>
@@ -182,7 +182,11 @@ function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
  * Returns the routes of these kinds whose hostnames match the host. A route without hostnames counts only if a listener
  * matches the host.
  */
-function routesForHost({ gateway, routes }: Parent, host: string, kinds: readonly string[]): readonly ResolvedRoute[] {
+function routesForHost(
+  { gateway, routes }: ParentGateway,
+  host: string,
+  kinds: readonly string[],
+): readonly ResolvedRoute[] {
   const names = coveringHostnames(host)
   const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
   return routes.filter(
@@ -197,7 +201,7 @@ function routesForHost({ gateway, routes }: Parent, host: string, kinds: readonl
  * Ranks how closely a Gateway matches the host; lower is closer. See `Entrance.rank`. A match by only a listener, or by
  * a route of the wrong kind for the port, costs 1.5.
  */
-function rankOf(parent: Parent, { carries, listener }: PortUse, request: WebRequest): number {
+function rankOf(parent: ParentGateway, { carries, listener }: PortUse, request: WebRequest): number {
   if (carries === undefined && !isHttp(request)) return unmatchedRank
   const { host, protocol } = request
   const names = coveringHostnames(host)

@@ -4,12 +4,12 @@
 
 import { type Ingress, parseIp, refOf } from '@kubewire/kube-model'
 import type { WebRequest } from './entrance.ts'
-import type { Trouble } from './hop.ts'
+import type { HopProblem } from './hop.ts'
 import { hostRank } from './ingress-rules.ts'
 import type { ExplainContext } from './scene.ts'
 
 /** Returns the explanation and fix for a client whose URL has a different host than its Host header. */
-export function otherServerName(serverName: string, host: string, port: number): Pick<Trouble, 'what' | 'fix'> {
+export function otherServerName(serverName: string, host: string, port: number): Pick<HopProblem, 'what' | 'fix'> {
   const isAddress = parseIp(serverName) !== undefined
   const url = `https://${host}${port === 443 ? '' : `:${port}`}/`
   return {
@@ -35,7 +35,7 @@ export function missingTlsSecret(
   { snapshot, knows }: ExplainContext,
   ingress: Ingress,
   host: string,
-): Trouble | undefined {
+): HopProblem | undefined {
   const object = refOf(ingress, 'Ingress')
   const { namespace } = object
   const entries = ingress.spec?.tls ?? []

@@ -1,5 +1,15 @@
 import { expect, it } from 'vitest'
-import { andThen, decidingHop, either, fails, furtherFailures, passes, shared, unknown, verdictOf } from './hop.ts'
+import {
+  andThen,
+  combineAlternatives,
+  combineShares,
+  decidingHop,
+  fails,
+  furtherFailures,
+  passes,
+  unknown,
+  verdictOf,
+} from './hop.ts'
 
 const web = { kind: 'Service', namespace: 'default', name: 'web' }
 const trouble = (what) => ({ what, fix: `fix ${what}`, edits: [{ text: what, object: {} }] })
@@ -44,7 +54,7 @@ it.each([
   ['reaches fails unknown', 'partly', /1 of 3 endpoints, #1$/],
   ['unknown fails', 'unknown', /1 of 2 endpoints, #1.*#0$/],
 ])('connections that are shared among "%s": %s', (verdicts, verdict, what) => {
-  expect(shared(pathsOf(verdicts), 'endpoints')).toMatchObject([
+  expect(combineShares(pathsOf(verdicts), 'endpoints')).toMatchObject([
     { verdict: 'reaches', what: 'resolved' },
     { verdict, what: expect.stringMatching(what) },
   ])
@@ -57,7 +67,7 @@ it.each([
   ['reaches partly', 'unknown', /^either.*#1$/, 'choose'],
   ['reaches unknown fails', 'unknown', /^either.*#2$/, 'choose'],
 ])('a connection that takes one of "%s": %s', (verdicts, verdict, what, fix) => {
-  const [first, second] = either(pathsOf(verdicts), 'either', 'choose')
+  const [first, second] = combineAlternatives(pathsOf(verdicts), 'either', 'choose')
   expect([first.verdict, second.verdict, second.what, second.fix]).toEqual([
     'reaches',
     verdict,
@@ -67,11 +77,11 @@ it.each([
 })
 
 it('a fault that may not be on the way has no fix to try', () => {
-  expect(either(pathsOf('reaches fails'), 'either', 'choose')[1].edits).toEqual([])
+  expect(combineAlternatives(pathsOf('reaches fails'), 'either', 'choose')[1].edits).toEqual([])
 })
 
 it('no ways are no hops', () => {
-  expect([shared([], 'endpoints'), either([], 'either', 'choose')]).toEqual([[], []])
+  expect([combineShares([], 'endpoints'), combineAlternatives([], 'either', 'choose')]).toEqual([[], []])
 })
 
 it('a hop has only the keys that apply, since it is printed as JSON', () => {

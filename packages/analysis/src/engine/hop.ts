@@ -89,7 +89,7 @@ export function passes(
 }
 
 /** The description of a hop that fails or is unknown: what is wrong, in which object and field, and how to fix it. */
-export interface Trouble extends Pick<Hop, 'needsLogin' | 'ranges'> {
+export interface HopProblem extends Pick<Hop, 'needsLogin' | 'ranges'> {
   readonly what: string
   readonly object?: ObjectRef | undefined
   readonly field?: string
@@ -102,10 +102,10 @@ export interface Trouble extends Pick<Hop, 'needsLogin' | 'ranges'> {
 }
 
 /** A hop whose candidate fixes have not been simulated yet. */
-export type UntriedHop = Hop & Pick<Trouble, 'edits'>
+export type UntriedHop = Hop & Pick<HopProblem, 'edits'>
 
 /** Creates a hop at which the connection fails. */
-export function fails(stage: Hop['stage'], trouble: Trouble): UntriedHop {
+export function fails(stage: Hop['stage'], trouble: HopProblem): UntriedHop {
   const { what, object, field = '', message = what, fix, edits = [], steps, needsLogin, ranges } = trouble
   const cause = { ...(object === undefined ? {} : { object }), field, message }
   return {
@@ -120,7 +120,7 @@ export function fails(stage: Hop['stage'], trouble: Trouble): UntriedHop {
 }
 
 /** Creates a hop whose outcome cannot be determined from the input. */
-export function unknown(stage: Hop['stage'], trouble: Trouble): Hop {
+export function unknown(stage: Hop['stage'], trouble: HopProblem): Hop {
   return { ...fails(stage, trouble), verdict: 'unknown' }
 }
 
@@ -169,7 +169,7 @@ export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): read
  *
  * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
  */
-export function shared(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
+export function combineShares(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
   const having = (verdict: Verdict): readonly (readonly Hop[])[] => paths.filter((hops) => verdictOf(hops) === verdict)
   const [failing] = having('fails')
   if (failing === undefined) return having('partly')[0] ?? having('unknown')[0] ?? paths[0] ?? []
@@ -194,7 +194,7 @@ export function shared(paths: readonly (readonly Hop[])[], noun: string): readon
  * Combines alternative paths when the input does not show which one is taken. If their verdicts differ, returns the
  * worst path with its failures changed to `unknown`.
  */
-export function either(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
+export function combineAlternatives(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
   const [first = []] = paths
   if (paths.every((hops) => verdictOf(hops) === verdictOf(first))) return first
   const worst =

@@ -5,7 +5,7 @@ import { addressHop, namedServiceHop, publicNameHop } from './destination.ts'
 import { nameHop } from './dns-hop.ts'
 import { endpointHop } from './endpoint-hop.ts'
 import type { Hop } from './hop.ts'
-import type { Leg, Legs, Plan } from './plan.ts'
+import type { PendingStep, Plan, StepInputs } from './plan.ts'
 import { policyHop } from './policy-hop.ts'
 import type { ExplainContext } from './scene.ts'
 import { serviceHop } from './service-hop.ts'
@@ -15,7 +15,7 @@ import { entryPointHop, routeHop } from './web-hops.ts'
  * The steps, in the order in which a connection reaches them. After `backend`, the connection goes through `service`
  * and the later steps again.
  */
-const hops: { readonly [Name in keyof Legs]: (context: ExplainContext, given: Legs[Name]) => Plan } = {
+const hops: { readonly [Name in keyof StepInputs]: (context: ExplainContext, given: StepInputs[Name]) => Plan } = {
   /** Chooses the address that the client would use for `svc/NAMESPACE/NAME`. */
   namedService: namedServiceHop,
   /** Evaluates the DNS query, the search list and the Corefile. */
@@ -39,21 +39,21 @@ const hops: { readonly [Name in keyof Legs]: (context: ExplainContext, given: Le
 }
 
 /** Runs a plan depth first until it ends or fails, and returns the hops. `onLeg` is called before each step. */
-export function follow(context: ExplainContext, plan: Plan, onLeg?: (leg: Leg) => void): readonly Hop[] {
+export function follow(context: ExplainContext, plan: Plan, onLeg?: (leg: PendingStep) => void): readonly Hop[] {
   const path: Hop[] = []
-  const ahead = [...plan]
-  for (let item = ahead.shift(); item !== undefined; item = ahead.shift()) {
+  const pending = [...plan]
+  for (let item = pending.shift(); item !== undefined; item = pending.shift()) {
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
     else if ('hop' in item) {
       onLeg?.(item)
-      ahead.unshift(...take(context, item))
-    } else ahead.unshift(...item.join(item.branches.map((branch) => follow(context, branch, onLeg))))
+      pending.unshift(...runStep(context, item))
+    } else pending.unshift(...item.join(item.branches.map((branch) => follow(context, branch, onLeg))))
   }
   return path
 }
 
-function take<Name extends keyof Legs>(context: ExplainContext, { hop, given }: Leg<Name>): Plan {
+function runStep<Name extends keyof StepInputs>(context: ExplainContext, { hop, given }: PendingStep<Name>): Plan {
   return hops[hop](context, given)
 }
 

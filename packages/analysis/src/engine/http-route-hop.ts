@@ -11,7 +11,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { simulateController } from '@kubewire/nginx-gen/internal'
 import { weighted, writtenRoute } from '../input/gateway-input.ts'
-import { howToKnow } from '../input/knows.ts'
+import { completenessAdvice } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
 import { accessOf, filterRequirements } from './demands.ts'
@@ -21,11 +21,11 @@ import {
   listenerHops,
   noListener,
   notAttached,
-  type Parent,
+  type ParentGateway,
   routeStatusHops,
   vendorPolicies,
 } from './gateway-checks.ts'
-import { andThen, fails, type Hop, passes, shared, unknown } from './hop.ts'
+import { andThen, combineShares, fails, type Hop, passes, unknown } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
@@ -35,7 +35,7 @@ import { modifiedPath, sentByRule } from './sent-request.ts'
 /** Picks the listener and the matching rule, checks access, and continues to the rule's redirect or backends. */
 export function throughHttpRoutes(
   context: ExplainContext,
-  parent: Parent,
+  parent: ParentGateway,
   from: Peer,
   request: WebRequest,
 ): RouteResult {
@@ -78,7 +78,10 @@ export function throughHttpRoutes(
         ...before,
         isCertain
           ? fails('route', trouble)
-          : unknown('route', { ...trouble, fix: `${trouble.fix}; or ${howToKnow(context.input, 'HTTPRoute')}` }),
+          : unknown('route', {
+              ...trouble,
+              fix: `${trouble.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}`,
+            }),
       ],
     }
   }
@@ -87,7 +90,7 @@ export function throughHttpRoutes(
   const original = writtenRoute(context.snapshot, route.ref)
   const written = original?.spec?.rules?.[rule.index] ?? {}
   const admission = isRegex ? undefined : admissionHops(context, parent, request, { object: route.ref, field }, written)
-  const doubts = [
+  const unknownHops = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
     ...(admission ? [] : vendorFilters(written)),
   ].map((what) =>
@@ -101,7 +104,7 @@ export function throughHttpRoutes(
   const checks = [
     ...before,
     ...routeStatusHops(original, object),
-    ...doubts,
+    ...unknownHops,
     ...vendorPolicies(context, [route.ref, object]),
   ]
   const redirect = rule.targets[0]?.filters.redirect
@@ -121,7 +124,7 @@ export function throughHttpRoutes(
   )
   return {
     hops: andThen([matched, ...checks, ...(admission ?? authenticationHops(context, parent))], () =>
-      references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
+      references.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
     sends: (service) => sentByRule(rule, written, service, request),
   }
@@ -133,7 +136,7 @@ export function throughHttpRoutes(
  */
 function admissionHops(
   context: ExplainContext,
-  { gateway, model }: Parent,
+  { gateway, model }: ParentGateway,
   request: WebRequest,
   origin: { readonly object: ObjectRef; readonly field: string },
   written: RouteRule,
@@ -152,7 +155,7 @@ function admissionHops(
     const hops = clientHops(access, branch.decision, request, () => origin)
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })
-  return request.credentials && paths.every((hops) => hops !== undefined) ? shared(paths, 'backends') : undefined
+  return request.credentials && paths.every((hops) => hops !== undefined) ? combineShares(paths, 'backends') : undefined
 }
 
 /**

@@ -60,7 +60,7 @@ function mayMatch(
 ): boolean {
   const [requestPath = '/', query = ''] = request.path.split('?')
   const sent = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
-  const holds = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
+  const matchesValue = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
     found != null && (type === 'RegularExpression' || found === value)
   const start = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
   const fits =
@@ -73,7 +73,7 @@ function mayMatch(
     fits &&
     requestPath.endsWith(pathSuffix) &&
     (method === undefined || method === (request.method ?? 'GET')) &&
-    headers.every((one) => holds(one, sent.get(one.name))) &&
-    queryParams.every((one) => holds(one, new URLSearchParams(query).get(one.name)))
+    headers.every((one) => matchesValue(one, sent.get(one.name))) &&
+    queryParams.every((one) => matchesValue(one, new URLSearchParams(query).get(one.name)))
   )
 }

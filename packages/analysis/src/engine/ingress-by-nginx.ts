@@ -13,7 +13,7 @@ import { simulationOf } from './client-hops.ts'
 import type { WebRequest } from './entrance.ts'
 import { missingTlsSecret } from './handshake.ts'
 import { decidingHop, fails, type Hop, passes, unknown, verdictOf } from './hop.ts'
-import { hostRank, type IngressPathRule, nginx, noPath, rulesIn, toBackend } from './ingress-rules.ts'
+import { hostRank, type IngressPathRule, nginxPrefix, noPath, rulesIn, toBackend } from './ingress-rules.ts'
 import { accessHops, problemHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
@@ -75,7 +75,7 @@ export function throughNginx(
   if (missing) context.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
   const shares = targets.map((target) => ({
     ...target,
-    rule: ruleNaming(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
+    rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
   }))
   const names = shares.map(({ backend, probability, rule }) => {
     const name = backend.service?.name ?? rule?.backend?.service?.name
@@ -103,7 +103,7 @@ export function throughNginx(
  * Finds the Ingress rule that refers to the backend which the simulation chose, so that the report can point at its
  * field.
  */
-function ruleNaming(
+function ruleForBackend(
   { name }: Backend,
   ingresses: readonly Ingress[],
   owner: Ingress,
@@ -131,7 +131,7 @@ function toTarget(
     ports.find((one) => String(one.targetPort) === port)
   if (rule !== undefined) return toBackend(from, rule, servicePort?.port)
   // A backend that no rule refers to can only come from the `default-backend` annotation.
-  const field = `metadata.annotations["${nginx}default-backend"]`
+  const field = `metadata.annotations["${nginxPrefix}default-backend"]`
   context.notes.add(`the backend of ${printRef(owner)} has no endpoint, so its default-backend annotation applies`)
   return [
     next('backend', {

@@ -49,7 +49,7 @@ export function bySpecification(
     }
   }
   const guard = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
-  const doubts = [
+  const unknownHops = [
     ...(mayBePattern(rule, path)
       ? [
           unknown('route', {
@@ -76,7 +76,7 @@ export function bySpecification(
     `${printRef(object)} path ${rule.path || '(default)'} leads to Service ${rule.backend?.service?.name ?? '(none)'}`,
     [object],
   )
-  return { hops: andThen([matched, ...doubts], () => toBackend(from, rule)) }
+  return { hops: andThen([matched, ...unknownHops], () => toBackend(from, rule)) }
 }
 
 /**

@@ -14,7 +14,7 @@ import { withField } from './edit.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { throughNginx } from './ingress-by-nginx.ts'
 import { bySpecification } from './ingress-by-spec.ts'
-import { nginx } from './ingress-rules.ts'
+import { nginxPrefix } from './ingress-rules.ts'
 import { withOwnDefaults } from './older-nginx.ts'
 import type { EntryPoint } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
@@ -90,7 +90,7 @@ function nginxController(
   if (ingresses.some((one) => !names.has(printRef(refOf(one))))) return main
   if (nginxClasses(main).includes(name))
     return findController(context.input, { ...context.options.ingress, ingressClass: name })
-  const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginx)))
+  const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginxPrefix)))
   return name === '' && isAnnotated
     ? findController(context.input, { ...context.options.ingress, watchWithoutClass: true })
     : undefined

@@ -8,7 +8,7 @@ import { fails, type Hop, unknown } from './hop.ts'
 import { next, type Plan } from './plan.ts'
 
 /** The prefix of ingress-nginx's annotations. */
-export const nginx = 'nginx.ingress.kubernetes.io/'
+export const nginxPrefix = 'nginx.ingress.kubernetes.io/'
 
 /** One path or the default backend of an Ingress. A default backend has the `pathType` `default`. */
 export interface IngressPathRule {

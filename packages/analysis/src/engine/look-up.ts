@@ -15,7 +15,7 @@ import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns
 import { podResolver, usesClusterDns } from '../layers/pod-resolver.ts'
 import { searchNames } from '../layers/search-list.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { type ExplainContext, isNode, isOutsider } from './scene.ts'
+import { type ExplainContext, isExternalClient, isNode } from './scene.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
 export interface SimulatedLookup extends Walk {
@@ -44,7 +44,7 @@ export async function lookUp(
   )
   const zone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
   const { spec = {}, namespace = fallback } = from.kind === 'pod' ? from.pod : {}
-  if (isNode(context, from) || isOutsider(context, from) || !usesClusterDns(spec, context.snapshot))
+  if (isNode(context, from) || isExternalClient(context, from) || !usesClusterDns(spec, context.snapshot))
     return { zone, namespace, names: [], steps: [], addresses: [], found: '', isForwarded: false }
   const names = searchNames(name, podResolver(spec, namespace, zone))
   return { zone, namespace, names, ...(await walk(context, names, corefile, from)) }

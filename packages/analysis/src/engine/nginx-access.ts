@@ -9,7 +9,7 @@ import { clientHops, type FieldLocator, noteReplacedAddress } from './client-hop
 import { accessOf } from './demands.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
 import { decidingHop, fails, type Hop, unknown } from './hop.ts'
-import { nginx } from './ingress-rules.ts'
+import { nginxPrefix } from './ingress-rules.ts'
 import { type ExplainContext, missing } from './scene.ts'
 
 /** Returns the hops at which nginx denies the request or might. Empty if the request continues to its backends. */
@@ -129,11 +129,13 @@ function settingsFor({ path, needsSetting }: Problem): string {
 
 function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
   return (protection) => {
-    const name = sources[protection].names.find((one) => ingress.metadata?.annotations?.[nginx + one] !== undefined)
+    const name = sources[protection].names.find(
+      (one) => ingress.metadata?.annotations?.[nginxPrefix + one] !== undefined,
+    )
     if (name !== undefined) return { object: refOf(ingress), field: annotationField(name) }
     const key = sources[protection].keys.find((one) => String(model.settings[one] ?? '') !== '')
     return key === undefined ? { object: refOf(ingress) } : settingOf(model, key)
   }
 }
 
-const annotationField = (name: string): string => `metadata.annotations["${nginx}${name}"]`
+const annotationField = (name: string): string => `metadata.annotations["${nginxPrefix}${name}"]`

@@ -2,7 +2,7 @@
 // ready, or a mismatched port name. Used by `explain` and `--probe`.
 
 import { type KubeObject, type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
-import { howToKnow } from '../input/knows.ts'
+import { completenessAdvice } from '../input/knows.ts'
 import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index.ts'
 import { printLabels, selectorMiss } from '../input/selector-miss.ts'
 import { readyEndpoints, slicesOf } from '../input/slices-of.ts'
@@ -52,7 +52,7 @@ function notKnown({ context, object, namespace }: UnservedPort, kind: string, me
     object,
     field: kind === 'Pod' ? 'spec.selector' : '',
     message,
-    fix: howToKnow(context.input, kind, namespace),
+    fix: completenessAdvice(context.input, kind, namespace),
   })
 }
 
@@ -192,7 +192,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       what,
       object,
       field: 'spec.selector',
-      fix: `to see why, ${howToKnow(context.input, 'Pod', namespace)}`,
+      fix: `to see why, ${completenessAdvice(context.input, 'Pod', namespace)}`,
     })
   return notKnown(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }

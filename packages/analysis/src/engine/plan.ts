@@ -1,17 +1,17 @@
 // Defines the `Plan` that each step of `explain` returns. A plan lists finished hops (results), steps still to run
-// (`Leg`) and branches (`Fork`). Steps never call each other; `follow` in hops.ts runs the plan.
+// (`PendingStep`) and branches (`Fork`). Steps never call each other; `follow` in hops.ts runs the plan.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Privacy } from '../input/access.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, Peer } from '../policy/network-policy.ts'
 import type { BackendReference, WebRequest } from './entrance.ts'
-import { either, type Hop, shared } from './hop.ts'
+import { combineAlternatives, combineShares, type Hop } from './hop.ts'
 import type { SimulatedLookup } from './look-up.ts'
 import type { ConnectionTarget } from './read-question.ts'
 
 /** The input of each step, by step name. */
-export interface Legs {
+export interface StepInputs {
   readonly namedService: { readonly from: Peer; readonly target: ConnectionTarget; readonly namespace: string }
   readonly name: { readonly from: Peer; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
   readonly publicName: { readonly from: Peer; readonly target: ConnectionTarget; readonly name: string }
@@ -132,9 +132,9 @@ export interface SentRequest {
 }
 
 /** A step that is still to be run, with its input. */
-export interface Leg<Name extends keyof Legs = keyof Legs> {
+export interface PendingStep<Name extends keyof StepInputs = keyof StepInputs> {
   readonly hop: Name
-  readonly given: Legs[Name]
+  readonly given: StepInputs[Name]
 }
 
 /**
@@ -146,10 +146,10 @@ export interface Fork {
 }
 
 /** The items of a path, in order. After a failing hop, `follow` runs no further step or fork. */
-export type Plan = readonly (Hop | Leg | Fork)[]
+export type Plan = readonly (Hop | PendingStep | Fork)[]
 
 /** Creates the plan item that runs the step `hop` with the input `given`. */
-export function next<Name extends keyof Legs>(hop: Name, given: Legs[Name]): Leg {
+export function next<Name extends keyof StepInputs>(hop: Name, given: StepInputs[Name]): PendingStep {
   return { hop, given }
 }
 
@@ -158,7 +158,7 @@ export function next<Name extends keyof Legs>(hop: Name, given: Legs[Name]): Leg
  * `endpoints`.
  */
 export function split(branches: readonly Plan[], noun: string): Fork {
-  return { branches, join: (paths) => shared(paths, noun) }
+  return { branches, join: (paths) => combineShares(paths, noun) }
 }
 
 /**
@@ -166,7 +166,7 @@ export function split(branches: readonly Plan[], noun: string): Fork {
  * is `unknown`, with `what` and `fix` as its explanation.
  */
 export function oneOf(branches: readonly Plan[], what: string, fix: string): Fork {
-  return { branches, join: (paths) => either(paths, what, fix) }
+  return { branches, join: (paths) => combineAlternatives(paths, what, fix) }
 }
 
 /** Creates a fork that runs `plan`, and continues with the plan that `then` builds from its hops. */

@@ -5,7 +5,7 @@ import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, NetworkPolicy, Peer, PolicyPeer } from '../policy/network-policy.ts'
 import { printFlowYaml, withField } from './edit.ts'
-import type { Trouble } from './hop.ts'
+import type { HopProblem } from './hop.ts'
 import { type ExplainContext, nameOf } from './scene.ts'
 
 /**
@@ -20,7 +20,7 @@ export function allowOnly(
   direction: Direction,
   policy: NetworkPolicy | undefined,
   serviceSelector: Labels = {},
-): Pick<Trouble, 'fix' | 'edits'> {
+): Pick<HopProblem, 'fix' | 'edits'> {
   const [own, other] = direction === 'egress' ? [from, to] : [to, from]
   const bare = [own, other].flatMap((end) => (end.kind === 'pod' && stableLabels(end.pod).length === 0 ? end.pod : []))
   if (bare.length > 0 || own.kind !== 'pod')

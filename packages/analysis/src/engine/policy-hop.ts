@@ -15,8 +15,8 @@ import {
 } from '../policy/network-policy.ts'
 import { otherRef, type PolicyDecision } from '../policy/policy-index.ts'
 import { type Edit, withField } from './edit.ts'
-import { fails, type Hop, passes, type Trouble, unknown } from './hop.ts'
-import type { Legs, ServiceCall } from './plan.ts'
+import { fails, type Hop, type HopProblem, passes, unknown } from './hop.ts'
+import type { ServiceCall, StepInputs } from './plan.ts'
 import { allowOnly } from './policy-fix.ts'
 import { type ExplainContext, nameOf } from './scene.ts'
 
@@ -24,7 +24,7 @@ import { type ExplainContext, nameOf } from './scene.ts'
  * Checks egress from the client, then ingress to the destination. Both results are reported, because both may need a
  * fix.
  */
-export function policyHop(context: ExplainContext, { flow, directions, call }: Legs['policy']): readonly Hop[] {
+export function policyHop(context: ExplainContext, { flow, directions, call }: StepInputs['policy']): readonly Hop[] {
   return directions.flatMap((direction) => oneSide(context, flow, direction, call))
 }
 
@@ -76,11 +76,11 @@ function denial(
   pod: KnownPod,
   traffic: string,
   call: ServiceCall | undefined,
-): Trouble {
+): HopProblem {
   // The port before DNAT. Policies often list it by mistake instead of the Pod's port.
   const servicePort = call?.port
   // Corrections to an existing policy come before a new rule, because they are probably what the author intended.
-  const fixes = (policy: NetworkPolicy | undefined, ...first: readonly Edit[]): Pick<Trouble, 'fix' | 'edits'> => {
+  const fixes = (policy: NetworkPolicy | undefined, ...first: readonly Edit[]): Pick<HopProblem, 'fix' | 'edits'> => {
     const { fix, edits = [] } = allowOnly(context, flow, direction, policy, call?.service.spec?.selector)
     return { fix, edits: [...first, ...edits] }
   }

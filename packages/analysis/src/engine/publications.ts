@@ -14,10 +14,10 @@ import { oncePer } from '../input/knows.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import { regexExample } from '../layers/regex-example.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { atAnyAge } from './any-age.ts'
+import { forEachCreationOrder } from './any-age.ts'
 import type { Arrival, Hop } from './hop.ts'
 import { follow } from './hops.ts'
-import { nginx, rulesIn } from './ingress-rules.ts'
+import { nginxPrefix, rulesIn } from './ingress-rules.ts'
 import { next } from './plan.ts'
 import { type Question, readTarget } from './read-question.ts'
 import type { ExplainContext } from './scene.ts'
@@ -36,7 +36,7 @@ export interface Publication {
 }
 
 /** The hops of a connection, and the backends that may receive it. */
-export interface Followed {
+export interface FollowedPath {
   readonly hops: readonly Hop[]
   readonly arrivals: readonly Arrival[]
 }
@@ -51,10 +51,10 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 ])
 
 /** Follows a connection to a public name, skipping the client's DNS lookup. */
-export function followPublished(context: ExplainContext, from: Peer, question: Question): Followed {
+export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const target = readTarget(question)
   const own: ExplainContext = { ...context, arrivals: [] }
-  const hops = atAnyAge(own, target.host, 'verdict', (one) =>
+  const hops = forEachCreationOrder(own, target.host, 'verdict', (one) =>
     follow(one, [next('publicName', { from, target, name: target.host })]),
   )
   return { hops, arrivals: own.arrivals }
@@ -80,7 +80,7 @@ function sampleHost(host: string): string {
 
 function ofIngress(ingress: Ingress): readonly Publication[] {
   const owner = refOf(ingress, 'Ingress')
-  const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginx + name]
+  const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginxPrefix + name]
   const [header, cookie] = [annotation('canary-by-header'), annotation('canary-by-cookie')]
   const value = annotation('canary-by-header-value') ?? regexExample(annotation('canary-by-header-pattern') ?? 'always')
   const headers = wellFormed([

@@ -127,14 +127,14 @@ const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig'
 
 /**
  * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, at most
- * `mostClients`. Returns an `unknown` hop instead if the Pods may exist outside the input.
+ * `maxClients`. Returns an `unknown` hop instead if the Pods may exist outside the input.
  *
  * @throws ArgumentError if the name is malformed, ambiguous or not in the input
  */
 export function readClients(
   context: ExplainContext,
   { from = '', namespace: preferred, credentials }: Question,
-  mostClients = 20,
+  maxClients = 20,
 ): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
   const [, prefix = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
@@ -173,9 +173,8 @@ export function readClients(
   ].filter(({ length }) => length > 0)
   if (pods.length > 0) {
     const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
-    if (distinct.size > mostClients)
-      context.notes.add(`only ${mostClients} of ${distinct.size} client Pods are followed`)
-    return [...distinct.values()].slice(0, mostClients).map(peerOf)
+    if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
+    return [...distinct.values()].slice(0, maxClients).map(peerOf)
   }
   const isHidden = context.input.isCluster
     ? !context.knows('Pod', namespace)

@@ -2,19 +2,19 @@
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import type { Input } from '../input/input.ts'
-import { otherRoutes, vendorNaming } from '../input/vendor-objects.ts'
+import { otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 
 /**
  * Returns why the simulation is inconclusive, or undefined. Either an object of another routing API names the host, or
  * the host is not served and some input was not rendered.
  */
-export function requestDoubt(
+export function requestUncertainty(
   { objects, skipped = [] }: Input,
   { host }: SimulatedRequest,
   isServed: boolean,
 ): string | undefined {
   const name = host.replace(/:\d+$/, '').toLowerCase()
-  const vendor = vendorNaming(otherRoutes(objects), name)
+  const vendor = vendorObjectForHost(otherRoutes(objects), name)
   if (vendor !== undefined) return `${printRef(refOf(vendor))} names ${name} and is not evaluated`
   const unread = skipped.find(
     ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',

@@ -3,7 +3,7 @@
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
 import { weighted } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import type { Parent } from './gateway-checks.ts'
+import type { ParentGateway } from './gateway-checks.ts'
 import { fails, unknown } from './hop.ts'
 import { after, next, type Plan, split } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
@@ -23,7 +23,7 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
 /** Returns a plan that follows every backend of these rules and combines the results. */
 export function toRouteBackends(
   context: ExplainContext,
-  { model }: Parent,
+  { model }: ParentGateway,
   from: Peer,
   { ref, object }: ResolvedRoute,
   rules: readonly ResolvedRule[],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { deployment, node, pod } from '../testing/objects.ts'
-import { createExplainContext, externalAddresses, isOutsider, nameOf, peerAt, publishedNames } from './scene.ts'
+import { createExplainContext, externalAddresses, isExternalClient, nameOf, peerAt, publishedNames } from './scene.ts'
 
 describe('a Service that the input lacks', () => {
   const [fails, unknown] = ['fails at service: Service', 'unknown at service: Service']
@@ -60,7 +60,7 @@ describe('an address', () => {
   ])('%s', (_, address, inputOf, owner, isOutside) => {
     const scene = createExplainContext(inputOf(objects), {})
     const peer = peerAt(scene, parseIp(address))
-    expect([`${peer.kind} ${nameOf(peer)}`, isOutsider(scene, peer)]).toEqual([owner, isOutside])
+    expect([`${peer.kind} ${nameOf(peer)}`, isExternalClient(scene, peer)]).toEqual([owner, isOutside])
   })
 })
 

@@ -14,13 +14,13 @@ import {
 import type { Corefile } from '../input/cluster-dns.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { howToKnow, knows } from '../input/knows.ts'
+import { completenessAdvice, hasAllOfKind } from '../input/knows.ts'
 import { type KnownPod, type PodIndex, podIndex } from '../input/pod-index.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { withAssumedSecrets } from '../input/referenced-secrets.ts'
 import { type Peer, privateNetworks } from '../policy/network-policy.ts'
 import { type PolicyIndex, policyIndex } from '../policy/policy-index.ts'
-import { type Arrival, fails, type Hop, type Trouble, unknown } from './hop.ts'
+import { type Arrival, fails, type Hop, type HopProblem, unknown } from './hop.ts'
 
 /** Options of `explain`. */
 export interface ExplainOptions {
@@ -80,7 +80,7 @@ export function createExplainContext(
     notes: new Set(),
     unobserved: new Map(),
     arrivals: [],
-    knows: (kind, namespace) => knows(input, isComplete, kind, namespace),
+    knows: (kind, namespace) => hasAllOfKind(input, isComplete, kind, namespace),
   }
 }
 
@@ -103,7 +103,7 @@ export function missing(
   context: ExplainContext,
   stage: Hop['stage'],
   ref: ObjectRef,
-  trouble: Partial<Trouble> & { readonly fix: string },
+  trouble: Partial<HopProblem> & { readonly fix: string },
   hint = '',
 ): Hop {
   if (
@@ -120,7 +120,7 @@ export function missing(
   return unknown(stage, {
     what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
     object: ref,
-    fix: howToKnow(context.input, ref.kind, ref.namespace),
+    fix: completenessAdvice(context.input, ref.kind, ref.namespace),
   })
 }
 
@@ -142,7 +142,7 @@ export function isNode({ snapshot }: ExplainContext, peer: Peer): boolean {
  * Reports whether a client is certainly outside the cluster. A public address is not enough, because nodes and Pod
  * ranges can have public addresses.
  */
-export function isOutsider(context: ExplainContext, peer: Peer): boolean {
+export function isExternalClient(context: ExplainContext, peer: Peer): boolean {
   if (peer.kind !== 'address') return false
   const { ip } = peer
   if (ip === undefined) return true

@@ -6,18 +6,19 @@ import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-mo
 import type { Model, RequestOutcome, Trace } from '@kubewire/nginx-gen'
 import { bytesOf, effectiveArgument } from '@kubewire/nginx-gen/internal'
 import type { WebRequest } from './entrance.ts'
-import { nginx } from './ingress-rules.ts'
+import { nginxPrefix } from './ingress-rules.ts'
 import type { ResponseLimits, SentRequest } from './plan.ts'
 
 /** Returns the request that nginx sends to an Ingress backend, according to the simulation. */
 export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {
   const { host, path, scheme } = request
   const annotations = ingress.metadata?.annotations ?? {}
-  if (scheme === 'https' && annotations[`${nginx}ssl-passthrough`] === 'true') return { kind: 'https', host, path }
+  if (scheme === 'https' && annotations[`${nginxPrefix}ssl-passthrough`] === 'true')
+    return { kind: 'https', host, path }
   if (outcome.kind !== 'proxy' || outcome.by !== 'proxy_pass') return { kind: 'tcp', host, path }
   return {
     kind: outcome.target.startsWith('https:') ? 'https' : 'http',
-    host: annotations[`${nginx}upstream-vhost`] ?? host,
+    host: annotations[`${nginxPrefix}upstream-vhost`] ?? host,
     path: outcome.path,
   }
 }

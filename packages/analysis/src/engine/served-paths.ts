@@ -7,7 +7,7 @@ import { controllersOf, type InferredController } from '../input/find-controller
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { upstreamOf } from './ingress-by-nginx.ts'
-import { type IngressPathRule, nginx, rulesIn } from './ingress-rules.ts'
+import { type IngressPathRule, nginxPrefix, rulesIn } from './ingress-rules.ts'
 
 /** A host and path whose requests go to an Ingress. */
 export interface ServedPath {
@@ -41,7 +41,7 @@ export function servedPaths(input: Input, options: IngressOptions = {}): PathsOf
 }
 
 function declaredPaths(ingress: Ingress): readonly ServedPath[] {
-  const isCanary = ingress.metadata?.annotations?.[`${nginx}canary`] === 'true'
+  const isCanary = ingress.metadata?.annotations?.[`${nginxPrefix}canary`] === 'true'
   return rulesIn([ingress]).map(({ host, path, field, backend }) => ({
     ingress,
     host,

@@ -10,7 +10,7 @@ import { fails, type Hop, passes, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import type { ServiceCall } from './plan.ts'
 import { oneOf, type Plan, split, toEndpoint } from './plan.ts'
-import { type ExplainContext, externalAddresses, isOutsider, portOf } from './scene.ts'
+import { type ExplainContext, externalAddresses, isExternalClient, portOf } from './scene.ts'
 import { endpointsOf, printBackends, type ServiceEndpoint, slicesFor } from './service-endpoints.ts'
 import { nodeIpOf, throughRules } from './service-rules.ts'
 
@@ -33,7 +33,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
     ]
   const port = portOf(service, call.port, call.protocol)
   if (port === undefined) return [noSuchPort(context, service, call)]
-  if (via === 'clusterIP' && call.node === undefined && isOutsider(context, from))
+  if (via === 'clusterIP' && call.node === undefined && isExternalClient(context, from))
     return [
       fails('service', {
         what: 'a cluster IP cannot be reached from outside the cluster',
@@ -103,7 +103,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
 function balancerHops(context: ExplainContext, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
-  if (ip === undefined && isOutsider(context, from) && isInternalBalancer(service))
+  if (ip === undefined && isExternalClient(context, from) && isInternalBalancer(service))
     return [
       fails('service', {
         what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,

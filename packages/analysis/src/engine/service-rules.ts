@@ -23,7 +23,7 @@ import type { ServiceCall } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
 import { printBackends, type ServiceEndpoint } from './service-endpoints.ts'
 
-const mostNodes = 20
+const maxNodes = 20
 
 /**
  * Simulates the packet on the first node that it reaches, using the rules of this Service only. If it reaches no
@@ -53,10 +53,7 @@ export function throughRules(
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const others =
     isBalanced && isNodeKnown && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
-  const traces = [
-    trace,
-    ...[...others].slice(1, mostNodes).map((one) => traceService(context, call, port, slices, one)),
-  ]
+  const traces = [trace, ...[...others].slice(1, maxNodes).map((one) => traceService(context, call, port, slices, one))]
   const steps = explainPacket(trace).steps ?? []
   const accepted = traces
     .flatMap(({ outcomes }) => outcomes)

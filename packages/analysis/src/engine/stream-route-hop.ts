@@ -4,14 +4,14 @@
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { writtenRoute } from '../input/gateway-input.ts'
-import { howToKnow } from '../input/knows.ts'
+import { completenessAdvice } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { WebRequest } from './entrance.ts'
 import {
   listenerHops,
   noListener,
   notAttached,
-  type Parent,
+  type ParentGateway,
   routeStatusHops,
   vendorPolicies,
 } from './gateway-checks.ts'
@@ -26,7 +26,7 @@ import type { ExplainContext } from './scene.ts'
  */
 export function throughStreamRoutes(
   context: ExplainContext,
-  parent: Parent,
+  parent: ParentGateway,
   listener: ResolvedListener | undefined,
   from: Peer,
   request: WebRequest,
@@ -51,12 +51,12 @@ export function throughStreamRoutes(
     if (oldest === undefined) return [noRoute(context, parent, listener, request)]
     // The oldest route wins, but manifest files have no `creationTimestamp`.
     const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
-    const rivals = routes.map(({ ref }) => printRef(ref)).join(' and ')
-    if (routes.length > 1) context.notes.add(`${rivals} claim the same connections; the oldest gets them`)
+    const routeNames = routes.map(({ ref }) => printRef(ref)).join(' and ')
+    if (routes.length > 1) context.notes.add(`${routeNames} claim the same connections; the oldest gets them`)
     return [
       oneOf(
         (isOrdered ? [oldest] : routes).map((route) => throughRoute(context, parent, listener, from, route)),
-        `it is not known which of ${rivals} is the oldest`,
+        `it is not known which of ${routeNames} is the oldest`,
         'remove one of the routes, or ask a cluster',
       ),
     ]
@@ -75,7 +75,7 @@ function bestRoutes({ object, routes }: ResolvedListener, serverName: string): r
 
 function throughRoute(
   context: ExplainContext,
-  parent: Parent,
+  parent: ParentGateway,
   listener: ResolvedListener,
   from: Peer,
   route: ResolvedRoute,
@@ -95,7 +95,7 @@ function throughRoute(
 
 function noRoute(
   context: ExplainContext,
-  parent: Parent,
+  parent: ParentGateway,
   { object: listener }: ResolvedListener,
   { host }: WebRequest,
 ): Hop {
@@ -119,5 +119,5 @@ function noRoute(
   }
   return context.knows(kind)
     ? fails('route', trouble)
-    : unknown('route', { ...trouble, fix: howToKnow(context.input, kind) })
+    : unknown('route', { ...trouble, fix: completenessAdvice(context.input, kind) })
 }

@@ -5,19 +5,19 @@ import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/
 import { controllersOf } from '../input/find-controller.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
 import { decidingHop, unknown, verdictOf } from './hop.ts'
-import { nginx } from './ingress-rules.ts'
-import { type Followed, type Publication, publicationsOf } from './publications.ts'
+import { nginxPrefix } from './ingress-rules.ts'
+import { type FollowedPath, type Publication, publicationsOf } from './publications.ts'
 import type { Question } from './read-question.ts'
 import type { ExplainContext } from './scene.ts'
 
 /** One network path that a client could try, with its result. */
-export interface NetworkPath extends Followed {
+export interface NetworkPath extends FollowedPath {
   /** A label for messages, such as the URL. */
   readonly name: string
 }
 
 /** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
-export function mostOpen<T extends Followed>(paths: readonly T[]): T | undefined {
+export function mostOpen<T extends FollowedPath>(paths: readonly T[]): T | undefined {
   return (['reaches', 'partly', 'unknown', 'fails'] as const)
     .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
     .find(Boolean)
@@ -42,7 +42,7 @@ export function publishedPaths(
   context: ExplainContext,
   service: Service,
   port: string,
-  send: (question: Question) => Followed,
+  send: (question: Question) => FollowedPath,
 ): readonly NetworkPath[] {
   const name = printRef(refOf(service, 'Service'))
   const entry = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
@@ -59,7 +59,7 @@ export function publishedPaths(
  * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
  * request might reach the Service.
  */
-function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: Followed): NetworkPath {
+function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: FollowedPath): NetworkPath {
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const path = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
@@ -84,18 +84,18 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)
   const models = controllersOf(input, options.ingress).map(({ translation }) => translation.value)
-  const mentions = (object: object): boolean =>
+  const namesService = (object: object): boolean =>
     JSON.stringify(object)
       .split(/[^\w.-]+/)
       .some((token) => token === ref.name || `${token}.`.startsWith(`${ref.name}.${ref.namespace}.`))
-  const vendors = otherRoutes(input.objects).filter((one) => 'spec' in one && mentions([one.spec]))
+  const vendors = otherRoutes(input.objects).filter((one) => 'spec' in one && namesService([one.spec]))
   // Annotations such as `default-backend`, `mirror-target` and `auth-url`, and snippets, can also refer to a Service.
   const annotated = [...input.snapshot.ingresses].filter(({ metadata: { namespace, annotations = {} } = {} }) =>
     Object.entries(annotations).some(
       ([key, value]) =>
-        key.startsWith(nginx) &&
+        key.startsWith(nginxPrefix) &&
         (String(value).includes(`//${ref.name}.${ref.namespace}`) ||
-          (key === `${nginx}default-backend` && value === ref.name && namespace === ref.namespace)),
+          (key === `${nginxPrefix}default-backend` && value === ref.name && namespace === ref.namespace)),
     ),
   )
   const isStream = models.some(({ stream }) => stream.some(isService))

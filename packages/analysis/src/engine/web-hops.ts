@@ -6,9 +6,9 @@ import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import { findController } from '../input/find-controller.ts'
 import { routesOf } from '../input/gateway-input.ts'
-import { howToKnow, oncePer } from '../input/knows.ts'
+import { completenessAdvice, oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorNaming } from '../input/vendor-objects.ts'
+import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { frontService, isHttp, type WebRequest } from './entrance.ts'
 import { gatewayEntryPoints } from './gateway-hop.ts'
@@ -16,8 +16,8 @@ import { noteServerName } from './handshake.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { ingressEntryPoints } from './ingress-hop.ts'
 import type { EntryPoint } from './plan.ts'
-import { after, type Fork, type Leg, type Legs, next, oneOf, type Plan, split } from './plan.ts'
-import { type ExplainContext, isOutsider, peerOf, portOf } from './scene.ts'
+import { after, type Fork, next, oneOf, type PendingStep, type Plan, type StepInputs, split } from './plan.ts'
+import { type ExplainContext, isExternalClient, peerOf, portOf } from './scene.ts'
 
 const controllerOf = oncePer(({ input, options }: ExplainContext) => findController(input, options.ingress))
 
@@ -42,7 +42,10 @@ export function entryPointsFor(context: ExplainContext, request: WebRequest): re
  * Continues through the entry points with the best (lowest) rank. If several tie, each is followed as an alternative,
  * because the input does not show which one DNS points to.
  */
-export function throughBest(entryPoints: readonly EntryPoint[], stepFor: (entryPoint: EntryPoint) => Leg): Fork {
+export function throughBest(
+  entryPoints: readonly EntryPoint[],
+  stepFor: (entryPoint: EntryPoint) => PendingStep,
+): Fork {
   const rank = Math.min(...entryPoints.map((one) => one.rank))
   const best = entryPoints.filter((one) => one.rank === rank)
   return oneOf(
@@ -53,7 +56,7 @@ export function throughBest(entryPoints: readonly EntryPoint[], stepFor: (entryP
 }
 
 /** Returns the `route` step for an entry point. `pod` is the controller Pod, if one is known. */
-export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, request: WebRequest): Leg {
+export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, request: WebRequest): PendingStep {
   return next('route', {
     entrance: entryPoint,
     request,
@@ -67,10 +70,10 @@ export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, requ
  */
 export function entryPointHop(
   context: ExplainContext,
-  { from, entrance: entryPoint, request }: Legs['entrance'],
+  { from, entrance: entryPoint, request }: StepInputs['entrance'],
 ): Plan {
   const { pods, name, gateway, privacy } = entryPoint
-  if (privacy?.isInternal && !context.isOnPrivateNetwork && isOutsider(context, from)) {
+  if (privacy?.isInternal && !context.isOnPrivateNetwork && isExternalClient(context, from)) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
     // Existing assertions use the default client, which has no address, to mean any external client. Do not fail them
@@ -106,12 +109,12 @@ export function entryPointHop(
   ]
 }
 
-const mostRedirects = 10
+const maxRedirects = 10
 
 /**
  * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
  */
-export function routeHop(context: ExplainContext, leg: Legs['route']): Plan {
+export function routeHop(context: ExplainContext, leg: StepInputs['route']): Plan {
   const { entrance: entryPoint, controller, request, visited = [] } = leg
   noteServerName(context, request)
   const { hops, location = '' } = entryPoint.route(controller, request)
@@ -129,7 +132,7 @@ export function routeHop(context: ExplainContext, leg: Legs['route']): Plan {
   }
   const urlOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
   const seen = [...visited, urlOf(request)]
-  if (seen.length < mostRedirects && !seen.includes(urlOf(redirected)))
+  if (seen.length < maxRedirects && !seen.includes(urlOf(redirected)))
     return [...hops, next('route', { ...leg, request: redirected, visited: seen })]
   const fix = 'exclude the target from the redirect'
   return [
@@ -146,7 +149,7 @@ export function vendorHop(
   host: string,
   among: readonly KubeObject[] = input.objects,
 ): Hop | undefined {
-  const vendor = vendorNaming(among, host)
+  const vendor = vendorObjectForHost(among, host)
   return (
     vendor &&
     unknown('route', {
@@ -207,7 +210,8 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
     object: close && refOf(close.object),
     field: close?.field ?? '',
   }
-  if (!context.knows('Ingress')) return unknown('route', { ...trouble, fix: howToKnow(context.input, 'Ingress') })
+  if (!context.knows('Ingress'))
+    return unknown('route', { ...trouble, fix: completenessAdvice(context.input, 'Ingress') })
   // Routes of other APIs may match the host by a pattern, and a cluster may have such objects that were not read.
   const { input, snapshot } = context
   const mayBeElsewhere =

@@ -3,8 +3,8 @@
 // fixes, lint notes and assumptions.
 
 import { type KubeObject, printRef } from '@kubewire/kube-model'
-import { diagnosisOf, followQuestion, withUnread } from '../engine/diagnosis.ts'
-import { type Diagnosis, either, type Hop } from '../engine/hop.ts'
+import { accountForUnreadInput, diagnosisOf, followQuestion } from '../engine/diagnosis.ts'
+import { combineAlternatives, type Diagnosis, type Hop } from '../engine/hop.ts'
 import { type Question, readTarget } from '../engine/read-question.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
@@ -46,7 +46,7 @@ export async function explainVerdict(
 }
 
 function conclude(context: ExplainContext, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
-  return diagnosisOf(context, `${from || 'a client outside'} → ${to}`, withUnread(context.input, hops))
+  return diagnosisOf(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.input, hops))
 }
 
 /**
@@ -78,7 +78,7 @@ async function followEverywhere(
   if (followed.length > 1)
     context.notes.add(`${followed.length} directories define these objects; each was followed on its own`)
   if (followed.length === 0) followed.push({ context, hops: first })
-  const hops = either(
+  const hops = combineAlternatives(
     followed.map((one) => one.hops),
     'the directories that define these objects differ',
     'name one of them with -f or -k',
@@ -88,7 +88,7 @@ async function followEverywhere(
   return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, deciding, hops }
 }
 
-const mostEnvironments = 20
+const maxEnvironments = 20
 
 /**
  * Returns one input per environment if several directories define an object on the path or for the host. Otherwise
@@ -106,12 +106,12 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
   const involved = new Set(names.filter((name) => repeated.has(name)))
   if (involved.size === 0) return []
   notes.add(`defined more than once: ${[...involved].join(', ')}; within one directory, the last definition is used`)
-  const rivals = directoriesWith(input, involved)
-  if (rivals.length < 2) return []
-  const distinct = [...new Map(rivals.map((one) => [one.cluster ?? one.directory, one])).values()]
+  const definingDirectories = directoriesWith(input, involved)
+  if (definingDirectories.length < 2) return []
+  const distinct = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
   // Prefers the environments whose Ingresses or routes name the host.
-  const serving = rivals.filter(({ objects }) => objects.some(namesHost))
-  const chosen = (serving.length > 0 ? serving : distinct).slice(0, mostEnvironments)
+  const serving = definingDirectories.filter(({ objects }) => objects.some(namesHost))
+  const chosen = (serving.length > 0 ? serving : distinct).slice(0, maxEnvironments)
   notes.add(`their directories: ${chosen.map(({ directory }) => directory).join(', ')}`)
   // Only conflicting directories are excluded. The others are still needed, for example if an Ingress has its own
   // directory.

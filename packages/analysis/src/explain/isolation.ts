@@ -7,13 +7,13 @@ import { type Diagnosis, decidingHop, fails, passes, verdictOf } from '../engine
 import { follow } from '../engine/hops.ts'
 import { next, type Plan } from '../engine/plan.ts'
 import { requestTo } from '../engine/proxy-service.ts'
-import { type Followed, followPublished } from '../engine/publications.ts'
+import { type FollowedPath, followPublished } from '../engine/publications.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import {
   createExplainContext,
   type ExplainContext,
   type ExplainOptions,
-  isOutsider,
+  isExternalClient,
   nameOf,
   peerOf,
 } from '../engine/scene.ts'
@@ -100,7 +100,7 @@ function endsOf(context: ExplainContext, service: Service): readonly Peer[] {
   return ends.length > 0 ? ends : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
 }
 
-function followed(context: ExplainContext, plan: Plan): Followed {
+function followed(context: ExplainContext, plan: Plan): FollowedPath {
   const own: ExplainContext = { ...context, arrivals: [] }
   return { hops: follow(own, plan), arrivals: own.arrivals }
 }
@@ -109,7 +109,7 @@ function followed(context: ExplainContext, plan: Plan): Followed {
 function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly NetworkPath[] {
   const pod = to.kind === 'pod' ? to.pod : undefined
   const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
-  if (isOutsider(context, from) && !isOnNode) return []
+  if (isExternalClient(context, from) && !isOnNode) return []
   if (pod === undefined && to.kind === 'unseen')
     return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
   const isSelf = from.kind === 'pod' && from.pod === pod
@@ -166,8 +166,8 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
       ...followed(context, [next('service', { from, service, port, protocol, ...address })]),
     })),
   )
-  const published = [followPublished, ...(isOutsider(context, from) ? [] : [throughControllerPods])].flatMap((send) =>
-    publishedPaths(context, service, '', (question) => send(context, from, question)),
+  const published = [followPublished, ...(isExternalClient(context, from) ? [] : [throughControllerPods])].flatMap(
+    (send) => publishedPaths(context, service, '', (question) => send(context, from, question)),
   )
   return [...exposed, ...published].map((path) => {
     const hop = decidingHop(path.hops)
@@ -181,7 +181,7 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
  * Follows a request sent directly to the ingress controller's Pods. A client inside the cluster can bypass the load
  * balancer this way.
  */
-function throughControllerPods(context: ExplainContext, from: Peer, question: Question): Followed {
+function throughControllerPods(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const request = requestTo(from, readTarget(question))
   const entryPoints = entryPointsFor(context, request)
   const rank = Math.min(...entryPoints.map((one) => one.rank))

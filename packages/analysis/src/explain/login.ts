@@ -2,8 +2,8 @@
 // matchers, by scenarios, by `currentRules` and by the map in the UI.
 
 import { printRef } from '@kubewire/kube-model'
-import { atAnyAge } from '../engine/any-age.ts'
-import { diagnosisOf, withUnread } from '../engine/diagnosis.ts'
+import { forEachCreationOrder } from '../engine/any-age.ts'
+import { accountForUnreadInput, diagnosisOf } from '../engine/diagnosis.ts'
 import { type Diagnosis, type Hop, unknown, verdictOf } from '../engine/hop.ts'
 import { follow } from '../engine/hops.ts'
 import { next, split } from '../engine/plan.ts'
@@ -36,9 +36,9 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
       'client Pods',
     ),
   ]
-  const path = withUnread(
+  const path = accountForUnreadInput(
     context.input,
-    atAnyAge(context, target.host, 'verdict', (one) => follow(one, plan)),
+    forEachCreationOrder(context, target.host, 'verdict', (one) => follow(one, plan)),
   )
   const repeated = path
     .filter(({ stage }) => stage === 'route')

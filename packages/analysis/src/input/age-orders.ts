@@ -36,18 +36,18 @@ export function undatedContenders(input: Input, host: string): readonly Contende
  * more objects share a path, one with each of them as the oldest. Returns an empty list if the order cannot matter for
  * the host.
  */
-export function otherAgeOrders(input: Input, host: string): readonly Input[] {
+export function otherCreationOrders(input: Input, host: string): readonly Input[] {
   const contenders = undatedContenders(input, host)
   if (contenders.length === 0) return []
   const byPath = groupBy(
     contenders.flatMap(({ object, paths }) => [...new Set(paths)].map((path) => ({ object, path }))),
     ({ path }) => path,
   )
-  const crowded = [...byPath.values()]
+  const sharingPath = [...byPath.values()]
     .filter(({ length }) => length > 2)
     .flat()
     .map(({ object }) => object)
-  return [reversed(input), ...[...new Set(crowded)].filter(isUndated).map(withOldest(input))]
+  return [reversed(input), ...[...new Set(sharingPath)].filter(isUndated).map(withOldest(input))]
 }
 
 const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined

@@ -70,10 +70,10 @@ export function typeMetaError({
 }
 
 function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof typeMetaError> {
-  const meant = kinds.find(
+  const intended = kinds.find(
     (known) => known.toLowerCase() === kind.normalize('NFKC').trim().toLowerCase() || isOneEditAway(known, kind),
   )
-  return meant === undefined || meant === kind
+  return intended === undefined || intended === kind
     ? undefined
-    : { path: 'kind', message: `there is no kind ${quoteFound(kind)}: use ${meant}` }
+    : { path: 'kind', message: `there is no kind ${quoteFound(kind)}: use ${intended}` }
 }

@@ -68,7 +68,7 @@ export function mountedFiles(snapshot: ClusterSnapshot): MountedFiles {
  * Returns the file system and environment for the Corefile parser. Imports are read from `files`. Missing imports and
  * all environment variables are recorded in `unread`.
  */
-export function surroundingsOf(files: MountedFiles, unread: Set<string> = new Set()): CorefileSurroundings {
+export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = new Set()): CorefileSurroundings {
   const read: CorefileSurroundings['files']['read'] = (pattern, importing) => {
     const directory = Object.hasOwn(files, importing) ? importing.replace(/[^/]*$/, '') : '/etc/coredns/'
     const path = pattern.startsWith('/') ? pattern : directory + pattern.replace(/^\.\//, '')
@@ -96,7 +96,7 @@ export function startClusterDns(
   files: MountedFiles = {},
 ): ClusterDns {
   const unread = new Set<string>()
-  const surroundings = surroundingsOf(files, unread)
+  const surroundings = parserEnvironmentOf(files, unread)
   const { value: plans, problems } = serverPlans(text, { fileName, root: '', defaultPort: 53, surroundings, plugins })
   const errors = problems.filter((problem) => problem.severity === 'error')
   const mayBeOwn = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')

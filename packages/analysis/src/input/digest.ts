@@ -40,7 +40,7 @@ export function leafDigests(value: unknown): { readonly [path: string]: string }
 }
 
 /** Parses YAML or JSON text. Returns the text unchanged if it does not parse or a document is a scalar. */
-export function meaningOf(text: string): unknown {
+export function parseOrText(text: string): unknown {
   const documents = decodeDocuments(text)
   const values = documents.flatMap((one) => ('value' in one && typeof one.value === 'object' ? [one.value] : []))
   if (values.length < documents.length) return text

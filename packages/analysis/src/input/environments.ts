@@ -21,12 +21,12 @@ export function directoriesWith(input: Input, names: ReadonlySet<string>): reado
 
 /**
  * Returns the input as it would be deployed with the `chosen` directory. It excludes the directories of other clusters
- * or, where the cluster is unknown, the conflicting ones in `rivals`.
+ * or, where the cluster is unknown, the conflicting ones in `conflicting`.
  */
-export function environmentOf(input: Input, chosen: Input, rivals: readonly Input[]): Input {
+export function environmentOf(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
   const isKept = ({ cluster, directory }: Input): boolean =>
     cluster === undefined || chosen.cluster === undefined
-      ? !rivals.some((one) => one.directory === directory)
+      ? !conflicting.some((one) => one.directory === directory)
       : cluster === chosen.cluster
   const others = (input.directories?.() ?? []).filter((one) => one.directory !== chosen.directory && isKept(one))
   const { directories: _, ...whole } = input

@@ -20,17 +20,17 @@ export type IngressOptions = Partial<ControllerOptions>
 /** Translates the Ingresses of a snapshot as a controller with these flags would. */
 export function translateInput(snapshot: ClusterSnapshot, options: IngressOptions = {}): Translation {
   const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...definedOptions(options) })
-  return { ...translation, problems: [...translation.problems, ...othersIngresses(snapshot, translation)] }
+  return { ...translation, problems: [...translation.problems, ...ignoredIngressWarnings(snapshot, translation)] }
 }
 
 // Returns a warning for each Ingress of another class. A controller ignores these silently, but a user of the offline
 // tools needs to know why they have no effect.
-function othersIngresses(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
+function ignoredIngressWarnings(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
   // An Ingress whose hosts all belong to other namespaces is in neither `accepted` nor `refused`.
   const displaced = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
-  const ours = new Set([...accepted, ...refused, ...displaced].map(printRef))
+  const selected = new Set([...accepted, ...refused, ...displaced].map(printRef))
   return sortedObjects(snapshot.ingresses)
-    .filter((ingress) => !ours.has(printRef(refOf(ingress, 'Ingress'))))
+    .filter((ingress) => !selected.has(printRef(refOf(ingress, 'Ingress'))))
     .map((ingress) => {
       const ingressClassName = classOf(ingress)
       const found = ingressClassName === undefined ? 'none' : quoteFound(ingressClassName)

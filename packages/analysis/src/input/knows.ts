@@ -8,14 +8,19 @@ import type { Input } from './input.ts'
  *
  * @param isComplete - whether the user declared that the files describe the whole cluster
  */
-export function knows({ isCluster, partial }: Input, isComplete: boolean, kind: string, namespace?: string): boolean {
+export function hasAllOfKind(
+  { isCluster, partial }: Input,
+  isComplete: boolean,
+  kind: string,
+  namespace?: string,
+): boolean {
   if (!isCluster) return isComplete
   const listed = partial?.[kind]
   return listed === undefined || (namespace !== undefined && listed.includes(namespace))
 }
 
 /** Returns advice on how to find out whether an object that is missing from the input exists. */
-export function howToKnow({ isCluster }: Input, kind: string, namespace?: string): string {
+export function completenessAdvice({ isCluster }: Input, kind: string, namespace?: string): string {
   return isCluster
     ? `run it with permission to list ${kind} objects${namespace === undefined ? '' : ` in namespace ${namespace}`}`
     : `add the files that define the ${kind}, or use a cluster; pass --complete if the files are the whole cluster`

@@ -52,7 +52,7 @@ export interface ReadOptions {
 export function readManifests(source: string | readonly ManifestFile[], options: ReadOptions = {}): Input {
   const files = typeof source === 'string' ? [{ name: 'manifests', text: source }] : source
   const kustomizations = readKustomizations(files)
-  const reading: Reading = { placed: [], problems: [], skipped: [] }
+  const reading: ReadState = { placed: [], problems: [], skipped: [] }
   for (const file of files) {
     options.onFile?.(file)
     const parsed = parseManifests(file.text, file.name)
@@ -85,13 +85,13 @@ interface ReadObject extends ManifestObject {
   readonly cluster: string | undefined
 }
 
-interface Reading {
+interface ReadState {
   readonly placed: ReadObject[]
   readonly problems: Problem[]
   readonly skipped: Skipped[]
 }
 
-function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOptions, reading: Reading): void {
+function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOptions, reading: ReadState): void {
   const reason = whySkipObject(placed.object)
   if (reason !== undefined) {
     reading.skipped.push(skippedObject(nameOf(placed), placed.object, reason))
@@ -157,7 +157,7 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
 /**
  * Builds the `Input`. The `borrowed` objects are added only to the snapshot, so that other objects can refer to them.
  */
-function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly ReadObject[] = []): Input {
+function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly ReadObject[] = []): Input {
   const read = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
   const byName = new Map([...others, ...read].map((one) => [nameOf(one), one]))

@@ -3,7 +3,7 @@
 
 import type { KubeObject, Position } from '@kubewire/kube-model'
 import { decodeDocuments, type Manifests } from '@kubewire/kube-model/manifest'
-import { digestOf, leafDigests, meaningOf } from './digest.ts'
+import { digestOf, leafDigests, parseOrText } from './digest.ts'
 import type { Skipped, SkipReason } from './input.ts'
 import { hostsIn } from './vendor-objects.ts'
 
@@ -70,7 +70,7 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
     reason,
     id,
     digest: digestOf(text),
-    ...(reason !== 'template' && { values: leafDigests(meaningOf(text)) }),
+    ...(reason !== 'template' && { values: leafDigests(parseOrText(text)) }),
     ...(hasPolicy ? { policiesIn } : {}),
   }
 }

@@ -26,12 +26,12 @@ const runTimeLabel = /role|leader|master|primary|active|standby/i
 export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | undefined {
   const { selector = {} } = service.spec ?? {}
   const wanted = Object.entries(selector)
-  const isNamesake = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
+  const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
   const likeness = (pod: KnownPod): number =>
     wanted.filter(([key, value]) => pod.labels[key] === value).length +
     wanted.filter(([, value]) => Object.values(pod.labels).includes(value)).length +
     (misspeltLabel(selector, pod.labels) === undefined ? 0 : 3) +
-    (isNamesake(pod) ? 2.5 : 0)
+    (hasSameName(pod) ? 2.5 : 0)
   let pod: KnownPod | undefined
   let best = 0
   for (const one of wanted.length === 0 ? [] : pods.select(service.metadata?.namespace ?? 'default', {})) {
@@ -69,7 +69,7 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
     pod,
     text,
     selector: kept.length > 0 ? Object.fromEntries(kept) : labels,
-    isCertain: typo !== undefined || (isNamesake(pod) && instead.some((one) => one !== undefined)),
+    isCertain: typo !== undefined || (hasSameName(pod) && instead.some((one) => one !== undefined)),
   }
 }
 

@@ -103,7 +103,7 @@ export const otherRoutes: (objects: readonly KubeObject[]) => readonly KubeObjec
 )
 
 /** Returns the first networking object of another product whose spec mentions `host`, directly or by a wildcard. */
-export function vendorNaming(objects: readonly KubeObject[], host: string): KubeObject | undefined {
+export function vendorObjectForHost(objects: readonly KubeObject[], host: string): KubeObject | undefined {
   const isHost = (word: string): boolean => word === host || (word.startsWith('*.') && host.endsWith(word.slice(1)))
   return objects.filter(isVendorNetworking).find((object) =>
     JSON.stringify((object as { spec?: unknown }).spec ?? '')

@@ -57,13 +57,13 @@ export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: M
   const serving = model === undefined ? [] : decideRequest(model, request, trace).backends
   // There is no TLS handshake to describe if nothing listens on the port, or if nginx passes TLS through.
   const isUnanswered = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
-  const behind = model === undefined || isUnanswered ? [] : explainDataPlane(model, serving, request)
+  const dataPlaneSteps = model === undefined || isUnanswered ? [] : explainDataPlane(model, serving, request)
   const { scheme = 'http', method = 'GET', host, path = '/' } = request
   return {
     ...explanation,
     where: `${method} ${scheme}://${host}${path}`,
     what: model === undefined ? explanation.what : printAnswer(model, outcome, serving),
-    steps: [...steps.filter((step) => !isHeader(step)), ...behind, ...steps.filter(isHeader)],
+    steps: [...steps.filter((step) => !isHeader(step)), ...dataPlaneSteps, ...steps.filter(isHeader)],
   }
 }
 

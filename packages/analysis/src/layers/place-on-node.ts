@@ -6,7 +6,7 @@ import { type Cidr, cidrOf, contains, familyBits, type Node, parseIp } from '@ku
 import { ArgumentError } from '../errors.ts'
 import { localAddresses } from '../input/proxy-input.ts'
 
-interface Known {
+interface NodeInfo {
   readonly nodeAddresses?: readonly string[]
   readonly inInterface?: string
   readonly outInterface?: string
@@ -19,7 +19,7 @@ interface Known {
 export function packetOnNode(
   given: Packet,
   node: Node | undefined,
-  { nodeAddresses = [], inInterface, outInterface }: Known,
+  { nodeAddresses = [], inInterface, outInterface }: NodeInfo,
 ): { readonly packet: Packet; readonly localAddresses: readonly Cidr[] } {
   const own = [...localAddresses(node), ...nodeAddresses.map(hostPrefix)]
   const entry = !inInterface && own.some((cidr) => contains(cidr, given.source)) ? 'local' : 'arriving'

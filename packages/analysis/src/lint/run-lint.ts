@@ -3,7 +3,7 @@
 
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
-import { knows } from '../input/knows.ts'
+import { hasAllOfKind } from '../input/knows.ts'
 import { placeholder } from '../input/repository-files.ts'
 import type { LintRule } from './lint-rule.ts'
 import type { RuleFinding } from './rule-finding.ts'
@@ -13,7 +13,7 @@ import { suppressFindings } from './suppress-findings.ts'
  * For each rule, the kinds whose absence it reports. The default is Service. If RBAC hides one of them, a cluster is
  * treated as incomplete for that rule.
  */
-const restsOn: { readonly [rule: string]: readonly string[] } = {
+const requiredKinds: { readonly [rule: string]: readonly string[] } = {
   'gateway-invalid': ['Secret'],
   'headless-without-ready': ['EndpointSlice'],
   'ingress-of-nobody': ['IngressClass'],
@@ -38,17 +38,18 @@ export function runLint(
     onRule?.(id)
     return check(input.snapshot, objects).flatMap(
       ({ ifIncomplete, needsComplete, ...found }): readonly RuleFinding[] => {
-        const doubt =
+        const caveat =
           ifIncomplete ??
           (placeholder.test(found.message) ? `unless the placeholder is substituted: ${found.message}` : undefined)
         const isHidden =
           input.isCluster &&
-          (restsOn[id] ?? ['Service']).some(
-            (kind) => !knows(input, false, kind, acrossNamespaces.includes(id) ? undefined : found.object.namespace),
+          (requiredKinds[id] ?? ['Service']).some(
+            (kind) =>
+              !hasAllOfKind(input, false, kind, acrossNamespaces.includes(id) ? undefined : found.object.namespace),
           )
         if (needsComplete && (!isComplete || isHidden)) return []
         const note =
-          (isComplete && !isHidden) || doubt === undefined ? {} : ({ severity: 'note', message: doubt } as const)
+          (isComplete && !isHidden) || caveat === undefined ? {} : ({ severity: 'note', message: caveat } as const)
         const ref = printRef(found.object)
         const position = input.positionOf?.(ref, found.path) ?? input.positions.get(ref)
         return [{ rule: id, severity, ...found, ...note, ...(position === undefined ? {} : { position }) }]

@@ -1,6 +1,6 @@
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { matchPeers, matchPorts, privateNetworks, rulesOf, usualDnsPod } from './network-policy.ts'
+import { matchPeers, matchPorts, privateNetworks, rulesOf, typicalDnsPod } from './network-policy.ts'
 
 const pod = (more = {}) => ({ namespace: 'shop', name: 'web', labels: { app: 'web' }, spec: {}, ...more })
 const podAt = (address, more) => ({ kind: 'pod', pod: pod(more), ip: parseIp(address) })
@@ -36,7 +36,7 @@ describe('ports', () => {
     { name: 'admin', containerPort: 9090 },
   ]
   const server = podAt('10.1.0.6', { spec: { containers: [{ ports }] } })
-  const dns = { kind: 'pod', pod: usualDnsPod }
+  const dns = { kind: 'pod', pod: typicalDnsPod }
   it.each([
     [[], '8080/UDP', server, true],
     [[{ port: 8080 }], '8080/TCP', server, true],
@@ -76,7 +76,7 @@ describe('selectors of a policy in shop', () => {
   const inBank = podAt('10.1.0.7', { namespace: 'bank' })
   const inUnread = podAt('10.1.0.8', { namespace: 'unread' })
   const onHost = podAt('192.0.2.1', { spec: { hostNetwork: true } })
-  const dns = { kind: 'pod', pod: usualDnsPod }
+  const dns = { kind: 'pod', pod: typicalDnsPod }
   it.each([
     ['no peers admit everyone', [], outside(), true],
     ['an empty peer admits no one', [{}], web, false],

@@ -21,12 +21,12 @@ export interface NetworkPolicy extends KubeObject {
   readonly spec?: {
     readonly podSelector?: LabelSelector
     readonly policyTypes?: readonly string[]
-    readonly ingress?: readonly WrittenRule[]
-    readonly egress?: readonly WrittenRule[]
+    readonly ingress?: readonly DeclaredRule[]
+    readonly egress?: readonly DeclaredRule[]
   }
 }
 
-interface WrittenRule {
+interface DeclaredRule {
   readonly from?: readonly PolicyPeer[]
   readonly to?: readonly PolicyPeer[]
   readonly ports?: readonly PolicyPort[]
@@ -92,7 +92,7 @@ export interface PolicyEnvironment {
    * A message that makes `ipBlock` matches of Pods undecided. Set if the network plugin (Cilium) does not match Pods by
    * address by default.
    */
-  readonly ipBlockDoubt: string | undefined
+  readonly ipBlockCaveat: string | undefined
 }
 
 /**
@@ -198,14 +198,14 @@ function matchPeer(
       ? pod.namespace === namespace
       : matchNamespace(namespaceSelector, pod.namespace, environment),
   ])
-  return match === true && pod.spec.hostNetwork ? hostNetworkDoubt(pod) : match
+  return match === true && pod.spec.hostNetwork ? hostNetworkCaveat(pod) : match
 }
 
 /**
  * Returns the message for a match that is undecided because a Pod uses the host network. The API does not define how
  * policies treat such Pods.
  */
-export function hostNetworkDoubt({ namespace, name }: KnownPod): string {
+export function hostNetworkCaveat({ namespace, name }: KnownPod): string {
   return `${namespace}/${name} uses the host network, which network plugins treat differently`
 }
 
@@ -229,12 +229,12 @@ function matchBlock(
   if (ip !== undefined) match = contains(block, ip) && !holes.some((hole) => contains(hole, ip))
   else if (block.family !== family) match = false
   else {
-    const doubt = `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
+    const undecided = `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
     const ranges = isPod ? environment.podNetworks.filter(({ family }) => family === block.family) : []
     const shares = isPod ? ranges.map((range) => coverage(range, block, holes)) : [publicCoverage(block, holes)]
-    match = !shares.every((one) => one === 'none') && (shares.every((one) => one === 'all') || doubt)
+    match = !shares.every((one) => one === 'none') && (shares.every((one) => one === 'all') || undecided)
   }
-  return match !== false && isPod ? (environment.ipBlockDoubt ?? match) : match
+  return match !== false && isPod ? (environment.ipBlockCaveat ?? match) : match
 }
 
 const within = (inner: Cidr, outer: Cidr): boolean =>
@@ -264,7 +264,7 @@ function publicCoverage(block: Cidr, holes: readonly Cidr[]): 'all' | 'none' | '
 }
 
 /** A typical CoreDNS Pod, which is assumed when the input has no DNS Pods. */
-export const usualDnsPod: KnownPod = {
+export const typicalDnsPod: KnownPod = {
   ref: { kind: 'Deployment', namespace: 'kube-system', name: 'coredns' },
   object: {},
   name: 'coredns',

@@ -13,14 +13,14 @@ import {
 } from '@kubewire/kube-model'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Input } from '../input/input.ts'
-import { knows, oncePer } from '../input/knows.ts'
+import { hasAllOfKind, oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { policyGenerators } from './generated-policies.ts'
 import {
   allMatch,
   type Direction,
   type Flow,
-  hostNetworkDoubt,
+  hostNetworkCaveat,
   matchPeers,
   matchPorts,
   type NetworkPolicy,
@@ -103,7 +103,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const generators = input.isCluster ? [] : policyGenerators(input.objects)
 
   /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
-  const doubtsAbout = (pod: KnownPod, direction: Direction, isAllowed: PolicyMatch): readonly Doubt[] => {
+  const unevaluatedFor = (pod: KnownPod, direction: Direction, isAllowed: PolicyMatch): readonly PartialDecision[] => {
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
     const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment))
     const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
@@ -113,7 +113,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
         isAllowed: `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`,
       })),
       ...partlyRead
-        .filter((kind) => matters(kind) && !knows(input, false, kind, pod.namespace))
+        .filter((kind) => matters(kind) && !hasAllOfKind(input, false, kind, pod.namespace))
         .map((kind) => ({ isAllowed: `it needs permission to list ${kind} objects for namespace ${pod.namespace}` })),
     ]
   }
@@ -122,7 +122,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
    * Returns a reason for each malformed, unrendered or generated NetworkPolicy that could select the Pod. Policies are
    * additive, so these cannot deny what another rule allows.
    */
-  const unreadFor = ({ namespace, labels }: KnownPod, direction: Direction): readonly Doubt[] => [
+  const unreadFor = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
     ...malformed
       .filter(({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels))
       .map((doubted) => ({
@@ -154,7 +154,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
           ports: matchPorts(rule, flow),
         })),
       )
-    const byRules = (): Doubt => {
+    const byRules = (): PartialDecision => {
       const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
       if (results.includes(true)) return { isAllowed: true }
       const [unread] = unreadFor(pod, direction)
@@ -163,25 +163,25 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       const open = results.findIndex((one) => one !== false)
       if (open >= 0) return { isAllowed: results[open] ?? false, doubted: rules[open]?.policy }
       const isAllowed = pod.spec.hostNetwork
-        ? hostNetworkDoubt(pod)
+        ? hostNetworkCaveat(pod)
         : direction === 'ingress' && isOwnNode(input, pod, other)
       return typeof isAllowed === 'string' ? { isAllowed, doubted: policies[0] } : { isAllowed }
     }
     const result = byRules()
-    const [doubt = result] = doubtsAbout(pod, direction, result.isAllowed)
-    return { isolating: policies, rules, ...doubt }
+    const [decision = result] = unevaluatedFor(pod, direction, result.isAllowed)
+    return { isolating: policies, rules, ...decision }
   }
   return { all, environment, isolating, decide }
 }
 
-type Doubt = Pick<PolicyDecision, 'isAllowed' | 'doubted'>
+type PartialDecision = Pick<PolicyDecision, 'isAllowed' | 'doubted'>
 
 /** Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. */
 function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatch {
   if (client.kind === 'pod' && client.pod.spec.hostNetwork) {
     const { nodeName } = client.pod
     const isElsewhere = pod.nodeName !== undefined && nodeName !== undefined && pod.nodeName !== nodeName
-    if (!isElsewhere) return hostNetworkDoubt(client.pod)
+    if (!isElsewhere) return hostNetworkCaveat(client.pod)
   }
   const isClient = (node: Node | undefined): boolean =>
     node?.status?.addresses?.some(({ address }) => address === client.ip?.text) === true
@@ -210,9 +210,9 @@ function environmentOf(input: Input, isComplete: boolean): PolicyEnvironment {
     ({ apiVersion, metadata }) => apiVersion?.startsWith('cilium.io/') || metadata?.labels?.['k8s-app'] === 'cilium',
   )
   return {
-    namespaceLabels: (name) => namespaces.get(name) ?? (knows(input, isComplete, 'Namespace') ? {} : undefined),
+    namespaceLabels: (name) => namespaces.get(name) ?? (hasAllOfKind(input, isComplete, 'Namespace') ? {} : undefined),
     podNetworks: podNetworks.length > 0 ? podNetworks : privateNetworks,
-    ipBlockDoubt: hasCilium
+    ipBlockCaveat: hasCilium
       ? 'only an ipBlock matches the Pod, and Cilium by default does not match Pods by address'
       : undefined,
   }

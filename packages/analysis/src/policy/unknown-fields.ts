@@ -22,14 +22,16 @@ const policy: Shape = {
  * none.
  */
 export const unknownField: (object: KubeObject) => string | undefined = oncePer((object) =>
-  strangers(object, policy, '')[0]?.slice(1),
+  unknownPaths(object, policy, '')[0]?.slice(1),
 )
 
-function strangers(value: unknown, shape: Shape, path: string): readonly string[] {
+function unknownPaths(value: unknown, shape: Shape, path: string): readonly string[] {
   if (shape === true || typeof value !== 'object' || value === null) return []
-  if (Array.isArray(value)) return value.flatMap((item, at) => strangers(item, shape, `${path}[${at}]`))
+  if (Array.isArray(value)) return value.flatMap((item, at) => unknownPaths(item, shape, `${path}[${at}]`))
   return Object.entries(value).flatMap(([field, part]) => {
     if (part === undefined) return []
-    return Object.hasOwn(shape, field) ? strangers(part, shape[field] ?? true, `${path}.${field}`) : `${path}.${field}`
+    return Object.hasOwn(shape, field)
+      ? unknownPaths(part, shape[field] ?? true, `${path}.${field}`)
+      : `${path}.${field}`
   })
 }

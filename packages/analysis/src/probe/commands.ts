@@ -9,7 +9,7 @@ import { shellArg } from '../report/escape.ts'
 export const checkSeconds = 6
 
 /** How much of one check's output is read. It is enough to detect response headers larger than 32 KiB. */
-export const mostOutputBytes = 36_000
+export const maxOutputBytes = 36_000
 
 /** One DNS lookup, TCP connection or HTTP request to attempt. `host` is the Host header. */
 export interface ProbeCheck {

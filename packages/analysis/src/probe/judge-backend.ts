@@ -6,7 +6,7 @@ import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import { checkSeconds, type ProbeCheck } from './commands.ts'
-import type { BackendSeen } from './observe.ts'
+import type { BackendObservations } from './observe.ts'
 import { type ClientPath, type ProbeBackend, portField } from './plan-probe.ts'
 import { isConnected, isGood, isLoopback, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 import { diagnoseReadiness } from './readiness.ts'
@@ -40,7 +40,7 @@ export function diagnoseBackend(
   clientPath: ClientPath,
   backend: ProbeBackend,
   direct: ProbeReply | undefined,
-  seen: BackendSeen,
+  seen: BackendObservations,
   suspects: CandidateCauses,
 ): Hop | undefined {
   const { pod, check } = backend
@@ -87,7 +87,7 @@ export function diagnoseReply(
   responder: Responder,
   check: ProbeCheck,
   reply: ProbeReply,
-  seen: BackendSeen = {},
+  seen: BackendObservations = {},
 ): Hop | undefined {
   if (isGood(reply)) return undefined
   const { stage, name, object, route, requestedPath = check.path } = responder
@@ -233,13 +233,13 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
   const origin = portField(backend)
-  const twin = sockets?.find(({ port }) => port === check.port)
-  if (twin !== undefined)
+  const samePort = sockets?.find(({ port }) => port === check.port)
+  if (samePort !== undefined)
     return fails('backend', {
-      what: `${what}, but on ${twin.protocol} port ${check.port}`,
+      what: `${what}, but on ${samePort.protocol} port ${check.port}`,
       object: origin.object,
       field: origin.field.replace('targetPort', 'protocol'),
-      fix: `use the protocol ${twin.protocol}`,
+      fix: `use the protocol ${samePort.protocol}`,
     })
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
   const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
@@ -275,7 +275,7 @@ function blocked(
   clientPath: ClientPath,
   backend: ProbeBackend,
   direct: ProbeReply,
-  seen: BackendSeen,
+  seen: BackendObservations,
   { policy }: CandidateCauses,
 ): Hop {
   const { pod, check } = backend

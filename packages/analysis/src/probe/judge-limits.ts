@@ -3,13 +3,13 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { fails, type Hop } from '../engine/hop.ts'
-import { nginx } from '../engine/ingress-rules.ts'
+import { nginxPrefix } from '../engine/ingress-rules.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
 import { checkSeconds } from './commands.ts'
 import type { ProbeReply } from './read-output.ts'
 
 /** A backend's reply to a direct request, and its controller's limits on responses. */
-export interface OwnAnswer {
+export interface BackendReply {
   readonly reply: ProbeReply | undefined
   readonly limits: ResponseLimits | undefined
 }
@@ -19,7 +19,7 @@ export function diagnoseLimits(
   controller: string,
   route: ObjectRef | undefined,
   { status, outcome }: ProbeReply,
-  { reply, limits }: OwnAnswer,
+  { reply, limits }: BackendReply,
 ): Hop | undefined {
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
   const { headerBytes = 0 } = reply
@@ -27,7 +27,7 @@ export function diagnoseLimits(
     fails('route', {
       what: `${controller} ${status ? `answers ${status}` : 'does not answer in time'}: ${why}`,
       object: route,
-      field: `metadata.annotations["${nginx}${annotation}"]`,
+      field: `metadata.annotations["${nginxPrefix}${annotation}"]`,
       fix: `set ${annotation} to ${value}`,
     })
   if (status === 502 && headerBytes > limits.headerBytes)

@@ -2,15 +2,15 @@
 // backend explains that reply. The results are hops, the steps of the connection's path. Called from judge.ts.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
-import { fails, type Hop, shared, unknown, verdictOf } from '../engine/hop.ts'
+import { combineShares, fails, type Hop, unknown, verdictOf } from '../engine/hop.ts'
 import { stateOf } from '../engine/no-backend.ts'
 import type { ExplainContext } from '../engine/scene.ts'
 import type { ProbeCheck } from './commands.ts'
 import { type CandidateCauses, diagnoseBackend, diagnoseReply } from './judge-backend.ts'
-import { diagnoseLimits, type OwnAnswer } from './judge-limits.ts'
+import { type BackendReply, diagnoseLimits } from './judge-limits.ts'
 import { diagnoseName, leadsElsewhere } from './judge-name.ts'
 import { diagnoseCertificate, diagnoseServerName } from './judge-tls.ts'
-import type { PathObservations, ProbeExchange, Seen } from './observe.ts'
+import type { Observations, PathObservations, ProbeExchange } from './observe.ts'
 import { isMeshed, type ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
@@ -27,7 +27,7 @@ export interface PathDiagnosis {
 export function diagnosePath(
   plan: ProbePlan,
   seen: PathObservations,
-  backends: Seen['backends'],
+  backends: Observations['backends'],
   suspects: CandidateCauses,
 ): PathDiagnosis {
   const { clientPath, exchanges, direct } = seen
@@ -36,15 +36,15 @@ export function diagnosePath(
   const each = clientPath.backends.flatMap((backend) => {
     const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
     if (hop === undefined) return []
-    const isInDoubt =
+    const isUncertain =
       hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
     const forwarded = backends.get(backend)?.forwarded?.outcome
     const isSilent = [direct.get(backend)?.outcome, forwarded].includes('silent')
-    const isBorneOut =
+    const isConfirmed =
       hop.verdict === 'unknown' &&
       last !== undefined &&
       (forwarded === 'refused' ? !isGood(last.reply) : isSilent && last.reply.status === 504)
-    return { ...hop, verdict: isInDoubt ? 'unknown' : isBorneOut ? 'fails' : hop.verdict }
+    return { ...hop, verdict: isUncertain ? 'unknown' : isConfirmed ? 'fails' : hop.verdict }
   })
   const isAllBad = each.length === clientPath.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
   // If the real request worked, ignore failures of checks that only imitate its last part. A direct check from the
@@ -52,7 +52,7 @@ export function diagnosePath(
   const isImitation = clientPath.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
   const isOverruled = works && isAllBad && isImitation
   const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - each.length }, () => []) : []
-  const behind = (isOverruled ? [] : shared([...each.map((hop) => [hop]), ...unseen], 'endpoints')).map(
+  const backendHops = (isOverruled ? [] : combineShares([...each.map((hop) => [hop]), ...unseen], 'endpoints')).map(
     (hop): Hop =>
       works && hop.verdict === 'fails'
         ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` }
@@ -63,11 +63,11 @@ export function diagnosePath(
   const proxy = clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
   const name = diagnoseName(plan.context, seen)
-  const connection = diagnoseConnection(plan, seen, name, behind, backends, suspects)
+  const connection = diagnoseConnection(plan, seen, name, backendHops, backends, suspects)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
   // cluster DNS.
   const isNameSecond = name?.verdict === 'fails' && seen.clusterIp !== undefined && !isConnected(seen.clusterIp)
-  const rest = [...connection, ...behind]
+  const rest = [...connection, ...backendHops]
   return {
     hops: name === undefined ? rest : isNameSecond ? [...rest, name] : [name, ...rest],
     works,
@@ -102,8 +102,8 @@ function diagnoseConnection(
   { context, settings }: ProbePlan,
   seen: PathObservations,
   name: Hop | undefined,
-  behind: readonly Hop[],
-  backends: Seen['backends'],
+  backendHops: readonly Hop[],
+  backends: Observations['backends'],
   suspects: CandidateCauses,
 ): readonly Hop[] {
   const { clientPath, exchanges } = seen
@@ -112,7 +112,8 @@ function diagnoseConnection(
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
     limits: backend.limits,
   }))
-  const answer = (exchange: ProbeExchange): Hop | undefined => diagnoseAnswer(seen, exchange, behind, own, suspects)
+  const answer = (exchange: ProbeExchange): Hop | undefined =>
+    diagnoseAnswer(seen, exchange, backendHops, own, suspects)
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
     const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, suspects.route)
     const hops = [answer(last) ?? diagnoseRedirect(exchanges, suspects), diagnoseProxy(seen)].flatMap(
@@ -120,13 +121,15 @@ function diagnoseConnection(
     )
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
     // client.
-    return certificate && verdictOf([...hops, ...behind]) === 'reaches' ? [certificate] : hops
+    return certificate && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificate] : hops
   }
   const byAddress = clientPath.clusterIp && seen.clusterIp && { check: clientPath.clusterIp, reply: seen.clusterIp }
   const attempt = name?.verdict === 'fails' ? byAddress : last
   const { check, name: controller, pod } = clientPath.front ?? {}
   const unconnected =
-    attempt && !isConnected(attempt.reply) ? diagnoseUnconnected(context, seen, attempt, behind, suspects) : undefined
+    attempt && !isConnected(attempt.reply)
+      ? diagnoseUnconnected(context, seen, attempt, backendHops, suspects)
+      : undefined
   if (seen.front?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {
@@ -146,14 +149,14 @@ function diagnoseUnconnected(
   context: ExplainContext,
   { clientPath, direct, front, exchanges }: PathObservations,
   { check, reply }: ProbeExchange,
-  behind: readonly Hop[],
+  backendHops: readonly Hop[],
   { policy }: CandidateCauses,
 ): Hop | undefined {
   const { client, service } = clientPath
   const what = `${printCheck(check)} ${printReply(reply)}`
   const object = service && refOf(service, 'Service')
   const replies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
-  const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(behind))
+  const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(backendHops))
   const isExplained =
     replies.length > 0 ? !replies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
   if (hasBackendFailure && isExplained) return undefined
@@ -191,21 +194,21 @@ function diagnoseUnconnected(
 function diagnoseAnswer(
   { clientPath }: PathObservations,
   { check, reply }: ProbeExchange,
-  behind: readonly Hop[],
-  own: readonly OwnAnswer[],
+  backendHops: readonly Hop[],
+  own: readonly BackendReply[],
   { route, policy }: CandidateCauses,
 ): Hop | undefined {
   if (isGood(reply)) return undefined
   const { front, service } = clientPath
   const { status } = reply
   const isRedirected = check.path !== (clientPath.destination ?? check).path
-  const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(behind))
+  const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(backendHops))
   const limit = mayBeLimit && own.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
-  const certain = limit || (verdictOf(behind) === 'reaches' && diagnoseServerName({ check, reply }))
+  const certain = limit || (verdictOf(backendHops) === 'reaches' && diagnoseServerName({ check, reply }))
   if (certain) return certain
   const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one.reply?.status === status))
   const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
-  if (verdictOf(behind) !== 'reaches' && !isOfFront && !isRedirected) return undefined
+  if (verdictOf(backendHops) !== 'reaches' && !isOfFront && !isRedirected) return undefined
   const name = front?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
   const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
   const hop = diagnoseReply({ stage: front ? 'route' : 'service', name, object }, check, reply)

@@ -3,11 +3,11 @@
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import {
+  combineShares,
   type Diagnosis,
   decidingHop,
   type Hop,
   passes,
-  shared,
   type UntriedHop,
   unknown,
   verdictOf,
@@ -15,7 +15,7 @@ import {
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { CandidateCauses } from './judge-backend.ts'
 import { diagnosePath, printCheck } from './judge-way.ts'
-import type { Seen } from './observe.ts'
+import type { Observations } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'
 import type { ProbeSession } from './session.ts'
@@ -47,13 +47,13 @@ export interface Probed extends Diagnosis {
 export function diagnoseProbe(
   plan: ProbePlan,
   predicted: Diagnosis,
-  seen: Seen,
+  seen: Observations,
   session: Pick<ProbeSession, 'gaps' | 'changes'>,
 ): Probed {
   const suspects = suspectsOf(predicted)
   const diagnoses = seen.clientPaths.map((clientPath) => diagnosePath(plan, clientPath, seen.backends, suspects))
   const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
-  const observed = shared(
+  const observed = combineShares(
     diagnoses.map(({ hops }) => hops),
     'client Pods',
   )
@@ -119,9 +119,9 @@ function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
 }
 
 function suspectsOf({ hops }: Diagnosis): CandidateCauses {
-  const doubted = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
+  const unevaluated = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
   return {
-    policy: doubted.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
+    policy: unevaluated.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
     route: hops.flatMap(({ objects }) => objects).findLast(({ kind }) => /^Ingress$|Route$/.test(kind)),
   }
 }
@@ -133,7 +133,7 @@ function suspectsOf({ hops }: Diagnosis): CandidateCauses {
 function merge(
   predicted: readonly Hop[],
   observed: readonly UntriedHop[],
-  seen: Seen,
+  seen: Observations,
   works: boolean,
   notes: string[],
 ): readonly ProbedHop[] {
@@ -161,8 +161,8 @@ function merge(
       notes.push(`not decided: ${what}`)
       return []
     }
-    const isBorneOut = verdict !== 'unknown' && lasts.some((reply) => reply !== undefined && !isGood(reply))
-    return [{ ...hop, basis: isBorneOut ? 'observed' : 'predicted' }]
+    const isConfirmed = verdict !== 'unknown' && lasts.some((reply) => reply !== undefined && !isGood(reply))
+    return [{ ...hop, basis: isConfirmed ? 'observed' : 'predicted' }]
   })
   const marked = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
   const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
@@ -176,7 +176,7 @@ function merge(
 }
 
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
-function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Seen): boolean {
+function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Observations): boolean {
   if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
   if (stage !== 'egress' && stage !== 'ingress') return false
   return (

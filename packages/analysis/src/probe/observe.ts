@@ -45,7 +45,7 @@ export interface PathObservations {
 }
 
 /** The observations of one backend Pod. All replies here were obtained through a port-forward. */
-export interface BackendSeen {
+export interface BackendObservations {
   readonly sockets?: readonly ListeningSocket[] | undefined
   readonly forwarded?: ProbeReply | undefined
   /** The reply to the same request with HTTP and HTTPS swapped. */
@@ -57,15 +57,15 @@ export interface BackendSeen {
 }
 
 /** All observations of one probe. */
-export interface Seen {
+export interface Observations {
   readonly clientPaths: readonly PathObservations[]
-  readonly backends: ReadonlyMap<ProbeBackend, BackendSeen>
+  readonly backends: ReadonlyMap<ProbeBackend, BackendObservations>
 }
 
-const mostRedirects = 4
+const maxRedirects = 4
 
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
-export async function observe({ clientPaths }: ProbePlan, session: ProbeSession): Promise<Seen> {
+export async function observe({ clientPaths }: ProbePlan, session: ProbeSession): Promise<Observations> {
   const batches = batchesOf(clientPaths)
   const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
   const output = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string> =>
@@ -88,7 +88,7 @@ export async function observe({ clientPaths }: ProbePlan, session: ProbeSession)
       front: !first?.status && front?.pod && front.check ? await session.forward(front.pod, front.check) : undefined,
     }
   }
-  const observeOne = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendSeen]> => {
+  const observeOne = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendObservations]> => {
     const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
     const direct = Promise.all(callers.map((caller) => reply(caller, backend.check)))
     return [backend, await observeBackend(session, backend, direct)]
@@ -118,7 +118,7 @@ export function printProbe(plan: ProbePlan): string {
   return [
     printScripts(settings),
     section(
-      `The name and the connections. At most ${mostRedirects} redirects within the host are followed in the same way.`,
+      `The name and the connections. At most ${maxRedirects} redirects within the host are followed in the same way.`,
       batches.flatMap(([origin, checks]) =>
         origin === 'here'
           ? checks.map((check) => localCommand(settings, check))
@@ -137,7 +137,7 @@ export function printProbe(plan: ProbePlan): string {
         readiness?.check ? forwardCommand(settings, pod, readiness.check) : [],
       ),
       ...backends
-        .filter(({ isLeftAlone }) => !isLeftAlone)
+        .filter(({ skipsRequest: isLeftAlone }) => !isLeftAlone)
         .flatMap(({ pod, check }) =>
           (check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]).map((one) =>
             forwardCommand(settings, pod, one),
@@ -168,7 +168,7 @@ function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | '
     add(client, [destination, lookup, clusterIp])
     add(
       caller,
-      backends.filter(({ isLeftAlone }) => !isLeftAlone).map(({ check }) => check),
+      backends.filter(({ skipsRequest: isLeftAlone }) => !isLeftAlone).map(({ check }) => check),
     )
   }
   return batches
@@ -187,7 +187,7 @@ async function followRedirects(
   if (client === undefined || destination === undefined || first === undefined) return []
   let last = { check: destination, reply: first }
   const exchanges = [last]
-  while (last.reply.location !== undefined && exchanges.length <= mostRedirects) {
+  while (last.reply.location !== undefined && exchanges.length <= maxRedirects) {
     const redirect = redirectOf(last.check, last.reply.location)
     if (redirect.kind !== 'follow' || exchanges.some(({ check }) => isSameRequest(check, redirect.check))) break
     const [output = ''] = await session.check(client, [redirect.check])
@@ -205,9 +205,9 @@ async function followRedirects(
  */
 async function observeBackend(
   session: ProbeSession,
-  { pod, check, isLeftAlone, readiness }: ProbeBackend,
+  { pod, check, skipsRequest: isLeftAlone, readiness }: ProbeBackend,
   pending: Promise<readonly (ProbeReply | undefined)[]>,
-): Promise<BackendSeen> {
+): Promise<BackendObservations> {
   if (pod === undefined) return {}
   const [listed, direct] = await Promise.all([session.sockets(pod, false), pending])
   const isHttp = check.kind !== 'tcp'

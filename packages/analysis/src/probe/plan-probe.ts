@@ -4,7 +4,7 @@
 import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { followQuestion } from '../engine/diagnosis.ts'
 import { frontService } from '../engine/entrance.ts'
-import type { Leg, Legs, ResponseLimits, ServiceCall } from '../engine/plan.ts'
+import type { PendingStep, ResponseLimits, ServiceCall, StepInputs } from '../engine/plan.ts'
 import { beyondEndpoint, requestTo } from '../engine/proxy-service.ts'
 import { type ConnectionTarget, type Question, readTarget } from '../engine/read-question.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions, externalAddresses } from '../engine/scene.ts'
@@ -30,7 +30,7 @@ export interface ProbeBackend {
    * True if the request is not sent to this endpoint: the protocol is not TCP, the Pod is not ready, or the address is
    * the client's own loopback.
    */
-  readonly isLeftAlone: boolean
+  readonly skipsRequest: boolean
   /** The controller's limits on responses, if the controller is simulated. */
   readonly limits?: ResponseLimits | undefined
   /** The failing readiness probe, if the Pod is not ready. */
@@ -79,8 +79,8 @@ export interface ProbePlan {
   readonly gaps: readonly string[]
 }
 
-const mostClients = 3
-const mostBackends = 8
+const maxClients = 3
+const maxBackends = 8
 
 /**
  * Checks that the request is safe to send: GET or HEAD, without a body, and with a well-formed host and headers.
@@ -112,18 +112,18 @@ export async function planProbe(
 ): Promise<ProbePlan> {
   checkProbe(question)
   const target = readTarget(question)
-  const legs: AnyLeg[] = []
+  const legs: AnyStep[] = []
   const context = createExplainContext(input, options)
-  await followQuestion(context, question, (leg) => legs.push(leg as AnyLeg))
+  await followQuestion(context, question, (leg) => legs.push(leg as AnyStep))
   const clients = byClient(legs)
   const gaps = new Set<string>()
   const known = new Map<string, ProbeBackend>()
-  const clientPaths = [...clients].slice(0, mostClients).map(([from, own]) => {
+  const clientPaths = [...clients].slice(0, maxClients).map(([from, own]) => {
     const clientPath = clientPathOf(context, target, from, own)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
     const backends = clientPath.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
-      if (!known.has(key) && known.size < mostBackends) known.set(key, backend)
+      if (!known.has(key) && known.size < maxBackends) known.set(key, backend)
       return known.get(key) ?? []
     })
     if (backends.length < clientPath.backendCount)
@@ -133,7 +133,7 @@ export async function planProbe(
     if (clientPath.backends.some(({ protocol }) => protocol !== 'TCP')) gaps.add('only TCP connections are tried')
     return { ...clientPath, backends }
   })
-  if (clients.size > mostClients) gaps.add(`only ${mostClients} of ${clients.size} client Pods are probed`)
+  if (clients.size > maxClients) gaps.add(`only ${maxClients} of ${clients.size} client Pods are probed`)
   const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
   return {
     context,
@@ -164,12 +164,12 @@ export function portField({ call, pod }: ProbeBackend): {
     : { object: pod?.ref, field: '' }
 }
 
-type AnyLeg = { [Name in keyof Legs]: Leg<Name> }[keyof Legs]
+type AnyStep = { [Name in keyof StepInputs]: PendingStep<Name> }[keyof StepInputs]
 
 /** Groups the steps of the offline prediction by client, omitting the steps of its DNS query. */
-function byClient(legs: readonly AnyLeg[]): ReadonlyMap<Peer, readonly AnyLeg[]> {
-  const clients = new Map<Peer, AnyLeg[]>()
-  let own: AnyLeg[] = []
+function byClient(legs: readonly AnyStep[]): ReadonlyMap<Peer, readonly AnyStep[]> {
+  const clients = new Map<Peer, AnyStep[]>()
+  let own: AnyStep[] = []
   for (const leg of legs) {
     if ((leg.hop === 'name' || leg.hop === 'address' || leg.hop === 'namedService') && !clients.has(leg.given.from)) {
       own = []
@@ -185,7 +185,7 @@ function clientPathOf(
   context: ExplainContext,
   target: ConnectionTarget,
   from: Peer,
-  legs: readonly AnyLeg[],
+  legs: readonly AnyStep[],
 ): ClientPath {
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
   const routeAt = legs.findIndex(({ hop }) => hop === 'route')
@@ -244,7 +244,12 @@ function outerAddress({ snapshot }: ExplainContext, { service, port, via }: Serv
   return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
 }
 
-function frontOf(context: ExplainContext, route: Legs['route'], request: ProbeCheck, before: readonly AnyLeg[]): Front {
+function frontOf(
+  context: ExplainContext,
+  route: StepInputs['route'],
+  request: ProbeCheck,
+  before: readonly AnyStep[],
+): Front {
   const { entrance: entryPoint, controller } = route
   const pod = runningPod(controller)
   const service = pod && frontService(context, [pod], request.port)
@@ -265,9 +270,9 @@ function frontOf(context: ExplainContext, route: Legs['route'], request: ProbeCh
  * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
  * plugin may not enforce it.
  */
-function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly AnyLeg[]): readonly ProbeBackend[] {
+function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly AnyStep[]): readonly ProbeBackend[] {
   const backends = new Map<string, ProbeBackend>()
-  let route: Legs['route'] | undefined
+  let route: StepInputs['route'] | undefined
   let loopback: Ip | undefined
   for (const leg of legs) {
     if (leg.hop === 'route') route = leg.given
@@ -294,7 +299,7 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly
       check,
       call,
       isGuess: isRouted && (sent === undefined || route?.entrance.isOther === true),
-      isLeftAlone: protocol !== 'TCP' || loopback !== undefined,
+      skipsRequest: protocol !== 'TCP' || loopback !== undefined,
       limits: routed?.limits,
     })
   }

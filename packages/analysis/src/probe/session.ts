@@ -33,7 +33,7 @@ export interface ProbeSession {
   readonly changes: readonly string[]
 }
 
-const mostContainers = 2
+const maxContainers = 2
 const noProgram = /executable file .*not found|exec: .*no such file or directory/i
 
 /** Reports whether the Pod's namespace enforces the Pod Security level `restricted`. */
@@ -81,7 +81,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
     const result = await run(command(existing))
     const lacks = noProgram.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
     if (!lacks || !mayAdd || !settings.image || existing) return result
-    if (!containers.has(pod) && containers.size < mostContainers) containers.set(pod, addContainer(pod))
+    if (!containers.has(pod) && containers.size < maxContainers) containers.set(pod, addContainer(pod))
     const container = await containers.get(pod)
     return container === undefined ? result : run(command(container))
   }

@@ -1,7 +1,7 @@
 // Prints which clients NetworkPolicy allows to reach each Service, as stable text for the snapshot tests of
 // `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
-import { accessOf, calleesOf, clientsOf, type PolicyAccess } from '../engine/connections.ts'
+import { calleesOf, clientsOf, type PolicyAccess, policyAccessOf } from '../engine/connections.ts'
 import { createExplainContext, type ExplainOptions, peerOf } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import type { Peer } from '../policy/network-policy.ts'
@@ -14,13 +14,13 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
     .map(([name, pod]) => [name, peerOf(pod)] as const)
   const others = 'Pods of other namespaces'
   const lines = [...calleesOf(context).values()].flatMap((callee) => {
-    const strangers: readonly (readonly [string, Peer])[] = [
+    const unknownClients: readonly (readonly [string, Peer])[] = [
       ...(callee.service ? [[others, { kind: 'unseen', name: others }] as const] : []),
       ...(callee.isExposed ? [['clients outside the cluster', { kind: 'address' }] as const] : []),
     ]
-    const clients = [...workloads, ...strangers].map(([name, peer]) => ({
+    const clients = [...workloads, ...unknownClients].map(([name, peer]) => ({
       name,
-      access: accessOf(context, peer, callee),
+      access: policyAccessOf(context, peer, callee),
     }))
     const note = (access: PolicyAccess): string => (access === 'allowed' ? '' : ` (${access})`)
     const callers = clients.every(({ access }) => access === 'allowed')

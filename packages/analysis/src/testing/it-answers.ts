@@ -1,7 +1,7 @@
 // Runs table-driven tests of `explain`. Each row has objects, a connection and the expected result.
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
-import { diagnosisOf, followQuestion, withUnread } from '../engine/diagnosis.ts'
+import { accountForUnreadInput, diagnosisOf, followQuestion } from '../engine/diagnosis.ts'
 import { type Diagnosis, decidingHop } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { Question } from '../engine/read-question.ts'
@@ -76,7 +76,7 @@ function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }:
 /** Runs `explain` without simulating fixes and without lint, which take most of its time. */
 async function withoutTrying(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
   const context = createExplainContext(input, options)
-  return diagnosisOf(context, question.to, withUnread(input, await followQuestion(context, question)))
+  return diagnosisOf(context, question.to, accountForUnreadInput(input, await followQuestion(context, question)))
 }
 
 function answerOf(diagnosis: Diagnosis): object {

@@ -11,7 +11,7 @@ import { object, service } from './objects.ts'
 import { runningCluster } from './outcome.ts'
 
 /** A test's deviations from a healthy cluster in which the Pod `client` requests `http://api`. */
-export interface World extends Partial<Question>, Partial<ProbeOptions>, Pick<Input, 'partial'> {
+export interface ProbeFixture extends Partial<Question>, Partial<ProbeOptions>, Pick<Input, 'partial'> {
   readonly objects?: readonly KubeObject[]
   readonly replicas?: number
   /**
@@ -47,28 +47,28 @@ export function answer(status: number, rest = ''): string {
 
 /** Plans and runs a probe against the fake cluster, and returns the commands that it ran. */
 export async function probeIn(
-  world: World,
+  fixture: ProbeFixture,
 ): Promise<{ probed: Probed; plan: ProbePlan; commands: readonly ProbeCommand[] }> {
-  const { objects = [], replicas = 1 } = world
+  const { objects = [], replicas = 1 } = fixture
   const usual = [
     pod('client', '10.244.0.9'),
     ...Array.from({ length: replicas }, (_, index) => pod(`api-${index + 1}`, `10.244.1.${index + 1}`)),
     service('api', { clusterIP: '10.96.0.80' }),
   ]
   const byName = new Map([...usual, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
-  const input = { ...runningCluster([...byName.values()]), ...(world.partial && { partial: world.partial }) }
-  const question = { from: 'pod/client', to: 'http://api', ...world }
-  const plan = await planProbe(input, question, { scripts, ...world })
+  const input = { ...runningCluster([...byName.values()]), ...(fixture.partial && { partial: fixture.partial }) }
+  const question = { from: 'pod/client', to: 'http://api', ...fixture }
+  const plan = await planProbe(input, question, { scripts, ...fixture })
   const commands: ProbeCommand[] = []
   const probed = await probe(plan, await explain(input, question), async (command) => {
     commands.push(command)
-    return resultOf(world, command)
+    return resultOf(fixture, command)
   })
   return { probed, plan, commands }
 }
 
 function resultOf(
-  { outputs = {}, errors = {}, sockets = ['tcp 00000000:1F90'] }: World,
+  { outputs = {}, errors = {}, sockets = ['tcp 00000000:1F90'] }: ProbeFixture,
   command: ProbeCommand,
 ): ProbeCommandResult {
   const { kubectl = [], node } = command

@@ -63,9 +63,9 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
       last?.explanation.outcome === 'failure' &&
       serviceKeys.length > 0 &&
       serviceKeys.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
-    const doubt = isUnseen ? ', unless the Service is defined outside these files' : ''
+    const caveat = isUnseen ? ', unless the Service is defined outside these files' : ''
     return {
-      explanation: { ...explanation, what: explanation.what + doubt, steps: [...(explanation.steps ?? []), ...hints] },
+      explanation: { ...explanation, what: explanation.what + caveat, steps: [...(explanation.steps ?? []), ...hints] },
       problems: [...input.problems, ...problems],
       notes: [...notes, ...(client === '' ? [] : assumedAddressNote(client, snapshot))],
     }

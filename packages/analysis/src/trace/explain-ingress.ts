@@ -14,7 +14,7 @@ import { parsePlace } from '../layers/proxy-place.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
 import { noEndpointReason } from './hints/no-endpoint-reason.ts'
-import { runtimeDoubts } from './hints/runtime-doubts.ts'
+import { runtimeWarnings } from './hints/runtime-doubts.ts'
 import { unservedHost } from './hints/unserved-host.ts'
 import { resolvePlace } from './resolve-place.ts'
 
@@ -76,17 +76,17 @@ export function explainIngress(
   const [target] = decision.targets
   const isUnseen =
     !input.isCluster && decision.kind === 'no-endpoints' && target && target.backend.service === undefined
-  const doubt = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
+  const caveat = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
     ...noEndpointReason(createExplainContext({ ...input, snapshot }, {}), decision),
-    ...runtimeDoubts(snapshot, model, trace, traced),
+    ...runtimeWarnings(snapshot, model, trace, traced),
     ...unservedHost(snapshot, translation, request.host),
     ...routeHints(snapshot, model, request, traced),
   ]
   return {
     trace,
-    explanation: { ...explanation, what: explanation.what + doubt, steps },
+    explanation: { ...explanation, what: explanation.what + caveat, steps },
     problems: [...input.problems, ...problems, ...predictSnippetFaults(snapshot, translation)],
     notes: client.notes,
   }

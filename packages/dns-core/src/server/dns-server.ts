@@ -237,10 +237,10 @@ function createListener(
 }
 
 /** COMPAT: drops a reply whose code is above 15 if it has no OPT record, which such a code needs. */
-function unlessTooLarge(answer: Answer, query: Query): Answer {
-  const isUnsayable =
+function dropIfRcodeNeedsOpt(answer: Answer, query: Query): Answer {
+  const cannotEncodeRcode =
     answer.kind === 'reply' && answer.reply.rcode > 15 && negotiateOpt(query, answer.reply) === undefined
-  return isUnsayable ? { kind: 'none', facts: answer.facts } : answer
+  return cannotEncodeRcode ? { kind: 'none', facts: answer.facts } : answer
 }
 
 /** Returns the codes of the EDNS options that a block's rewrite rules echo. */
@@ -297,7 +297,8 @@ function runGuarded(
   context: ChainContext,
   boundary: ErrorBoundary,
 ): Eventually<Answer> {
-  const finish = (outcome: Outcome): Answer => unlessTooLarge(answerOf(outcome, entry.facts, context.answeredBy), query)
+  const finish = (outcome: Outcome): Answer =>
+    dropIfRcodeNeedsOpt(answerOf(outcome, entry.facts, context.answeredBy), query)
   const recover = (cause: unknown): Answer => {
     if (entry.block.plugins.some(({ name }) => name === 'debug')) throw cause
     boundary.report(entry.facts.server, cause)

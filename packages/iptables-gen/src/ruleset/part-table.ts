@@ -51,7 +51,7 @@ export interface PartChange<P extends TablePart> {
  * Returns a token that identifies a list of parts without retaining it. A WeakRef would keep the list alive until the
  * current job ends, and a caller may create thousands of tables in one job.
  */
-const markOf = oncePer((_: readonly TablePart[]) => Symbol())
+const identityTokenOf = oncePer((_: readonly TablePart[]) => Symbol())
 
 /** An immutable map from chain name to chain, generated from the static chains and the parts. */
 export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<string, Chain> {
@@ -82,7 +82,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   with(frame: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
     const after = new PartTable(this.maker, frame, parts)
     after.#ownCounts = this.#ownCounts
-    after.#change = { from: markOf(this.parts), parts: changes }
+    after.#change = { from: identityTokenOf(this.parts), parts: changes }
     // If this table's rules have been counted, derive the new count from the changes. Otherwise count on demand.
     if (this.#ruleCount === undefined) return after
     let count = this.#ruleCount + countStaticRules(frame) - countStaticRules(this.frame)
@@ -97,7 +97,9 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   /** Returns the parts that were added, removed or replaced since `before`, comparing by identity. */
   changesSince(before: PartTable<P>): readonly PartChange<P>[] {
     if (before.parts === this.parts) return []
-    return this.#change?.from === markOf(before.parts) ? this.#change.parts : comparedParts(before.parts, this.parts)
+    return this.#change?.from === identityTokenOf(before.parts)
+      ? this.#change.parts
+      : comparedParts(before.parts, this.parts)
   }
 
   /** The number of rules outside the built-in chains. */

@@ -11,7 +11,7 @@ import { clientArg, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import type { WorkloadSides } from '../questions/pod-classes.ts'
 import { type PolicyChecks, policyChecks } from '../questions/policy-questions.ts'
-import { clientIn, elsewhere, servicePairs } from '../questions/service-pairs.ts'
+import { clientIn, otherNamespacesClient, servicePairs } from '../questions/service-pairs.ts'
 import { workloadsOf } from '../questions/workloads.ts'
 import type { AccessComparison, AccessEntry } from './entry.ts'
 
@@ -29,8 +29,10 @@ export interface PolicyEntry extends AccessEntry {
 export function connectionEntries(inputs: readonly [Input, Input]): AccessComparison {
   const { entries, notCompared } = serviceEntries(inputs)
   const covered = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
-  const more = workloadEntries(inputs).filter(({ section, concerns }) => !covered.has(`${section} ${concerns[0]}`))
-  return { entries: [...entries, ...more], notCompared }
+  const workloadOnly = workloadEntries(inputs).filter(
+    ({ section, concerns }) => !covered.has(`${section} ${concerns[0]}`),
+  )
+  return { entries: [...entries, ...workloadOnly], notCompared }
 }
 
 /**
@@ -54,17 +56,17 @@ export function serviceEntries(
     if (callee === undefined || old === now) return []
     const isSelf =
       workloadsBehind(callee).every((one) => one === name) && callee.ends.every(({ peer }) => peer.kind === 'pod')
-    const isVague = name === elsewhere && [old, now].some(({ outcome }) => outcome === 'unknown')
+    const isInconclusive = name === otherNamespacesClient && [old, now].some(({ outcome }) => outcome === 'unknown')
     // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
     // of the other side.
-    if (isSelf || isVague || isAssumed(was) !== isAssumed(callee)) return []
+    if (isSelf || isInconclusive || isAssumed(was) !== isAssumed(callee)) return []
     return classify(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
   })
   const groups = groupBy(findings, ({ key, old, now }) => `${key} ${old.outcome} ${now.outcome}`)
-  const entries = [...groups.values()].flatMap(([first, ...more]) => {
+  const entries = [...groups.values()].flatMap(([first, ...workloadOnly]) => {
     if (first === undefined) return []
     const { section, key, callee, name, old, now } = first
-    const clients = [first, ...more].map((one) => one.name)
+    const clients = [first, ...workloadOnly].map((one) => one.name)
     const shown = `${clients.slice(0, 5).join(', ')}${clients.length > 5 ? ` and ${clients.length - 5} more` : ''}`
     const objects = (): readonly ObjectRef[] =>
       [after, before].flatMap((side) => [
@@ -92,8 +94,8 @@ export function serviceEntries(
     ]
     return { section, change, concerns }
   })
-  const left = `connections beyond the ${limit} nearest workloads of each changed one; see the changed policies`
-  return { entries, notCompared: limit === undefined ? [] : [left] }
+  const omitted = `connections beyond the ${limit} nearest workloads of each changed one; see the changed policies`
+  return { entries, notCompared: limit === undefined ? [] : [omitted] }
 }
 
 function workloadsBehind({ ends }: Callee): readonly string[] {
@@ -136,7 +138,7 @@ function entriesOf(
   const [was, is] = [podPolicies(sides[0], 0, checks), podPolicies(sides[1], 1, checks)]
   const findings = connections.flatMap((connection) => {
     const [old, now] = [was.answer(connection), is.answer(connection)]
-    return classify(old, now, { kind: 'policy', isUnwelcome: connection.other.isUnwelcome ?? false })
+    return classify(old, now, { kind: 'policy', isExcluded: connection.other.isExcluded ?? false })
       .filter(({ section }) => section !== 'doubtful')
       .map(({ section }) => ({ section, connection, old, now }))
   })

@@ -4,7 +4,7 @@
 // other names the rule and the protection that it lost.
 
 import type { Input } from '../../input/input.ts'
-import type { AccessAnswer, AnsweringRule, Guard } from '../answers/answer.ts'
+import type { AccessAnswer, Guard, MatchedRule } from '../answers/answer.ts'
 import { annotatedProtections, filterGuards, gatewayExposure } from '../answers/specified-ways.ts'
 import type { RequestFinding } from '../judgement/judge-requests.ts'
 import { printRequest } from '../judgement/witness.ts'
@@ -42,8 +42,8 @@ export function lostOnRule(
     ...(isGone && { after: 'none' }),
     witness,
   })
-  const kept = new Set(writtenGuards(after, now).map(({ name }) => name))
-  const removed = writtenGuards(before, old)
+  const kept = new Set(declaredGuards(after, now).map(({ name }) => name))
+  const removed = declaredGuards(before, old)
     .filter(({ name }) => !kept.has(name) && mayProvide(name, protection))
     .map(({ name, text = 'applies' }) => ({ ...named(name), before: text, after: 'none' }))
   const isNamedElsewhere = removed.length > 0 || isOfSimulatedRoute(compared)
@@ -57,7 +57,7 @@ export function isOfSimulatedRoute({ old, now }: RequestFinding): boolean {
 }
 
 /** Returns the rule's path without a trailing slash, or `/` if there is no rule. */
-export function pathOf(rule: AnsweringRule | undefined): string {
+export function pathOf(rule: MatchedRule | undefined): string {
   return (rule?.path ?? '/').replace(/(.)\/$/, '$1')
 }
 
@@ -95,7 +95,7 @@ function mayProvide(guardName: string, protection: string): boolean {
 /**
  * Returns the protections that annotations and filters declare on the Ingresses, routes and Gateways behind an answer.
  */
-function writtenGuards(input: Input, { objects = [], rule }: AccessAnswer): readonly Guard[] {
+function declaredGuards(input: Input, { objects = [], rule }: AccessAnswer): readonly Guard[] {
   return objects.flatMap((ref) => {
     if (ref.kind === 'Ingress')
       return annotatedProtections(input.snapshot.ingresses.get(ref.name, ref.namespace) ?? {}).guards

@@ -4,7 +4,7 @@
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { isPrivateAddress, printClient } from '../../engine/client.ts'
 import { publicationsOf } from '../../engine/publications.ts'
-import { type AccessAnswer, answerFor, mayGetIn } from '../answers/answer.ts'
+import { type AccessAnswer, answerFor, mayBeAdmitted } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
 import { type PortPath, portPaths } from '../answers/port-ways.ts'
 import type { DiffSide } from '../answers/sides.ts'
@@ -23,7 +23,7 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
   const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
     groupBy(portPaths(side), ({ subject, what }) => `${subject} ${what}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
-  const circumstances = {
+  const context = {
     kind: 'entry',
     oldWorkloads: () => portsOfWorkloads(before.input),
     mayBeServedUnseen: () => onlyUnrendered(after.input, before.input).length > 0,
@@ -43,7 +43,7 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
       .flatMap((address) => clientsAt(address, paths))
       .flatMap((client) => {
         const [old, now] = [answerFor(was, client, closed), answerFor(is, client, closed)]
-        return classify(old, now, circumstances).map((finding) => ({ client, old, now, finding }))
+        return classify(old, now, context).map((finding) => ({ client, old, now, finding }))
       })
       .filter(({ finding }) => finding.section !== 'changes')
     return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
@@ -53,7 +53,10 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
         const [from, to] = isOtherFrontEnd ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
         const address = addressToExplain(client, paths)
         const canExplain =
-          target && address && !(section === 'cut' && mayGetIn(now)) && !hasOtherPath(subject, what, target, address)
+          target &&
+          address &&
+          !(section === 'cut' && mayBeAdmitted(now)) &&
+          !hasOtherPath(subject, what, target, address)
         const explain = canExplain ? [target, '--from', address] : undefined
         const change = {
           subject,

@@ -104,7 +104,7 @@ export function compareRequests(
     }
     return firstOfEach(
       judgeHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
-      traitsOf,
+      dedupKeyOf,
     )
   })
   return { findings, reachedRules }
@@ -113,7 +113,7 @@ export function compareRequests(
 /**
  * Returns a key for removing duplicates: findings with equal keys differ only in the request that demonstrates them.
  */
-function traitsOf(compared: RequestFinding): unknown {
+function dedupKeyOf(compared: RequestFinding): unknown {
   const { section, protection, about } = compared.finding
   const answers = [compared.old, compared.now].map(({ rule, barrier, status, redirect, backends }) =>
     about ? rule?.source : [rule?.source, barrier, status, redirect, backends?.map(printBackend)],
@@ -217,11 +217,11 @@ export function requestChanges(
     } else if (finding.section === 'lostProtections')
       lost.push(lostOnRequest(compared, requestWitness(inputs, compared)))
     else {
-      const isOpen = old.rule?.isUncertain || now.rule?.isUncertain
+      const isImplementationSpecific = old.rule?.isUncertain || now.rule?.isUncertain
       ofRoutes.push({
         subject,
-        verdict: isOpen ? 'implementation-specific' : 'different',
-        question: isOpen ? `${question} (depends on the implementation)` : question,
+        verdict: isImplementationSpecific ? 'implementation-specific' : 'different',
+        question: isImplementationSpecific ? `${question} (depends on the implementation)` : question,
         before: finding.before,
         after: finding.after,
         curl,
@@ -258,13 +258,13 @@ function requestWitness(
   const explain = canExplain ? [...printed.explain, '--from', from, ...credentials] : undefined
   const description = { client: printClient(client), request: printed.request, explain }
   // The cause may be another Ingress for the same host, or a changed Secret or workload in the rule's namespace.
-  const suspects = (): readonly ObjectRef[] => {
+  const otherObjects = (): readonly ObjectRef[] => {
     const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
     const namespaces = new Set([...(old.objects ?? []), ...(now.objects ?? [])].map(({ namespace }) => namespace))
     const nearby = [...differingObjects(inputs).values()].filter(({ metadata }) => namespaces.has(metadata?.namespace))
     return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
   }
-  const witness = witnessOf(inputs, description, old, now, suspects)
+  const witness = witnessOf(inputs, description, old, now, otherObjects)
   return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
 }
 

@@ -47,7 +47,7 @@ function entriesOf(
   sample: ConnectionSample,
   old: AccessAnswer,
   now: AccessAnswer,
-  suspects?: () => readonly ObjectRef[],
+  otherObjects?: () => readonly ObjectRef[],
 ): readonly AccessEntry[] {
   const { subject, question, url } = sample
   return classify(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
@@ -58,7 +58,7 @@ function entriesOf(
       before,
       after,
       ...(url && { url }),
-      witness: witnessOf(inputs, sample, old, now, suspects),
+      witness: witnessOf(inputs, sample, old, now, otherObjects),
     },
   }))
 }
@@ -103,7 +103,7 @@ function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
       inputs,
       { subject, question: `${to} from outside`, client: 'a client outside', request: to, explain: [to] },
       { outcome: 'unknown', text: `port ${ports.join(' or ')} of ${printRef(service)}` },
-      { outcome: 'unknown', text, doubts: [text], objects: [owner] },
+      { outcome: 'unknown', text, uncertainties: [text], objects: [owner] },
     )
   })
 }

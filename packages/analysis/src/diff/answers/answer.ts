@@ -26,7 +26,7 @@ export interface AccessAnswer {
    * For `unknown`: the reasons for the uncertainty. A reason that only the new side has may mean that the connection is
    * cut.
    */
-  readonly doubts?: readonly string[]
+  readonly uncertainties?: readonly string[]
   /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */
   readonly ranges?: string
   readonly backends?: readonly ReachedBackend[]
@@ -34,13 +34,13 @@ export interface AccessAnswer {
   readonly guards?: readonly Guard[]
   /** Headers and settings that do not affect access, by name. */
   readonly details?: { readonly [name: string]: string | undefined }
-  readonly rule?: AnsweringRule | undefined
+  readonly rule?: MatchedRule | undefined
   /** The objects whose fields may have determined the result. */
   readonly objects?: readonly ObjectRef[]
 }
 
 /** The Ingress rule, route rule or port that matches a client's request. */
-export interface AnsweringRule {
+export interface MatchedRule {
   /** The rule's path as written in the manifest. Empty for a port. */
   readonly path: string
   /** Describes what serves the client, such as `Ingress shop/web, class nginx` or `a public load balancer`. */
@@ -98,7 +98,7 @@ export interface Guard {
    * The loss is reported only if a Gateway API route is involved. Between two Ingresses the change is deliberate
    * tuning, but a migration can drop the guard unnoticed.
    */
-  readonly matterOfRoutes?: boolean
+  readonly onlyWithRoutes?: boolean
   /** The name of a broader protection. If that one is lost too, this guard's loss is not reported separately. */
   readonly partOf?: string
   /** Turns the request's `curl` command into one that demonstrates the loss of this guard. */
@@ -141,7 +141,7 @@ function printRanges(accessPath: AccessPath): string {
 export const notServed: AccessAnswer = { outcome: 'out', text: 'answers 404' }
 
 /** Reports whether the client is admitted or might be. */
-export function mayGetIn({ outcome }: AccessAnswer): boolean {
+export function mayBeAdmitted({ outcome }: AccessAnswer): boolean {
   return outcome !== 'out'
 }
 
@@ -161,7 +161,7 @@ export function answerFor(
     ranges: printRanges(accessPath),
     probability: accessPath.probability ?? 1,
   }))
-  const open = answers.filter(mayGetIn)
+  const open = answers.filter(mayBeAdmitted)
   const [first = otherwise] = [...open, ...answers.filter(({ barrier }) => barrier !== undefined), ...answers]
   if (answers.length < 2) return first
   const objects = answers.flatMap((one) => one.objects ?? [])
@@ -181,12 +181,12 @@ export function answerFor(
 }
 
 /** Returns the guard of an answer that has the same name and ID as the given guard. */
-export function guardLike({ name, id }: Guard, { guards = [] }: AccessAnswer): Guard | undefined {
+export function matchingGuard({ name, id }: Guard, { guards = [] }: AccessAnswer): Guard | undefined {
   return guards.find((one) => one.name === name && one.id === id)
 }
 
 function weakestOnAll(guard: Guard, answers: readonly AccessAnswer[]): Guard | undefined {
-  const alike = answers.flatMap((answer) => guardLike(guard, answer) ?? [])
+  const alike = answers.flatMap((answer) => matchingGuard(guard, answer) ?? [])
   return alike.length < answers.length ? undefined : alike.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]
 }
 
@@ -195,20 +195,20 @@ function answerOn(
   { answer, isInternal, filters = [], requirements = [], satisfiesAny }: AccessPath,
   client: Client,
 ): AccessAnswer {
-  const refused = (text: string, barrier?: string): AccessAnswer => ({
+  const rejected = (text: string, barrier?: string): AccessAnswer => ({
     outcome: 'out',
     text,
     barrier,
     rule: answer.rule,
     objects: answer.objects ?? [],
   })
-  if (isInternal && !client.isOnPrivateNetwork) return refused('is not reachable from the internet')
-  if (!mayGetIn(answer)) return answer
+  if (isInternal && !client.isOnPrivateNetwork) return rejected('is not reachable from the internet')
+  if (!mayBeAdmitted(answer)) return answer
   for (const { allowed, denied = [] } of filters) {
-    if (isListed(denied, client.address)) return refused(`denies ${denied.join(', ')}`, 'source ranges')
+    if (isListed(denied, client.address)) return rejected(`denies ${denied.join(', ')}`, 'source ranges')
     if (allowed.length > 0 && !isListed(allowed, client.address))
-      return refused(`admits only ${allowed.join(', ')}`, 'source ranges')
+      return rejected(`admits only ${allowed.join(', ')}`, 'source ranges')
   }
   const missing = unmetRequirement({ requirements, satisfiesAny }, client.credentials)
-  return missing === undefined ? answer : refused(printRequirement(missing), missing.kind)
+  return missing === undefined ? answer : rejected(printRequirement(missing), missing.kind)
 }

@@ -9,7 +9,7 @@ import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { type ControllerResult, simulateController, simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { forSimulation, withPassword } from '../../engine/demands.ts'
-import { hostRank, type IngressPathRule, nginx, rulesIn } from '../../engine/ingress-rules.ts'
+import { hostRank, type IngressPathRule, nginxPrefix, rulesIn } from '../../engine/ingress-rules.ts'
 import type { InferredController } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import { oncePer } from '../../input/knows.ts'
@@ -74,7 +74,7 @@ export function createEvaluator(
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
   const specifiedClasses = createClassEvaluator(side, meantToBeServed)
   const gateways = specifiedGateways(side)
-  const ourGateways = (side.model.gateway?.ports ?? [])
+  const managedGateways = (side.model.gateway?.ports ?? [])
     .map(({ gateway }) => printRef(gateway))
     .filter((name) => !side.foreign.has(name))
   const hasCatchAll = rulesIn([...side.snapshot.ingresses, ...otherSide.snapshot.ingresses]).some(
@@ -87,15 +87,15 @@ export function createEvaluator(
    */
   const gatewayEntryPoints = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly RankedEntryPoint[] => {
     const name = printRef(gateway.ref)
-    const isOurs = !side.foreign.has(name) && !gateway.isAssumed
-    const model = isOurs ? side.model : side.foreignModel
+    const isManaged = !side.foreign.has(name) && !gateway.isAssumed
+    const model = isManaged ? side.model : side.foreignModel
     const answer = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
     const own = answer?.gateway && entryPointOf(model, request, answer)
     const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
     const rank = routeRank(gateway, request.host)
     const isAmong = (names: ReadonlySet<string>): boolean =>
       names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
-    if (isOurs)
+    if (isManaged)
       return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, ways: paths } : []].flat()
     const hasFailed = answer?.branches.some(({ target }) => target?.failure !== undefined)
     return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, paths }]
@@ -117,7 +117,7 @@ export function createEvaluator(
     const entryPoints = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
     // a route matches it more specifically, and the routes serve the hosts that no Ingress has.
-    const mayShare = ourGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(usual.name)
+    const mayShare = managedGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(usual.name)
     const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
     if (mayShare && isOfIngresses) entryPoints.set(classEntryPointName(side.model), usual.paths)
     return entryPoints
@@ -194,7 +194,7 @@ function createClassEvaluator(
 ): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
   const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
   const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeant)].filter(
-    ({ metadata }) => metadata?.annotations?.[`${nginx}canary`] !== 'true',
+    ({ metadata }) => metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
   )
   const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
   const entryPointName = ({ ingress }: IngressPathRule): string =>

@@ -2,7 +2,7 @@
 // of any connection. Called by access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { accessOf, type Callee } from '../../engine/connections.ts'
+import { type Callee, policyAccessOf } from '../../engine/connections.ts'
 import { allMatch, type Direction, matchPeers, matchPorts, type Peer, rulesOf } from '../../policy/network-policy.ts'
 import type { PolicyChecks, PolicyConnection } from '../questions/policy-questions.ts'
 import type { Workloads } from '../questions/workloads.ts'
@@ -11,13 +11,13 @@ import type { AccessAnswer } from './answer.ts'
 const answers = {
   allowed: { outcome: 'in', text: 'allowed' },
   'partly allowed': { outcome: 'partly', text: 'partly allowed' },
-  'not known': { outcome: 'unknown', text: 'not known', doubts: ['a policy may deny it'] },
+  'not known': { outcome: 'unknown', text: 'not known', uncertainties: ['a policy may deny it'] },
   denied: { outcome: 'out', text: 'denied' },
 } as const satisfies Record<string, AccessAnswer>
 
 /** Evaluates whether the policies at both ends allow a client to connect to a Service port. */
 export function pairAnswer({ context }: Workloads, from: Peer, callee: Callee | undefined): AccessAnswer {
-  return answers[callee === undefined ? 'denied' : accessOf(context, from, callee)]
+  return answers[callee === undefined ? 'denied' : policyAccessOf(context, from, callee)]
 }
 
 /**

@@ -64,7 +64,7 @@ export function identityGuard({ outcome }: Trace, certificateMode: string): read
     {
       name: 'client certificate headers',
       text: `the client cannot set ${header}`,
-      matterOfRoutes: true,
+      onlyWithRoutes: true,
       ...(verifyingModes.includes(certificateMode) && { partOf: 'client certificate' }),
       show: (curl) => `${curl} -H '${header}: CN=forged'`,
     },
@@ -104,7 +104,7 @@ export function clientAddressGuard(replacing: readonly Service[]): Guard {
  */
 function satisfyGuard({ satisfiesAny }: Protections): Guard {
   const text = satisfiesAny ? 'one check suffices' : 'every check must pass'
-  return { name: 'satisfy', level: satisfiesAny ? 1 : 0, text, isImplicit: true, matterOfRoutes: true }
+  return { name: 'satisfy', level: satisfiesAny ? 1 : 0, text, isImplicit: true, onlyWithRoutes: true }
 }
 
 function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boolean): Guard {
@@ -114,7 +114,7 @@ function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boole
       level: limit,
       text: `${annotation} ${limit} bytes`,
       isImplicit: isDefaultBodyLimit,
-      matterOfRoutes: true,
+      onlyWithRoutes: true,
       show: (curl) => `head -c ${limit + 1} /dev/zero | ${curl} --data-binary @-`,
     }
   return {

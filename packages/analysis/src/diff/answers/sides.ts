@@ -16,7 +16,7 @@ import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
 import { definedOptions } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { nginx } from '../../engine/ingress-rules.ts'
+import { nginxPrefix } from '../../engine/ingress-rules.ts'
 import { isReadKind } from '../../input/api-versions.ts'
 import {
   controllerConfigMaps,
@@ -88,7 +88,7 @@ export function completeSides(
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
 
   const isMeantForNginx = (ingress: Ingress): boolean =>
-    classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginx))
+    classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
   const flags =
     converts || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...definedOptions(options) } : options
   return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]

@@ -14,14 +14,14 @@ import { classOf } from '@kubewire/kube-model/infer'
 import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import type { ControllerResult, RequestBranch } from '@kubewire/nginx-gen/internal'
-import { frontServices, replacingAddress } from '../../engine/client-address.ts'
+import { frontServices, servicesWithSnat } from '../../engine/client-address.ts'
 import { accessOf } from '../../engine/demands.ts'
 import { isInternalBalancer } from '../../input/access.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isOffloaded } from '../questions/offloaded-requests.ts'
 import { flattenValue } from '../report/flatten-value.ts'
-import { type AccessAnswer, type AccessPath, type AnsweringRule, type Guard, notServed } from './answer.ts'
+import { type AccessAnswer, type AccessPath, type Guard, type MatchedRule, notServed } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
@@ -40,8 +40,8 @@ export interface Simulation {
 }
 
 /** The matched rule and the properties that are the same for every backend of a request. */
-interface Taken extends Exposure {
-  readonly rule: AnsweringRule | undefined
+interface RuleMatch extends Exposure {
+  readonly rule: MatchedRule | undefined
   readonly guards: readonly Guard[]
   readonly details: NonNullable<AccessAnswer['details']>
   readonly hasDefaultBodyLimit?: boolean
@@ -53,17 +53,17 @@ interface Taken extends Exposure {
  */
 export function simulatedPaths(simulation: Simulation, { gateway, branches }: ControllerResult): readonly AccessPath[] {
   const { input, snapshot, model, request } = simulation
-  const taken = gateway === undefined ? byIngress(simulation, branches[0]) : byRoute(simulation, gateway)
-  const { rule, filters } = taken
+  const matched = gateway === undefined ? byIngress(simulation, branches[0]) : byRoute(simulation, gateway)
+  const { rule, filters } = matched
   const front = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
-  const isInternal = taken.isInternal || (front.length > 0 && front.every(isInternalBalancer))
+  const isInternal = matched.isInternal || (front.length > 0 && front.every(isInternalBalancer))
   return branches.flatMap((branch): readonly AccessPath[] => {
     const { probability, trace, decision, features = model.plain, target } = branch
     const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
     const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
     const common = { ...authPolicy, ...(!isPassthrough && { simulatedFilter: protections }), isInternal, filters }
     const objects = [
-      ...taken.objects,
+      ...matched.objects,
       ...settingsObjects(model),
       ...front.map((one) => refOf(one, 'Service')),
       ...(target?.filters.extensions ?? []).map(extensionOf),
@@ -74,22 +74,22 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
     const hasRanges = protections.allowed.length + protections.denied.length > 0
     const isErrorPage = trace.steps.some(({ phase }) => phase === 'error-page')
     if (served.length === 0 || isErrorPage) {
-      const answer = ownAnswer(request, trace, hasRanges)
+      const answer = nginxResponse(request, trace, hasRanges)
       const details = answer.redirect === 'https' ? {} : corsDetails(request, trace)
       return [{ ...common, probability, answer: { ...answer, details, rule, objects } }]
     }
 
     const { outcome } = trace
     const guards = [
-      ...taken.guards,
-      ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...taken })),
+      ...matched.guards,
+      ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...matched })),
       // Other implementations do not set the client certificate headers.
       ...(simulation.isForeign ? [] : identityGuard(trace, certificateMode)),
-      ...(hasRanges && front.length > 0 ? [clientAddressGuard(replacingAddress(front, model))] : []),
+      ...(hasRanges && front.length > 0 ? [clientAddressGuard(servicesWithSnat(front, model))] : []),
     ]
     const details = {
       ...changedSettings(model)(features),
-      ...taken.details,
+      ...matched.details,
       ...proxyDetails(trace),
       ...corsDetails(request, trace),
     }
@@ -118,7 +118,7 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
 }
 
 /** Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. */
-export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): AccessAnswer {
+export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): AccessAnswer {
   const { scheme, host, path } = request
   const has = (fact: string): boolean => steps.some((step) => step.fact === fact)
   if (has('address-denied'))
@@ -151,7 +151,7 @@ export function ownAnswer(request: SimulatedRequest, { outcome, steps }: Trace, 
   }
 }
 
-function byIngress({ input, model, request }: Simulation, { decision }: RequestBranch): Taken {
+function byIngress({ input, model, request }: Simulation, { decision }: RequestBranch): RuleMatch {
   const { server, location } = decision
   const owner = location?.route.ingress
   const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
@@ -165,7 +165,7 @@ function byIngress({ input, model, request }: Simulation, { decision }: RequestB
     .filter((key) => key.endsWith('-snippet'))
     .map((key) => ({ name: `whatever its ${key} enforces`, matterOfRoutes: true }))
   if (server?.passthrough || annotations.includes('ssl-passthrough'))
-    guards.push({ name: 'TLS passthrough', matterOfRoutes: true })
+    guards.push({ name: 'TLS passthrough', onlyWithRoutes: true })
   const hasCertificate = server?.host !== '_' && Object.hasOwn(model.tls.hosts, server?.host ?? '')
   if (request.scheme === 'https' && hasCertificate) guards.push({ name: 'TLS', text: 'configured' })
   return {
@@ -189,13 +189,13 @@ function byIngress({ input, model, request }: Simulation, { decision }: RequestB
   }
 }
 
-function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace): Taken {
+function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace): RuleMatch {
   const { rules, branches, port, listener, others } = traced
   const [winner] = rules
   const [{ target }] = branches
   const passesCertificate = Boolean(winner?.match.targets[0]?.identity?.['ssl-client-cert'])
   const exposure = gatewayExposure(input, port.gateway)
-  const hasRivalRegex = rules.length > 1 && rules.some(({ match }) => match.pattern)
+  const hasCompetingRegex = rules.length > 1 && rules.some(({ match }) => match.pattern)
   const isUnsupported = branches.some((one) => one.target?.isUnsupported)
   const isSecure = request.scheme === 'https'
   return {
@@ -210,7 +210,7 @@ function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace
       ).length,
       isRoute: true,
       index: winner.rule.index,
-      isUncertain: traced.isUncertain || (isForeign && (hasRivalRegex || isUnsupported)),
+      isUncertain: traced.isUncertain || (isForeign && (hasCompetingRegex || isUnsupported)),
     },
     guards: [
       ...(isSecure ? [{ name: 'TLS', text: 'configured' }] : []),

@@ -15,15 +15,15 @@ const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: '
  */
 export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   const outcome = outcomes[verdictOf(hops)]
-  const doubted = hops.filter(
+  const unknownHops = hops.filter(
     ({ verdict, stage }) => verdict === 'unknown' && ['dns', 'service', 'backend'].includes(stage),
   )
-  const doubts = outcome === 'unknown' ? doubted : []
-  const deciding = doubts[0] ?? decidingHop(hops)
+  const uncertainHops = outcome === 'unknown' ? unknownHops : []
+  const deciding = uncertainHops[0] ?? decidingHop(hops)
   return {
     outcome,
     text: deciding ? `${deciding.verdict}: ${deciding.what}` : 'reaches',
-    doubts: doubts.map(({ cause }) => `${cause?.object && printRef(cause.object)} ${cause?.field}`),
+    uncertainties: uncertainHops.map(({ cause }) => `${cause?.object && printRef(cause.object)} ${cause?.field}`),
     objects: hops.flatMap(({ objects }) => objects),
   }
 }

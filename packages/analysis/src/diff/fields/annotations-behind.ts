@@ -10,10 +10,10 @@ import { flattenValue } from '../report/flatten-value.ts'
  * Returns a description of the annotations that determine one setting of an Ingress. `leaf` is the setting's path from
  * `flattenValue`.
  */
-export type AnnotationsBehind = (ingress: ObjectRef, leaf: string) => readonly string[]
+export type AnnotationCauses = (ingress: ObjectRef, leaf: string) => readonly string[]
 
 /** Creates the lookup function for the Ingresses of a snapshot. The result for each Ingress is cached. */
-export function createAnnotationsBehind(snapshot: ClusterSnapshot, model: Model): AnnotationsBehind {
+export function createAnnotationCauses(snapshot: ClusterSnapshot, model: Model): AnnotationCauses {
   const known = new Map<string, ReadonlyMap<string, readonly string[]>>()
   return (ref, leaf) => {
     const key = printRef(ref)

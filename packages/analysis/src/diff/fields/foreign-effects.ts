@@ -16,10 +16,10 @@ export function foreignEffects(
   { snapshot, translation, others }: InferredController,
   includesOthers: boolean,
 ): readonly ObservedEffect[] {
-  const doubted = translation.problems.filter(
+  const errors = translation.problems.filter(
     ({ object, severity, code }) => object.kind === 'Ingress' && (severity === 'error' || code === 'NGX_CANARY'),
   )
-  const rejected = [...translation.refused, ...doubted.map(({ object }) => object)].flatMap(
+  const rejected = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
     ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
   )
   const foreign = new Set(others)

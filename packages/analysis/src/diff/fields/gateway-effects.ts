@@ -9,7 +9,7 @@ import { servedRules } from '../../input/gateway-input.ts'
 import { type DiffSide, hasGatewayObjects, isConversion } from '../answers/sides.ts'
 import { diffEffects, type EffectChange, leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
-import { errorEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
+import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'
 
 /** The result of `diffGateways`. */
 export interface GatewayDiff {
@@ -41,7 +41,7 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
     errors: diffEffects(errorEffects(sides[0], converts), errorEffects(sides[1], converts)),
     fields: isOnBothSides ? diffEffects(before.flatMap(specEffects), after.flatMap(specEffects)) : [],
     notCompared: [
-      ...(converts || moved.length > 0 ? limitsOf(sides, inputs, converts) : []),
+      ...(converts || moved.length > 0 ? limitationsOf(sides, inputs, converts) : []),
       ...unservedRoutes(sides[1]),
     ],
   }

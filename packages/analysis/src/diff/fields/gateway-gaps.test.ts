@@ -3,7 +3,7 @@ import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, service, slice, to } from '../../testing/objects.ts'
 import { completeSides } from '../answers/sides.ts'
-import { errorEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
+import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
 const routed = [edge(), route('x', [to('tea')])]
@@ -91,5 +91,5 @@ it.each([
   ['both, where Ingresses are compared anyway', [foreign, ...tcp], false, []],
 ])('the limits of a comparison with %s', (_, objects, isConversion, lines) => {
   const { sides, inputs } = sidesOf(objects, { tcpServices: 'default/tcp' })
-  expect(limitsOf(sides, inputs, isConversion)).toEqual(matching([/defaults.*HSTS/, ...lines]))
+  expect(limitationsOf(sides, inputs, isConversion)).toEqual(matching([/defaults.*HSTS/, ...lines]))
 })

@@ -12,7 +12,7 @@ import type { DiffSide } from '../answers/sides.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 
 // Condition reasons that may only reflect a limitation of ingress-ts.
-const ownLimits = [
+const unsupportedReasons = [
   'UnsupportedAddress',
   'UnsupportedProtocol',
   'UnsupportedValue',
@@ -50,21 +50,21 @@ export function errorEffects(
       })),
     ),
   ]
-  const routesOfOurs = new Set(
+  const managedRoutes = new Set(
     gateways
       .filter(({ ref }) => !foreign.has(printRef(ref)))
       .flatMap(({ listeners }) => listeners.flatMap((listener) => listener.routes.map(({ ref }) => printRef(ref)))),
   )
   // Another controller may support what ingress-ts does not, so such errors are ignored for its Gateways and for the
   // filters and backends of their routes.
-  const isOwnLimit = (error: (typeof errors)[number]): boolean => {
+  const isOnlyUnsupported = (error: (typeof errors)[number]): boolean => {
     if (!('reason' in error) || foreign.size === 0) return false
     const name = printRef(error.object)
-    if (error.object.kind.endsWith('Route')) return error.reason === 'InvalidKind' && !routesOfOurs.has(name)
-    return foreign.has(name) && ownLimits.includes(error.reason ?? '')
+    if (error.object.kind.endsWith('Route')) return error.reason === 'InvalidKind' && !managedRoutes.has(name)
+    return foreign.has(name) && unsupportedReasons.includes(error.reason ?? '')
   }
   return errors
-    .filter((error) => !isOwnLimit(error))
+    .filter((error) => !isOnlyUnsupported(error))
     .map(({ object, path, message, fallback }) => ({
       subject: printRef(object),
       question: path,
@@ -89,7 +89,7 @@ export function unservedRoutes({ model }: DiffSide): readonly string[] {
 }
 
 /** Returns `notCompared` lines for what cannot be compared when hosts move between Ingresses and routes. */
-export function limitsOf(
+export function limitationsOf(
   sides: readonly DiffSide[],
   inputs: readonly Input[],
   isConversion: boolean,

@@ -22,9 +22,9 @@ function effectsAgainst(
   { snapshot, translation: { value: model } }: InferredController,
   { translation: { value: other } }: InferredController,
 ): readonly ObservedEffect[] {
-  const twins = new Map(other.servers.map((server) => [server.host, server]))
+  const otherServers = new Map(other.servers.map((server) => [server.host, server]))
   const changed = model.servers.filter(
-    (server) => !deepEqual(hostState(model, server), hostState(other, twins.get(server.host))),
+    (server) => !deepEqual(hostState(model, server), hostState(other, otherServers.get(server.host))),
   )
   // Only backends on both sides are compared. An added or removed one appears as a change of the route or setting that
   // refers to it.

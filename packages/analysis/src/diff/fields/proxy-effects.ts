@@ -35,9 +35,11 @@ export function proxyChanges(
   const ofNode = diffEffects(nodeEffects(before, settings), nodeEffects(after, settings))
   const changed = (own: ClusterSnapshot, other: ClusterSnapshot): readonly Service[] =>
     [...own.services].filter((service) => {
-      const twin = other.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
+      const counterpart = other.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
       return (
-        ofNode.length > 0 || !deepEqual(service, twin) || !deepEqual(slicesOf(own, service), slicesOf(other, service))
+        ofNode.length > 0 ||
+        !deepEqual(service, counterpart) ||
+        !deepEqual(slicesOf(own, service), slicesOf(other, service))
       )
     })
   return [

@@ -8,15 +8,15 @@ import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
-import { type AnnotationsBehind, createAnnotationsBehind } from './annotations-behind.ts'
+import { type AnnotationCauses, createAnnotationCauses } from './annotations-behind.ts'
 
 /**
  * Returns one effect for each setting of each location and host, each ConfigMap key and flag, each www redirect and
  * each TCP/UDP service.
  */
 export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonly ObservedEffect[] {
-  const behind = createAnnotationsBehind(snapshot, model)
-  const ofLocation = locationReader(snapshot, model, behind)
+  const causesOf = createAnnotationCauses(snapshot, model)
+  const ofLocation = locationReader(snapshot, model, causesOf)
   return [
     ...model.servers.flatMap((server) => [
       ...serverEffects(server, model),
@@ -35,7 +35,7 @@ export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonl
 
 type LocationReader = (server: Server, location: Location) => readonly ObservedEffect[]
 
-function locationReader(snapshot: ClusterSnapshot, model: Model, behind: AnnotationsBehind): LocationReader {
+function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: AnnotationCauses): LocationReader {
   const defaults = flattenValue(model.plain)
   // The flattened settings are cached, because thousands of locations share a few settings objects.
   const known = new Map<Location['features'], ReadonlyMap<string, string>>()
@@ -53,13 +53,13 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, behind: Annotat
         ...(leaf.includes('.') ? { family: leaf.slice(0, leaf.indexOf('.')) } : {}),
         answer,
         isDefault: defaults.get(leaf) === answer,
-        because: () => (route.ingress === undefined ? [] : behind(route.ingress, leaf)),
+        because: () => (route.ingress === undefined ? [] : causesOf(route.ingress, leaf)),
       }),
     )
     if (denied !== undefined) effects.push({ subject, place, question: 'every request', answer: `503: ${denied}` })
     const canary = canaries.get(route.backend)
     for (const [leaf, answer] of canary?.leaves ?? []) {
-      const because = (): readonly string[] => canary?.ingresses().flatMap((ref) => behind(ref, leaf)) ?? []
+      const because = (): readonly string[] => canary?.ingresses().flatMap((ref) => causesOf(ref, leaf)) ?? []
       effects.push({ subject, place, question: leaf, answer, because })
     }
     return effects

@@ -27,7 +27,7 @@ export interface RequestFinding {
 }
 
 /** One request to one scheme and port, with the entry points that receive it on each side. */
-interface Sent {
+interface SentRequest {
   readonly request: SimulatedRequest
   readonly old: PathsByEntryPoint
   readonly now: PathsByEntryPoint
@@ -43,7 +43,7 @@ export function judgeHost(
   known: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
   const rounds = requests.flatMap((shape) => {
-    const send = (clientAddress: string): readonly Sent[] =>
+    const send = (clientAddress: string): readonly SentRequest[] =>
       sockets.map((socket) => {
         const request = { ...socket, ...shape }
         return {
@@ -58,11 +58,11 @@ export function judgeHost(
       sent: address === outsideAddress ? first : send(address),
     }))
   })
-  const past: ClassifyContext = { kind: 'entry', ...known }
+  const context: ClassifyContext = { kind: 'entry', ...known }
   return rounds.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(pathsOfBoth)).flatMap((client) =>
       sent.flatMap((one) =>
-        compareRequest(one, sent, client, past).map((compared) => ({ hostname, client, ...compared })),
+        compareRequest(one, sent, client, context).map((compared) => ({ hostname, client, ...compared })),
       ),
     ),
   )
@@ -86,13 +86,13 @@ export function clientsAt(address: string, paths: readonly AccessPath[]): readon
 }
 
 const pathsOf = (entryPoints: PathsByEntryPoint): readonly AccessPath[] => [...new Set(entryPoints.values())].flat()
-const pathsOfBoth = ({ old, now }: Sent): readonly AccessPath[] => [...pathsOf(old), ...pathsOf(now)]
+const pathsOfBoth = ({ old, now }: SentRequest): readonly AccessPath[] => [...pathsOf(old), ...pathsOf(now)]
 
 function compareRequest(
-  { request, old, now }: Sent,
-  onAllSockets: readonly Sent[],
+  { request, old, now }: SentRequest,
+  onAllSockets: readonly SentRequest[],
   client: Client,
-  past: ClassifyContext,
+  context: ClassifyContext,
 ): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
   const otherAnswer = (side: 'old' | 'now'): AccessAnswer =>
@@ -112,7 +112,7 @@ function compareRequest(
     isEntryPointGone = false,
   ): ReturnType<typeof compareRequest> => {
     const answers = { old: answerFor(was, client), now: answerFor(is, client) }
-    const findings = classify(answers.old, answers.now, { ...past, schemes, isEntryPointGone })
+    const findings = classify(answers.old, answers.now, { ...context, schemes, isEntryPointGone })
     if (findings.length === 0) return []
     const paths = [...was, ...is]
     const sources = new Set(paths.map(({ answer }) => answer.rule?.source))

@@ -1,7 +1,7 @@
 // Classifies the difference between the old and the new answer to one access check. This is the only code that decides
 // whether a change is reported as exposed, a lost protection, cut or opened. Every comparison in diff/access uses it.
 
-import { type AccessAnswer, type Guard, guardLike, mayGetIn, type ReachedBackend } from '../answers/answer.ts'
+import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, type ReachedBackend } from '../answers/answer.ts'
 import { printBackend } from '../answers/backends.ts'
 
 /** One consequence of a difference between two answers. */
@@ -38,7 +38,7 @@ export interface ClassifyContext {
    * For `policy`: the client represents any client, or those that the old side explicitly excluded. Admitting it is a
    * lost protection.
    */
-  readonly isUnwelcome?: boolean
+  readonly isExcluded?: boolean
   /** Report two different denials as a change, even though the client is denied on both sides. */
   readonly isExact?: boolean
   /** For a request: whether it uses HTTPS, and the old and new answers for the same client with the other scheme. */
@@ -55,7 +55,7 @@ export interface ClassifyContext {
 }
 
 /** Classifies the difference between two answers. Returns an empty list if they are equivalent. */
-export function classify(old: AccessAnswer, now: AccessAnswer, circumstances: ClassifyContext): readonly DiffFinding[] {
+export function classify(old: AccessAnswer, now: AccessAnswer, context: ClassifyContext): readonly DiffFinding[] {
   const finding = (section: DiffFinding['section'], protection?: string): DiffFinding => {
     const [before, after] = [old.ranges ?? old.text, now.ranges ?? now.text]
     const showsRanges = protection === 'source ranges' && before !== after
@@ -63,36 +63,37 @@ export function classify(old: AccessAnswer, now: AccessAnswer, circumstances: Cl
       ? { section, protection, before, after }
       : { section, protection, before: old.text, after: now.text }
   }
-  const { kind, schemes, isUnwelcome, isExact, mayBeServedUnseen } = circumstances
+  const { kind, schemes, isExcluded, isExact, mayBeServedUnseen } = context
   const cut = (): readonly DiffFinding[] => {
     if (schemes && hasMovedToTls(now, schemes)) return [finding('changes', now.barrier)]
     return [finding(now.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut', now.barrier)]
   }
   if (schemes && isOnlyDefaultCertificate(old, now, schemes)) return []
-  if (circumstances.isEntryPointGone) return mayGetIn(old) || hasLostRedirect(old, now) ? cut() : []
-  if (mayGetIn(old) && now.doubts?.some((doubt) => !old.doubts?.includes(doubt))) return [finding('doubtful')]
+  if (context.isEntryPointGone) return mayBeAdmitted(old) || hasLostRedirect(old, now) ? cut() : []
+  if (mayBeAdmitted(old) && now.uncertainties?.some((reason) => !old.uncertainties?.includes(reason)))
+    return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
-    if (mayGetIn(now)) return classifyAdmitted(old, now, circumstances)
+    if (mayBeAdmitted(now)) return classifyAdmitted(old, now, context)
     if (hasLostRedirect(old, now)) return cut()
     const isSameKind = old.status === now.status && old.redirect === now.redirect
     const details = isSameKind && involvesRoute(old, now) ? changedDetails(old, now) : []
     // Clients follow redirects, so a changed target or status matters even if the redirect is also a protection.
     const isComparedInFull = isExact || (involvesRoute(old, now) && old.redirect && now.redirect)
-    const isSameRefusal = old.text === now.text || (!isComparedInFull && (old.barrier ?? now.barrier) !== undefined)
-    return isSameRefusal ? details : [finding('changes'), ...details]
+    const isSameDenial = old.text === now.text || (!isComparedInFull && (old.barrier ?? now.barrier) !== undefined)
+    return isSameDenial ? details : [finding('changes'), ...details]
   }
 
   if (now.outcome === 'out' || (now.outcome === 'partly' && old.outcome !== 'out')) return cut()
   if (kind === 'function' || old.outcome === 'in') return [finding('changes')]
   if (kind === 'policy')
-    return isUnwelcome && now.outcome !== 'unknown'
+    return isExcluded && now.outcome !== 'unknown'
       ? [finding('opened'), finding('lostProtections')]
       : [finding('opened')]
   if (old.barrier !== undefined) return [finding('lostProtections', old.barrier)]
-  if (schemes === undefined || !mayGetIn(schemes.oldOther)) return [finding('exposed')]
+  if (schemes === undefined || !mayBeAdmitted(schemes.oldOther)) return [finding('exposed')]
   if (!schemes.isSecure) return [finding('lostProtections', 'TLS')]
-  const hasOnlyGainedTls = old.rule === undefined && !reachesMore(schemes.oldOther, now, circumstances)
+  const hasOnlyGainedTls = old.rule === undefined && !reachesMore(schemes.oldOther, now, context)
   return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
 }
 
@@ -102,7 +103,7 @@ export function classify(old: AccessAnswer, now: AccessAnswer, circumstances: Cl
  */
 function hasMovedToTls(now: AccessAnswer, { isSecure, newOther }: NonNullable<ClassifyContext['schemes']>): boolean {
   if (isSecure) return false
-  if (now.redirect === 'https') return mayGetIn(newOther)
+  if (now.redirect === 'https') return mayBeAdmitted(newOther)
   return now.rule === undefined && newOther.rule?.isOnAssumedGateway === true
 }
 
@@ -125,23 +126,23 @@ function isOnlyDefaultCertificate(
   schemes: NonNullable<ClassifyContext['schemes']>,
 ): boolean {
   if (now.rule === undefined)
-    return old.rule?.lacksCertificate === true && (mayGetIn(schemes.oldOther) || !mayGetIn(old))
-  return old.rule === undefined && now.rule.lacksCertificate === true && (mayGetIn(schemes.newOther) || !mayGetIn(now))
+    return old.rule?.lacksCertificate === true && (mayBeAdmitted(schemes.oldOther) || !mayBeAdmitted(old))
+  return (
+    old.rule === undefined &&
+    now.rule.lacksCertificate === true &&
+    (mayBeAdmitted(schemes.newOther) || !mayBeAdmitted(now))
+  )
 }
 
 /** Classifies two answers that both admit the client, by comparing their guards, backends and details. */
-function classifyAdmitted(
-  old: AccessAnswer,
-  now: AccessAnswer,
-  circumstances: ClassifyContext,
-): readonly DiffFinding[] {
+function classifyAdmitted(old: AccessAnswer, now: AccessAnswer, context: ClassifyContext): readonly DiffFinding[] {
   const texts = { before: old.text, after: now.text }
   const lost = weakenedGuards(old, now).map((one): DiffFinding => ({ section: 'lostProtections', ...one }))
   if (old.nodePort !== undefined && now.nodePort !== undefined && old.nodePort !== now.nodePort)
     lost.push({ section: 'cut', before: `node port ${old.nodePort}`, after: `node port ${now.nodePort}` })
   const sections: DiffFinding['section'][] = []
   if (isBroader(now.rule, old.rule) && reachesMore(now, old, {})) sections.push('cut')
-  if (reachesMore(old, now, circumstances)) sections.push('exposed')
+  if (reachesMore(old, now, context)) sections.push('exposed')
   if (sections.length === 0 && old.text !== now.text) sections.push('changes')
   const shown = old.text === now.text ? { before: printWithPods(old), after: printWithPods(now) } : texts
   // Two Ingresses are also compared field by field. If a route is involved, only this comparison would report a lost
@@ -157,17 +158,19 @@ function involvesRoute(old: AccessAnswer, now: AccessAnswer): boolean {
 /** Returns the guards of `old` that `now` lacks or has at a more permissive level. */
 function weakenedGuards(old: AccessAnswer, now: AccessAnswer): readonly Omit<DiffFinding, 'section'>[] {
   const isWeakened = (guard: Guard): boolean => {
-    const twin = guardLike(guard, now)
-    if (guard.matterOfRoutes && !involvesRoute(old, now)) return false
+    const counterpart = matchingGuard(guard, now)
+    if (guard.onlyWithRoutes && !involvesRoute(old, now)) return false
     if (guard.partOf !== undefined && !now.guards?.some(({ name }) => name === guard.partOf)) return false
-    return twin === undefined ? !guard.isImplicit : (twin.level ?? 0) > (guard.acceptedLevel ?? guard.level ?? 0)
+    return counterpart === undefined
+      ? !guard.isImplicit
+      : (counterpart.level ?? 0) > (guard.acceptedLevel ?? guard.level ?? 0)
   }
   return (old.guards ?? []).filter(isWeakened).map((guard) => ({
     protection: guard.name,
     before: guard.text ?? 'applies',
-    after: guardLike(guard, now)?.text ?? 'does not apply',
-    isGone: guardLike(guard, now) === undefined,
-    about: [guard.id, guard.level, guardLike(guard, now)?.level],
+    after: matchingGuard(guard, now)?.text ?? 'does not apply',
+    isGone: matchingGuard(guard, now) === undefined,
+    about: [guard.id, guard.level, matchingGuard(guard, now)?.level],
     show: guard.show,
   }))
 }

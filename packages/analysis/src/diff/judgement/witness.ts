@@ -22,28 +22,28 @@ export interface SampleDescription {
   readonly explain?: readonly string[] | undefined
 }
 
-const mostFields = 5
+const maxFields = 5
 
 /**
  * Builds the example for a pair of answers, with up to five changed fields of the objects involved.
  *
- * @param suspects - further objects to examine if none of the objects in the answers has changed
+ * @param otherObjects - further objects to examine if none of the objects in the answers has changed
  */
 export function witnessOf(
   inputs: readonly [Input, Input],
   { client, request, explain }: SampleDescription,
   old: AccessAnswer,
   now: AccessAnswer,
-  suspects: () => readonly ObjectRef[] = () => [],
+  otherObjects: () => readonly ObjectRef[] = () => [],
 ): Witness {
   const own = changedFields(inputs, [...(now.objects ?? []), ...(old.objects ?? [])])
-  const fields = own.length > 0 ? own : changedFields(inputs, suspects())
+  const fields = own.length > 0 ? own : changedFields(inputs, otherObjects())
   return {
     client,
     request,
     before: old.text,
     after: now.text,
-    fields: fields.slice(0, mostFields),
+    fields: fields.slice(0, maxFields),
     ...(explain && { command: ['kubewire explain', ...explain.map(shellArg)].join(' ') }),
   }
 }

@@ -3,7 +3,7 @@
 
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
-import { frontServices, replacingAddress } from '../../engine/client-address.ts'
+import { frontServices, servicesWithSnat } from '../../engine/client-address.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
 import { hostnameOf } from './sample-requests.ts'
@@ -39,7 +39,7 @@ const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (acce
 function globalState(input: Input, model: Model): unknown {
   const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
-  const replacing = replacingAddress(frontServices(input, model), model)
+  const replacing = servicesWithSnat(frontServices(input, model), model)
   return [flags, values, replacing.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
 }
 

@@ -6,9 +6,9 @@ import {
   type AuthRequirement,
   type Credential,
   isListed,
-  meets,
   outsideAddress,
   parsedRanges,
+  satisfies,
 } from '../../engine/client.ts'
 
 const outsideIPv6Address = '2001:db8::99'
@@ -46,7 +46,7 @@ export function boundaryAddresses(ranges: readonly string[]): readonly string[] 
 export function credentialSets(requirements: readonly AuthRequirement[]): readonly (readonly Credential[])[] {
   const accepted = requirements.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))
   const distinct = firstOfEach(accepted, (credential) =>
-    requirements.map((requirement) => meets(credential, requirement)),
+    requirements.map((requirement) => satisfies(credential, requirement)),
   )
   let sets: readonly (readonly Credential[])[] = [[]]
   // A request carries at most one credential of each kind.
@@ -57,11 +57,11 @@ export function credentialSets(requirements: readonly AuthRequirement[]): readon
   return sets.toSorted((a, b) => a.length - b.length)
 }
 
-/** Removes duplicates: keeps the first of the candidates for which `traits` returns the same JSON. */
-export function firstOfEach<T>(candidates: readonly T[], traits: (candidate: T) => unknown): readonly T[] {
+/** Removes duplicates: keeps the first of the candidates for which `dedupKey` returns the same JSON. */
+export function firstOfEach<T>(candidates: readonly T[], dedupKey: (candidate: T) => unknown): readonly T[] {
   const firsts = new Map<string, T>()
   for (const candidate of candidates) {
-    const key = JSON.stringify(traits(candidate))
+    const key = JSON.stringify(dedupKey(candidate))
     if (!firsts.has(key)) firsts.set(key, candidate)
   }
   return [...firsts.values()]

@@ -4,7 +4,7 @@
 
 import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/pod-index.ts'
-import { type Peer, type PolicyPeer, selects, usualDnsPod } from '../../policy/network-policy.ts'
+import { type Peer, type PolicyPeer, selects, typicalDnsPod } from '../../policy/network-policy.ts'
 import { firstOfEach } from './clients.ts'
 import type { Workloads } from './workloads.ts'
 
@@ -18,7 +18,7 @@ export interface Party {
   /**
    * The party represents any client, or those that the old side explicitly excluded. Admitting it is a lost protection.
    */
-  readonly isUnwelcome?: boolean
+  readonly isExcluded?: boolean
 }
 
 /** The workloads of the old and the new side. */
@@ -27,7 +27,7 @@ export type WorkloadSides = readonly [old: Workloads, now: Workloads]
 const nameLabel = 'kubernetes.io/metadata.name'
 const unnamed = '(another)'
 /** The maximum number of workloads per group and side. More would give the same results. */
-const mostExamples = 5
+const maxExamples = 5
 
 /**
  * Returns the party for a workload of the new side. On the old side, the workload's old version is used if there is
@@ -49,7 +49,7 @@ export function workloadParty([old]: WorkloadSides, pod: KnownPod): Party {
  *
  * @param portNames - the port names that the Pod declares, so that rules with named ports match it
  */
-export function madeUpParty(
+export function syntheticParty(
   namespace: string,
   labels: Labels,
   portNames: readonly string[],
@@ -70,7 +70,7 @@ export function madeUpParty(
   const ref = { kind: 'Pod', namespace, name }
   const peer = {
     kind: 'pod',
-    pod: { ...usualDnsPod, ref, name, namespace, labels, spec: { containers: [{ ports }] } },
+    pod: { ...typicalDnsPod, ref, name, namespace, labels, spec: { containers: [{ ports }] } },
   } as const
   return { name, peers: [peer, peer], namespaceLabels }
 }
@@ -98,24 +98,29 @@ export function podClasses(
         })),
       ),
     )
-  const parties = candidates.flatMap(({ name, namespaceLabels, labels, isUnwelcome }): readonly Party[] => {
-    const madeUp = { ...madeUpParty(name, labels, portNames, namespaceLabels), isUnwelcome }
+  const parties = candidates.flatMap(({ name, namespaceLabels, labels, isUnwelcome: isExcluded }): readonly Party[] => {
+    const synthetic = { ...syntheticParty(name, labels, portNames, namespaceLabels), isUnwelcome: isExcluded }
     const [was = [], is = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
     const kept = was.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
-    const examples = [...kept.slice(0, mostExamples), ...is.slice(0, mostExamples)].map((pod) =>
+    const examples = [...kept.slice(0, maxExamples), ...is.slice(0, maxExamples)].map((pod) =>
       workloadParty(sides, pod),
     )
     // A selector that drops a label allows more Pods, even if no workload of the input is among them.
     const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
     const isVague = was.length + is.length === 0 || Object.keys(labels).length === 0
-    return isVague || isWider || isUnwelcome ? [...examples, madeUp] : examples
+    return isVague || isWider || isExcluded ? [...examples, synthetic] : examples
   })
-  const strangers = [
-    { ...madeUpParty(unnamed, {}, portNames, {}), isUnwelcome: true },
-    madeUpParty(namespace, {}, portNames, old.context.policies.environment.namespaceLabels(namespace) ? undefined : {}),
+  const arbitraryPods = [
+    { ...syntheticParty(unnamed, {}, portNames, {}), isUnwelcome: true },
+    syntheticParty(
+      namespace,
+      {},
+      portNames,
+      old.context.policies.environment.namespaceLabels(namespace) ? undefined : {},
+    ),
   ]
-  const unwelcome = parties.filter(({ isUnwelcome }) => isUnwelcome)
-  return firstOfEach([...strangers, ...unwelcome, ...parties], ({ name }) => name)
+  const excluded = parties.filter(({ isExcluded }) => isExcluded)
+  return firstOfEach([...arbitraryPods, ...excluded, ...parties], ({ name }) => name)
 }
 
 function isProperSubset(labels: Labels, of: Labels): boolean {

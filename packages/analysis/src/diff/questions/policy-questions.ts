@@ -8,7 +8,7 @@ import { peerOf } from '../../engine/scene.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
 import { type Direction, type Peer, type PolicyPeer, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
 import { addressesAround, firstOfEach } from './clients.ts'
-import { labelSets, madeUpParty, type Party, podClasses, type WorkloadSides, workloadParty } from './pod-classes.ts'
+import { labelSets, type Party, podClasses, syntheticParty, type WorkloadSides, workloadParty } from './pod-classes.ts'
 import { policyProfile } from './service-pairs.ts'
 
 /** The connections to check for one Pod in one direction. */
@@ -67,7 +67,7 @@ function absentSubjects(sides: WorkloadSides): readonly Party[] {
     if (sides.some(({ context }) => context.pods.select(namespace, selector).length > 0)) return []
     const versions = [was, is].flatMap((side) => side?.get(keyOf(policy)) ?? [])
     const names = portNames(versions.flatMap((one) => rulesOf(one, 'ingress') ?? []))
-    return labelSets(selector).map(({ labels }) => madeUpParty(namespace, labels, names))
+    return labelSets(selector).map(({ labels }) => syntheticParty(namespace, labels, names))
   })
   return firstOfEach(subjects, ({ name }) => name)
 }

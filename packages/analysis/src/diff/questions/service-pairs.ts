@@ -12,8 +12,8 @@ export type ServiceClientPair = readonly [key: string, name: string]
 
 const outside = 'clients outside the cluster'
 /** The name of the client that represents the Pods that are not in the input. */
-export const elsewhere = 'Pods of other namespaces'
-const fewestPartners = 10
+export const otherNamespacesClient = 'Pods of other namespaces'
+const minPartners = 10
 
 /**
  * Returns the pairs in which at least one end has changed. If the pairs had to be sampled, `limit` is the number of
@@ -37,7 +37,7 @@ export function servicePairs(
       side.callees.get(key)?.ends.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')]),
     ),
   )
-  const limit = Math.max(fewestPartners, Math.floor(pairBudget / (changedClients.length + changedKeys.length)))
+  const limit = Math.max(minPartners, Math.floor(pairBudget / (changedClients.length + changedKeys.length)))
   const namespaceOf = (peer: Peer | undefined): string => (peer?.kind === 'pod' ? peer.pod.namespace : '')
   const ofClient = (name: string): string => namespaceOf(clientIn(now, name))
   const ofCallee = (key: string): string => namespaceOf(now.callees.get(key)?.ends[0]?.peer)
@@ -46,9 +46,10 @@ export function servicePairs(
     all.length <= limit ? all : [...new Set([...near.slice(0, limit), ...all.slice(0, limit)])].slice(0, limit)
   const pairs = [
     ...changedKeys.flatMap((key) =>
-      [...nearest(names, clientsIn.get(ofCallee(key))), now.callees.get(key)?.isExposed ? outside : elsewhere].map(
-        (name): ServiceClientPair => [key, name],
-      ),
+      [
+        ...nearest(names, clientsIn.get(ofCallee(key))),
+        now.callees.get(key)?.isExposed ? outside : otherNamespacesClient,
+      ].map((name): ServiceClientPair => [key, name]),
     ),
     ...changedClients.flatMap((name) =>
       [...nearest(keys, calleesIn.get(ofClient(name))), ...commonCallees.keys()].map(
@@ -83,6 +84,6 @@ export function policyProfile({ context: { policies } }: Workloads, peer: Peer, 
 /** Resolves the client name of a pair on one side. */
 export function clientIn({ clients }: Workloads, name: string): Peer {
   const pod = clients.get(name)
-  if (name === elsewhere) return { kind: 'unseen', name }
+  if (name === otherNamespacesClient) return { kind: 'unseen', name }
   return pod === undefined ? { kind: 'address' } : peerOf(pod)
 }

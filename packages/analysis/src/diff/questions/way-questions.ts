@@ -76,7 +76,7 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
     .flatMap((one) =>
       (one.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
         const ref = refOf(one, 'Service')
-        const legs = (context: ExplainContext): readonly Plan[] => {
+        const endpointPlans = (context: ExplainContext): readonly Plan[] => {
           const service = context.snapshot.services.get(ref.name, ref.namespace)
           const entry = service && portOf(service, port, protocol)
           if (service === undefined || entry === undefined) return []
@@ -85,13 +85,13 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
             next('endpoint', { flow: { from, to: end.peer, port: end.port, protocol }, call }),
           ])
         }
-        if (inputs.some((input) => legs(workloadsOf(input).context).length === 0)) return []
+        if (inputs.some((input) => endpointPlans(workloadsOf(input).context).length === 0)) return []
         return {
           subject: printRef(ref),
           question: `${protocol} ${port}`,
           client: from.name,
           request: `${protocol} ${port} of Service ${keyOf(one)}`,
-          follow: (context: ExplainContext) => follow(context, [split(legs(context), 'endpoints')]),
+          follow: (context: ExplainContext) => follow(context, [split(endpointPlans(context), 'endpoints')]),
         }
       }),
     )

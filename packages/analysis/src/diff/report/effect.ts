@@ -82,19 +82,19 @@ export function diffEffects(
 ): readonly EffectChange[] {
   const old = new Map(before.map((effect) => [keyOf(effect), effect]))
   const now = new Map(after.map((effect) => [keyOf(effect), effect]))
-  const alike = new Map<string, Group>()
+  const byChange = new Map<string, Group>()
   for (const [key, effect] of new Map([...old, ...now])) {
     const [a, b] = [old.get(key), now.get(key)]
     if (isSame(a, b)) continue
     const change = changeOf(effect, a, b)
     const text = JSON.stringify(change)
     const { family } = effect
-    const group = alike.get(text) ?? { change, parts: [], ...(family === undefined ? {} : { family }) }
-    alike.set(text, group)
+    const group = byChange.get(text) ?? { change, parts: [], ...(family === undefined ? {} : { family }) }
+    byChange.set(text, group)
     if (effect.place !== undefined) group.parts.push(effect.place)
   }
   return sortedChanges(
-    foldFamilies([...alike.values()]).map(({ change, parts: places }) =>
+    foldFamilies([...byChange.values()]).map(({ change, parts: places }) =>
       places.length === 0 ? change : { ...change, question: withParts(change, places) },
     ),
   )

@@ -16,8 +16,8 @@ const reasons: { readonly [section: string]: string } = {
   changes: 'routes, rules or records differ',
   notCompared: 'a change could not be compared',
 }
-const mostSentences = 10
-const mostCharacters = 250
+const maxSentences = 10
+const maxCharacters = 250
 
 type Labelled = EffectChange & { readonly label: string }
 
@@ -47,7 +47,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
     ...sentencesOf(entries.filter(({ isAccepted }) => isAccepted)),
     ...acceptedUncompared.map((line) => `- **Not compared (accepted):** ${shortened(uncomparedSentence(line))}\n`),
   ]
-  const hidden = sentences.splice(mostSentences)
+  const hidden = sentences.splice(maxSentences)
   const details = [
     hidden.join(''),
     entries.length === 0 ? '' : `\nWitnesses:\n\n${[...new Set(entries.map(printWitness))].join('')}`,
@@ -139,5 +139,5 @@ function environmentsOf(changes: readonly EffectChange[]): string {
 }
 
 function shortened(text: string): string {
-  return escapeMarkdown(text.length > mostCharacters ? `${text.slice(0, mostCharacters)} …` : text)
+  return escapeMarkdown(text.length > maxCharacters ? `${text.slice(0, maxCharacters)} …` : text)
 }

@@ -4,10 +4,10 @@
 
 import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { digestOf, leafDigests, meaningOf } from '../../input/digest.ts'
+import { digestOf, leafDigests, parseOrText } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { type ChangedValues, changedValues, listed, type Valued } from './changed-values.ts'
+import { type ChangedValues, changedValues, listed, type NamedDigests } from './changed-values.ts'
 import { accessKeys, suggestsAccess } from './may-be-harmless.ts'
 import { contentOf } from './not-modelled.ts'
 import { configMapName, configuresProxy } from './uncompared.ts'
@@ -28,8 +28,8 @@ export function applicationChanges(
     return [was, is].some(configuresProxy) ? [] : { name, was, is }
   })
   const { differing } = changedValues(
-    [...changed.map(({ name, was }): Valued => [name, accessSettings(was)]), ...keptWorkloads(before, after)],
-    [...changed.map(({ name, is }): Valued => [name, accessSettings(is)]), ...keptWorkloads(after, before)],
+    [...changed.map(({ name, was }): NamedDigests => [name, accessSettings(was)]), ...keptWorkloads(before, after)],
+    [...changed.map(({ name, is }): NamedDigests => [name, accessSettings(is)]), ...keptWorkloads(after, before)],
     before.harmlessValues,
   )
   return {
@@ -44,7 +44,7 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 }
 
 /** Returns the access-related container settings of each workload that `other` also contains. */
-function keptWorkloads({ objects }: Input, other: Input): readonly Valued[] {
+function keptWorkloads({ objects }: Input, other: Input): readonly NamedDigests[] {
   const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
   const kept = new Set(other.objects.filter(isWorkload).map(nameOfObject))
   return [...groupBy(objects.filter(isWorkload), nameOfObject)]
@@ -56,7 +56,7 @@ function keptWorkloads({ objects }: Input, other: Input): readonly Valued[] {
  * Returns digests of the variables and flags whose names suggest access control, keyed by paths such as
  * `env.BASIC_AUTH` and `args.--anonymous-auth`. Values of several containers with the same path are combined.
  */
-function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
+function containerSettings(definitions: readonly KubeObject[]): NamedDigests[1] {
   const digests: Record<string, string> = {}
   const add = (path: string, value: unknown): void => {
     if (suggestsAccess(path)) digests[path] = digestOf([digests[path], value])
@@ -78,7 +78,7 @@ function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
  * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's keys are
  * skipped, because their effect is simulated.
  */
-function accessSettings({ data }: ConfigMap): Valued[1] {
+function accessSettings({ data }: ConfigMap): NamedDigests[1] {
   return Object.fromEntries(
     Object.entries(data ?? {})
       .filter(([key]) => !accessKeys.has(key))
@@ -92,7 +92,7 @@ function accessSettings({ data }: ConfigMap): Valued[1] {
  * each start with a name, optionally in INI or TOML sections.
  */
 function settingsIn(key: string, text: string): readonly (readonly [path: string, digest: string])[] {
-  const meaning = /\.(?:ya?ml|json)$/.test(key) ? meaningOf(text) : text
+  const meaning = /\.(?:ya?ml|json)$/.test(key) ? parseOrText(text) : text
   if (typeof meaning !== 'string')
     return Object.entries(leafDigests(meaning)).map(([path, digest]) => [`${key}.${path}`, digest])
   if (!text.includes('\n')) return [[key, digestOf(text)]]

@@ -44,7 +44,7 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
     if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
     const both = `${was}\n---\n${is}`
     const isProxyFile = proxies.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
-    const isChanged = essenceOf(id, was) !== essenceOf(id, is)
+    const isChanged = significantText(id, was) !== significantText(id, is)
     const mayMatter = (isProxyFile || networkingKindsIn(both).length > 0) && isChanged
     result[mayMatter ? 'differing' : 'harmless'].push(id)
   }
@@ -52,7 +52,7 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
 }
 
 /** Removes comments, blank lines and `image:` lines from a template. */
-function essenceOf(id: string, text = ''): string {
+function significantText(id: string, text = ''): string {
   return (id.split('/').includes('templates') ? text.replaceAll(helmComment, '') : text)
     .split('\n')
     .filter((line) => !/^\s*(?:#[^{]*|(?:- )?image: [^{]*)?$/.test(line))

@@ -8,7 +8,7 @@ import { mayBeHarmless } from './may-be-harmless.ts'
  * The name of an object or file, and a digest of each of its values by path. If `decidesAccess` is true, none of its
  * values is suggested as harmless.
  */
-export type Valued = readonly [name: string, values: { readonly [path: string]: string }, decidesAccess?: boolean]
+export type NamedDigests = readonly [name: string, values: { readonly [path: string]: string }, decidesAccess?: boolean]
 
 /** The result of a comparison by values. Entries look like `name (changed) [path, path]`. */
 export interface ChangedValues {
@@ -22,7 +22,7 @@ export interface ChangedValues {
   readonly paths: readonly string[]
 }
 
-const mostPaths = 10
+const maxPaths = 10
 
 /** Returns one report line with the title, the count and all names, or no line if there are no names. */
 export function listed(title: string, names: readonly string[]): readonly string[] {
@@ -36,8 +36,8 @@ export function listed(title: string, names: readonly string[]): readonly string
  * `resources.limits.*`
  */
 export function changedValues(
-  before: readonly Valued[],
-  after: readonly Valued[],
+  before: readonly NamedDigests[],
+  after: readonly NamedDigests[],
   harmless: readonly string[] = [],
 ): ChangedValues {
   const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
@@ -59,7 +59,7 @@ export function changedValues(
     const decidesAccess = is.some(([, , decides]) => decides)
     if (others.length > 0 && !decidesAccess) result.paths.push(...named.filter(mayBeHarmless))
     const list =
-      named.slice(0, mostPaths).join(', ') + (named.length > mostPaths ? ` and ${named.length - mostPaths} more` : '')
+      named.slice(0, maxPaths).join(', ') + (named.length > maxPaths ? ` and ${named.length - maxPaths} more` : '')
     if (paths.length > 0)
       result[others.length > 0 ? 'differing' : 'harmless'].push(`${name} (changed)${list && ` [${list}]`}`)
   }
@@ -70,7 +70,7 @@ export function changedValues(
  * Returns the changed paths for a name that may have several definitions. Identical definitions are ignored, and the
  * rest are compared in order. Returns the empty path if the two sides have different numbers of them.
  */
-function changedPaths(before: readonly Valued[], after: readonly Valued[]): readonly string[] {
+function changedPaths(before: readonly NamedDigests[], after: readonly NamedDigests[]): readonly string[] {
   const is = after.map(([, values]) => values)
   const was = before
     .map(([, values]) => values)
@@ -87,7 +87,7 @@ function changedPaths(before: readonly Valued[], after: readonly Valued[]): read
  * Returns the paths whose digests differ. If an empty mapping such as `resources: {}` gains a key, only that key's path
  * is returned.
  */
-export function differingPaths(old: Valued[1], now: Valued[1]): readonly string[] {
+export function differingPaths(old: NamedDigests[1], now: NamedDigests[1]): readonly string[] {
   const paths = Object.keys({ ...old, ...now }).filter((path) => old[path] !== now[path])
   const isFilled = (path: string): boolean =>
     [old[path], now[path]].includes(emptyMapping) &&

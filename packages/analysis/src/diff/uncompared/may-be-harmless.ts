@@ -18,7 +18,7 @@ export function suggestsAccess(path: string): boolean {
 }
 
 /** These words are too common to fail a CI check, but a path that contains one is never suggested as harmless. */
-const doubtfulWords =
+const suspiciousWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
 
 /**
@@ -26,6 +26,6 @@ const doubtfulWords =
  * suggests one.
  */
 export function mayBeHarmless(path: string): boolean {
-  if (suggestsAccess(path) || doubtfulWords.test(path)) return false
+  if (suggestsAccess(path) || suspiciousWords.test(path)) return false
   return !path.split(/[^\w-]+/).some((key) => accessKeys.has(key))
 }

@@ -7,7 +7,7 @@ import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-objects.ts'
 import { leafEffects, type ObservedEffect } from '../report/effect.ts'
-import { changedValues, type Valued } from './changed-values.ts'
+import { changedValues, type NamedDigests } from './changed-values.ts'
 
 /** An object's name, and the content of one of its definitions. */
 export type Version = readonly [name: string, content: unknown]
@@ -18,7 +18,7 @@ export function changedNames(before: readonly Version[], after: readonly Version
 }
 
 /** Converts a definition for `changedValues`, so that it is compared as a whole. */
-export function asOneValue([name, content]: Version): Valued {
+export function asOneValue([name, content]: Version): NamedDigests {
   return [name, { '': digestOf(content) }]
 }
 

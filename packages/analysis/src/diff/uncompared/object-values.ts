@@ -2,13 +2,13 @@
 // uncompared.ts and unsimulated.ts.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
-import { nginx } from '../../engine/ingress-rules.ts'
+import { nginxPrefix } from '../../engine/ingress-rules.ts'
 import { isReadKind } from '../../input/api-versions.ts'
 import { digestOf } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
-import { type ChangedValues, changedValues, type Valued } from './changed-values.ts'
+import { type ChangedValues, changedValues, type NamedDigests } from './changed-values.ts'
 
 /** An object and the values to compare, keyed by the path that `diff.harmlessValues` would list. */
 export interface ObjectValues {
@@ -34,20 +34,20 @@ export function changedObjectValues(
   const alone = (all: readonly ObjectValues[], others: typeof old): readonly ObjectValues[] =>
     all.filter(({ object }) => !others?.has(nameOfObject(object)))
   const [removed, added] = [alone(before, now), alone(after, old)]
-  const [gone, come] = [new Set(removed.map(identityOf)), new Set(added.map(identityOf))]
+  const [removedIds, addedIds] = [new Set(removed.map(identityOf)), new Set(added.map(identityOf))]
   const renamed = new Set(
-    [...removed, ...added].filter((one) => gone.has(identityOf(one)) && come.has(identityOf(one))),
+    [...removed, ...added].filter((one) => removedIds.has(identityOf(one)) && addedIds.has(identityOf(one))),
   )
-  const valued = (own: readonly ObjectValues[], absent: readonly ObjectValues[]): readonly Valued[] => [
+  const valued = (own: readonly ObjectValues[], absent: readonly ObjectValues[]): readonly NamedDigests[] => [
     ...own
       .filter((one) => !renamed.has(one))
-      .map(({ object, values }): Valued => [nameOfObject(object), digests(values)]),
-    ...absent.filter((one) => !renamed.has(one)).map(({ object }): Valued => [nameOfObject(object), {}]),
+      .map(({ object, values }): NamedDigests => [nameOfObject(object), digests(values)]),
+    ...absent.filter((one) => !renamed.has(one)).map(({ object }): NamedDigests => [nameOfObject(object), {}]),
   ]
   return changedValues(valued(before, added), valued(after, removed), harmless)
 }
 
-function digests(values: ObjectValues['values']): Valued[1] {
+function digests(values: ObjectValues['values']): NamedDigests[1] {
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   return Object.fromEntries(given.map(([path, value]) => [path, digestOf(value)]))
 }
@@ -66,7 +66,9 @@ export function foreignAnnotationChanges(before: Input, after: Input): ChangedVa
       .filter((object) => /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isReadKind(object))
       .map((object) => {
         const { annotations = {} } = object.metadata ?? {}
-        const acted = vendorAnnotations(object).filter((key) => object.kind !== 'Ingress' || !key.startsWith(nginx))
+        const acted = vendorAnnotations(object).filter(
+          (key) => object.kind !== 'Ingress' || !key.startsWith(nginxPrefix),
+        )
         const published = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
         const keys = [...acted.filter((key) => !knownHarmless.test(key) || /auth/.test(key)), ...published]
         return { object, values: Object.fromEntries(keys.map((key) => [key, annotations[key]])) }

@@ -10,7 +10,7 @@ import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { changedTemplates } from './changed-templates.ts'
-import { type ChangedValues, changedValues, listed, type Valued } from './changed-values.ts'
+import { type ChangedValues, changedValues, listed, type NamedDigests } from './changed-values.ts'
 import { proxies, proxyDirective } from './known-proxies.ts'
 import { asOneValue, contentOf, type Version } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
@@ -20,13 +20,13 @@ import { pairedName } from './remote-bases.ts'
  * The parts of an input that are compared only as written, keyed by their title in the report. `whole` contains the
  * objects of both sides.
  */
-const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Valued[] } = {
+const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly NamedDigests[] } = {
   'objects of other APIs': ({ objects }) =>
     objects
       .filter(isOfOtherApi)
       .map((one) => [nameOfObject(one), leafDigests(contentOf(one)), isVendorNetworking(one)]),
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
-    skipped.flatMap((one): readonly Valued[] =>
+    skipped.flatMap((one): readonly NamedDigests[] =>
       one.digest === undefined ? [] : [[pairedName(one), one.values ?? { '': one.digest }]],
     ),
   'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),

@@ -6,7 +6,7 @@ import { type ConfigMap, type Ingress, type KubeObject, keyOf, printRef, refOf }
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { annotations, settings } from '@kubewire/nginx-gen'
-import { nginx, rulesIn } from '../../engine/ingress-rules.ts'
+import { nginxPrefix, rulesIn } from '../../engine/ingress-rules.ts'
 import { isRangeKey } from '../../input/access.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
@@ -103,7 +103,8 @@ function unreachedObjects(
 ): readonly string[] {
   const ofIngresses = rulesIn([...snapshot.ingresses].filter((ingress) => changed.has(nameOf(ingress))))
     .filter(
-      ({ pathType, ingress }) => pathType !== 'default' && ingress.metadata?.annotations?.[`${nginx}canary`] !== 'true',
+      ({ pathType, ingress }) =>
+        pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
     )
     .filter(({ ingress, path }) => !reached.has(`${nameOf(ingress)} ${path || '/'}`))
   const ofRoutes = routesOf(snapshot)
@@ -116,24 +117,27 @@ function unreachedObjects(
  * Returns the entries that can affect access in ways that were not simulated. Each value is combined with the ConfigMap
  * data or CA certificate that it refers to, so that a change there is detected too.
  */
-function openValues(
+function unsimulatedValues(
   { snapshot }: Input,
   { metadata }: KubeObject,
   entries: readonly (readonly [key: string, value: unknown])[],
   accessOf: (key: string) => string | undefined,
   isMissed: boolean,
 ): ObjectValues['values'] {
-  const isOpen = (key: string): boolean => accessOf(key) !== 'harmless' && (accessOf(key) !== 'simulated' || isMissed)
+  const isUnsimulated = (key: string): boolean =>
+    accessOf(key) !== 'harmless' && (accessOf(key) !== 'simulated' || isMissed)
   const withNamed = (value: unknown): unknown => {
     const [name = '', namespace = metadata?.namespace] = String(value).split('/').reverse()
     const secret = snapshot.secrets.get(name, namespace)?.data
     return [value, snapshot.configMaps.get(name, namespace)?.data, secret?.['ca.crt'], secret?.['ca.crl']]
   }
-  return Object.fromEntries(entries.filter(([key]) => isOpen(key)).map(([key, value]) => [key, withNamed(value)]))
+  return Object.fromEntries(
+    entries.filter(([key]) => isUnsimulated(key)).map(([key, value]) => [key, withNamed(value)]),
+  )
 }
 
 function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: Coverage): ObjectValues {
-  const prefixes = [nginx, `${model.options.annotationsPrefix}/`]
+  const prefixes = [nginxPrefix, `${model.options.annotationsPrefix}/`]
   const entries = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) =>
     prefixes.some((one) => key.startsWith(one)),
   )
@@ -141,7 +145,7 @@ function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: C
   return {
     object: ingress,
     values: {
-      ...openValues(input, ingress, entries, accessOf, coverage.isMissed(ingress)),
+      ...unsimulatedValues(input, ingress, entries, accessOf, coverage.isMissed(ingress)),
       // A different class means a different load balancer, and only its name suggests which clients can reach it.
       'spec.ingressClassName': coverage.isOnBothSides(ingress) ? classOf(ingress) : undefined,
       'spec.rules': coverage.hasUnreachedRule(ingress) ? ingress.spec?.rules : undefined,
@@ -167,7 +171,7 @@ function settingsValues(
   const ofStreams = all.filter((one) => /(?:tcp|udp)-services$|ingress-(?:nginx|ts).*-(?:tcp|udp)$/.test(keyOf(one)))
   const read = (object: ConfigMap): ObjectValues => ({
     object,
-    values: openValues(
+    values: unsimulatedValues(
       input,
       object,
       Object.entries(object.data ?? {}),
@@ -191,7 +195,7 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
       reference?.kind === 'ConfigMap' ? snapshot.configMaps.get(reference.name, owner.metadata?.namespace) : undefined
     const accessOf = (key: string): string | undefined =>
       annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
-    return openValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isMissed(owner))
+    return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isMissed(owner))
   }
   const ofGateway = (object: Gateway): ObjectValues => {
     const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}

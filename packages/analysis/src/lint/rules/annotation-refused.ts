@@ -33,7 +33,7 @@ spec:
         object: problem.object,
         path: problem.path,
         message: `${problem.message}; ${problem.fallback}${problem.reason === 'InvalidPathRegex' ? blocksUpstream : ''}`,
-        ...doubtAbout(snapshot, problem),
+        ...incompleteNote(snapshot, problem),
       }))
       .sort((a, b) => compareText(printRef(a.object), printRef(b.object))),
 }
@@ -42,7 +42,7 @@ spec:
  * Returns an `ifIncomplete` message if the annotation may be rejected only because the input lacks the object that it
  * names or the ConfigMap that allows it.
  */
-function doubtAbout(
+function incompleteNote(
   snapshot: ClusterSnapshot,
   { missing, needsSetting, effect }: Problem,
 ): Pick<LintFinding, 'ifIncomplete'> {

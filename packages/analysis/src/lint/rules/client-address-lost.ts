@@ -2,7 +2,7 @@
 // controller replaces the client's address with a node's.
 
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import { frontServices, printAddressDoubt, replacingAddress } from '../../engine/client-address.ts'
+import { frontServices, printSnatWarning, servicesWithSnat } from '../../engine/client-address.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -28,12 +28,12 @@ data: {whitelist-source-range: 10.0.0.0/8}
 `,
   check: (snapshot, objects = []) => {
     const { value: model } = translationOf(snapshot)
-    const replacing = replacingAddress(frontServices({ snapshot, objects }, model), model)
+    const replacing = servicesWithSnat(frontServices({ snapshot, objects }, model), model)
     if (replacing.length === 0) return []
     const ofIngresses = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))
     const hasRanges = [model.plain, ...ofIngresses, ...Object.values(model.gateway?.features ?? {})]
       .map((features) => protectionsOf(model, features, ''))
       .some(({ allowed, denied }) => allowed.length + denied.length > 0)
-    return hasRanges ? replacing.map((one) => finding(one, 'spec.externalTrafficPolicy', printAddressDoubt(one))) : []
+    return hasRanges ? replacing.map((one) => finding(one, 'spec.externalTrafficPolicy', printSnatWarning(one))) : []
   },
 }

@@ -38,8 +38,8 @@ spec:
         const name = backend?.service?.name ?? ''
         const message = `${missing}: requests ${ofOtherControllers.has(snapshot) ? 'fail' : 'return 503'}`
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
-        const meant = similar(namespace, name)
-        if (meant !== undefined) return [finding(ingress, path, `${message}; did you mean ${meant}?`)]
+        const intended = similar(namespace, name)
+        if (intended !== undefined) return [finding(ingress, path, `${message}; did you mean ${intended}?`)]
         return [
           finding(
             ingress,

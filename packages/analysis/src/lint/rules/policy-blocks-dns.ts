@@ -4,7 +4,7 @@
 import { printRef } from '@kubewire/kube-model'
 import { peerOf } from '../../engine/scene.ts'
 import { podIndex } from '../../input/pod-index.ts'
-import { type NetworkPolicy, type PolicyRule, rulesOf, usualDnsPod } from '../../policy/network-policy.ts'
+import { type NetworkPolicy, type PolicyRule, rulesOf, typicalDnsPod } from '../../policy/network-policy.ts'
 import { policyIndex } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
@@ -30,7 +30,7 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     if (policies.all.length === 0) return []
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
-      const query = { from: peerOf(pod), to: peerOf(usualDnsPod), port: 53, protocol: 'UDP' }
+      const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
       const { isAllowed, isolating, rules, doubted } = policies.decide(query, 'egress')
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue

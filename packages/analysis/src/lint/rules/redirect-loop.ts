@@ -28,14 +28,14 @@ spec:
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
-    const suspects = sortedObjects(snapshot.ingresses).filter((ingress) =>
+    const redirecting = sortedObjects(snapshot.ingresses).filter((ingress) =>
       redirects.some((name) => annotationOf(ingress, name) !== undefined),
     )
-    if (suspects.length === 0) return []
+    if (redirecting.length === 0) return []
     const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
-    return suspects.flatMap((ingress) => {
+    return redirecting.flatMap((ingress) => {
       const found = startsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
-        const urls = circleFrom(request, simulate)
+        const urls = loopFrom(request, simulate)
         return urls === undefined ? [] : [finding(ingress, path, `redirect loop: ${urls.join(' → ')}`)]
       })
       return found.slice(0, 1)
@@ -68,7 +68,7 @@ function startsOf({ spec }: Ingress): Start[] {
  * Follows redirects from `start`. Returns the URLs of the loop, with the first repeated at the end, or `undefined` if
  * there is none among the first ten URLs.
  */
-function circleFrom(
+function loopFrom(
   start: SimulatedRequest,
   simulate: (request: SimulatedRequest) => RequestOutcome,
 ): readonly string[] | undefined {

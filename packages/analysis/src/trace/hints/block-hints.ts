@@ -29,10 +29,11 @@ export async function blockHints(
   for (const block of listener.blocks) {
     const other = zoneOf(block, listener, query)
     if (other === undefined || other.length >= zone.length) continue
-    const would = await queryBlock(block, listener, snapshot, query)
-    const renamed = would === undefined ? undefined : changedQuestion(would)
-    if (would === undefined || (would.outcome !== 'records' && renamed === undefined)) continue
-    const answer = would.outcome === 'records' ? would.what.slice(would.what.indexOf('→')) : `→ ${renamed}`
+    const alternative = await queryBlock(block, listener, snapshot, query)
+    const renamed = alternative === undefined ? undefined : changedQuestion(alternative)
+    if (alternative === undefined || (alternative.outcome !== 'records' && renamed === undefined)) continue
+    const answer =
+      alternative.outcome === 'records' ? alternative.what.slice(alternative.what.indexOf('→')) : `→ ${renamed}`
     const [is, takes] = [blockName(listener, other), blockName(listener, zone)]
     hints.push({
       where: 'hint',
@@ -45,8 +46,8 @@ export async function blockHints(
 /** Returns the block's longest zone on this listener that contains the query name. */
 function zoneOf({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Query): string | undefined {
   const zones = plan.facts.keys.filter((key) => key.scheme === scheme && key.port === port).map(({ zone }) => zone)
-  const holding = zones.filter((zone) => isUnder(zone, foldName(name)))
-  return holding.sort((a, b) => b.length - a.length)[0]
+  const containing = zones.filter((zone) => isUnder(zone, foldName(name)))
+  return containing.sort((a, b) => b.length - a.length)[0]
 }
 
 async function queryBlock(
@@ -57,9 +58,9 @@ async function queryBlock(
 ): Promise<QueryExplanation | undefined> {
   const server = createDnsServer([plan], plainPorts({ snapshot }))
   const listener = server.listeners.find((one) => one.scheme === scheme && one.port === port)
-  const would = listener === undefined ? undefined : await explainQuery(listener, query)
+  const alternative = listener === undefined ? undefined : await explainQuery(listener, query)
   server.close()
-  return would
+  return alternative
 }
 
 /** Finds the step in which a plugin rewrote the query, and returns its text, such as `query A a. → A b.` */

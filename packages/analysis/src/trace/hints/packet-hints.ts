@@ -20,7 +20,7 @@ import { localAddresses, nodeOf, type ProxySettings, proxyOptionsOf } from '../.
 import { why } from './why.ts'
 
 // Only a few other nodes are tried, because each needs its own ruleset.
-const mostNodes = 3
+const maxNodes = 3
 
 /** Returns the steps to append to the packet's explanation. Empty if the packet is not addressed to a Service. */
 export function packetHints(input: Input, settings: ProxySettings, packet: Packet): readonly Explanation[] {
@@ -39,7 +39,7 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
     ),
     ...others
       .sort()
-      .slice(0, mostNodes)
+      .slice(0, maxNodes)
       .flatMap((other) => elsewhere(input.snapshot, { ...settings, node: other }, packet)),
   ]
 }

@@ -2,7 +2,7 @@
 
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
-import { decidingHop, shared } from '../../engine/hop.ts'
+import { combineShares, decidingHop } from '../../engine/hop.ts'
 import { follow } from '../../engine/hops.ts'
 import { toEndpoint } from '../../engine/plan.ts'
 import { createExplainContext, peerAt, servicesAt } from '../../engine/scene.ts'
@@ -25,7 +25,7 @@ export function policyHints(input: Input, sent: Packet, arrived: readonly Outcom
     const call = service && { ...flow, service, port: sent.destinationPort ?? 0, via: 'clusterIP' as const }
     return follow(context, toEndpoint(flow, call)).filter(({ stage }) => stage === 'egress' || stage === 'ingress')
   })
-  const hop = decidingHop(shared(paths, 'endpoints'))
+  const hop = decidingHop(combineShares(paths, 'endpoints'))
   return hop === undefined
     ? []
     : [{ where: hop.verdict === 'unknown' ? 'not evaluated' : 'denied', what: hop.what, origin: hop.objects }]

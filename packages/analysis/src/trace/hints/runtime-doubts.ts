@@ -16,7 +16,7 @@ interface ListenerOwner {
  * Returns a step for each of these that applies: ModSecurity rules, a snippet that nginx may reject, and a listener
  * that the cluster reports as not programmed.
  */
-export function runtimeDoubts(
+export function runtimeWarnings(
   snapshot: GatewaySnapshot,
   model: Model,
   trace: Trace,

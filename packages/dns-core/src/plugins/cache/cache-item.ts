@@ -21,7 +21,7 @@ export interface CacheItem {
   /** The links of the eviction list in `ItemQueue`. */
   older: CacheItem | undefined
   newer: CacheItem | undefined
-  readonly sort: ReplyClass
+  readonly replyClass: ReplyClass
   readonly ttlSeconds: number
   readonly storedMs: number
   /** The number of recent hits, which decides whether the item is prefetched. */
@@ -109,7 +109,7 @@ export function remainingSeconds(item: CacheItem, nowMs: number): number {
 export function createItem(
   key: string,
   packed: string,
-  { reply, sort: replyClass, seconds }: ClassifiedReply,
+  { reply, replyClass: replyClass, seconds }: ClassifiedReply,
   nowMs: number,
 ): CacheItem {
   return {
@@ -118,7 +118,7 @@ export function createItem(
     rcode: reply.rcode,
     older: undefined,
     newer: undefined,
-    sort: replyClass,
+    replyClass: replyClass,
     ttlSeconds: seconds,
     storedMs: nowMs,
     hits: 0,
@@ -134,7 +134,7 @@ export function createItem(
 /** A reply with its class and its TTL in the cache. */
 export interface ClassifiedReply {
   readonly reply: Reply
-  readonly sort: ReplyClass
+  readonly replyClass: ReplyClass
   readonly seconds: number
 }
 

@@ -16,7 +16,7 @@ import { RecentChanges } from './recent-changes.ts'
 type Side = 'success' | 'denial'
 
 /** Returns the side of the cache that stores a class of replies. */
-export function sideOf(replyClass: CacheItem['sort']): Side {
+export function sideOf(replyClass: CacheItem['replyClass']): Side {
   return replyClass === 'success' || replyClass === 'delegation' ? 'success' : 'denial'
 }
 
@@ -45,7 +45,7 @@ export class CacheStore {
   }
 
   /** Reports whether replies of this class may be stored for a name, which `disable` can forbid. */
-  accepts(replyClass: CacheItem['sort'], name: Name): boolean {
+  accepts(replyClass: CacheItem['replyClass'], name: Name): boolean {
     return longestZone(this.config[sideOf(replyClass)].except, foldName(name)) === undefined
   }
 
@@ -85,7 +85,7 @@ export class CacheStore {
    */
   set(item: CacheItem, subjects: readonly string[], replacesDenial: boolean): number {
     const { key } = item
-    const side = sideOf(item.sort)
+    const side = sideOf(item.replyClass)
     const queue = this.sides[side]
     this.remove(side, key)
     // The new item may change which side `get` serves. So the item on the other side must no longer be resent as a

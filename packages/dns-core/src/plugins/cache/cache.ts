@@ -72,7 +72,7 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
         return refresh(cached, query, key, context, isSearchMiss ? 'pass' : 'first')
       }
       context.answeredBy.isCacheable = true
-      ports.metrics.add('coredns_cache_hits_total', sideLabels(cached, context, sideOf(item.sort)))
+      ports.metrics.add('coredns_cache_hits_total', sideLabels(cached, context, sideOf(item.replyClass)))
       return serveItem(cached, item, reply, query, context)
     },
     // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. For a reply that is not
@@ -227,7 +227,7 @@ function refresh(
           caching,
           key,
           query,
-          { reply, sort: 'failure', seconds: config.failSeconds },
+          { reply, replyClass: 'failure', seconds: config.failSeconds },
           mode,
           context,
           changeCountAtQuery,
@@ -245,10 +245,18 @@ function refresh(
       return failure
     }
     if (outcome.kind !== 'reply') return outcome
-    const { reply, seconds, sort: replyClass } = withCacheTtl(caching, query, outcome.reply)
+    const { reply, seconds, replyClass: replyClass } = withCacheTtl(caching, query, outcome.reply)
     const mayStore = shouldStore(config, mode, query, outcome.reply)
     if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
-      keep(caching, key, query, { reply: outcome.reply, sort: replyClass, seconds }, mode, context, changeCountAtQuery)
+      keep(
+        caching,
+        key,
+        query,
+        { reply: outcome.reply, replyClass: replyClass, seconds },
+        mode,
+        context,
+        changeCountAtQuery,
+      )
     }
     return replied(reply)
   })
@@ -265,7 +273,7 @@ function keep(
   changeCountAtQuery: number,
 ): void {
   const { config, store, ports } = caching
-  const { reply, sort: replyClass } = classified
+  const { reply, replyClass: replyClass } = classified
   if (!store.accepts(replyClass, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
@@ -292,7 +300,7 @@ function keep(
 function withCacheTtl(caching: Caching, query: Query, reply: Reply): ClassifiedReply {
   const replyClass = classifyReply(query, reply)
   const seconds = lifetimeSeconds(caching.config, replyClass, reply)
-  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, sort: replyClass }
+  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, replyClass: replyClass }
 }
 
 /** Allows the server to resend this hit as a pre-encoded response. */
@@ -315,7 +323,7 @@ class ItemRepeat implements Repeat {
     this.caching = caching
     this.item = item
     this.requests = metrics.counter('coredns_cache_requests_total', metricLabels(caching, context))
-    this.hits = metrics.counter('coredns_cache_hits_total', sideLabels(caching, context, sideOf(item.sort)))
+    this.hits = metrics.counter('coredns_cache_hits_total', sideLabels(caching, context, sideOf(item.replyClass)))
   }
 
   take(): number | undefined {

@@ -45,11 +45,13 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
     return { server, credentials: async () => ({ headers, tls: {} }), refresh: () => {} }
   }
   const view = withoutExecPlugin(config)
-  const plugin = exec ? execCredentials(exec, async () => clusterInfo(server, (await applied(view)).tls)) : undefined
+  const plugin = exec
+    ? execCredentials(exec, async () => clusterInfo(server, (await readRequestOptions(view)).tls))
+    : undefined
   return {
     server,
     credentials: async (signal) => {
-      const { headers, tls } = await applied(view)
+      const { headers, tls } = await readRequestOptions(view)
       if (plugin === undefined || 'Authorization' in headers || tls.cert) return { headers, tls }
       const { token, clientCertificateData: cert, clientKeyData: key } = await plugin.credentials(signal)
       return {
@@ -104,7 +106,7 @@ function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
 }
 
 /** Returns the headers and TLS options that client-node would set on a request. */
-async function applied(config: LoadedKubeConfig): Promise<Credentials> {
+async function readRequestOptions(config: LoadedKubeConfig): Promise<Credentials> {
   const options: TlsMaterial & { headers?: Credentials['headers']; auth?: string; agent?: unknown } = {}
   await config.applyToHTTPSOptions(options)
   const { headers, auth, agent: _agent, ...tls } = options

@@ -27,7 +27,7 @@ const limitsMs = {
 }
 
 /** Maps an INVALID_PURPOSE error to the rejected server certificate, so that `anyUsageTrust` can examine it. */
-const refusedForUsage = new WeakMap<Error, X509Certificate>()
+const rejectedForUsage = new WeakMap<Error, X509Certificate>()
 
 /** The server, proxy and TLS settings of a connection. */
 export interface DialOptions {
@@ -76,7 +76,7 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
       return await negotiate(tcp, signal, trust)
     } catch (error) {
       tcp.destroy()
-      const peer = trust === undefined && error instanceof Error ? refusedForUsage.get(error) : undefined
+      const peer = trust === undefined && error instanceof Error ? rejectedForUsage.get(error) : undefined
       const second = peer && anyUsageTrust(socketAddress(server).host, tls, peer)
       if (second === undefined) throw error
       return dial(signal, second)
@@ -114,7 +114,7 @@ async function handshake(socket: Socket, options: ConnectionOptions): Promise<TL
     peer = secure.getPeerCertificate().raw
   })
   await once(secure, 'secureConnect').catch((error: Error) => {
-    if (peer && errorCode(error) === 'INVALID_PURPOSE') refusedForUsage.set(error, new X509Certificate(peer))
+    if (peer && errorCode(error) === 'INVALID_PURPOSE') rejectedForUsage.set(error, new X509Certificate(peer))
     throw error
   })
   return secure

@@ -4,7 +4,7 @@
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
-import { readAdmission } from '../../read/annotations/admission.ts'
+import { readAccessRequirements } from '../../read/annotations/admission.ts'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
@@ -38,7 +38,7 @@ export function readAccess(
   settings: Settings,
   host: { readonly snippet?: string | undefined; readonly clientAuth?: ClientAuth | undefined } = {},
 ): PathAccess {
-  const { allowed, denied, logins, satisfiesAny } = readAdmission(features, path, settings, host.snippet)
+  const { allowed, denied, logins, satisfiesAny } = readAccessRequirements(features, path, settings, host.snippet)
   const directives = [featureOf(features, snippets).location, host.snippet]
     .flatMap(snippetDirectives)
     .filter(({ name, args }) => /^(?:deny|auth_basic|auth_request)$/.test(name) && args[0] !== 'off')

@@ -61,7 +61,10 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
 }
 
 /** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
-export function diagnosePorts({ mentions, namespace, ref }: ReadIngress, { snapshot }: Context): readonly Problem[] {
+export function diagnosePorts(
+  { backendRefs: mentions, namespace, ref }: ReadIngress,
+  { snapshot }: Context,
+): readonly Problem[] {
   // `mentions` lists the Ingress's references to backends.
   return mentions.flatMap(({ backend, path }) => {
     const name = backend.service?.name ?? ''

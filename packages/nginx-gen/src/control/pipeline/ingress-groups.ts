@@ -164,7 +164,7 @@ function removeKey(lists: Map<string, string[]>, name: string, key: string): voi
  * Returns the backends that an Ingress uses, including that of its `default-backend` annotation, each with its Service.
  */
 function backendsOf({
-  mentions,
+  backendRefs: mentions,
   namespace,
   features,
 }: ReadIngress): readonly (readonly [name: string, service: string])[] {

@@ -43,7 +43,7 @@ export async function isolateInvalid<R extends Rejection>(
       validCount += batch.length
       return
     }
-    const named = batch.length === 1 ? batch : batch.filter((one) => isNamed(one, rejection))
+    const named = batch.length === 1 ? batch : batch.filter((one) => errorRefersTo(one, rejection))
     const certain = risky.filter((one) => hasSameError(one, rejection))
     // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
     if (
@@ -120,7 +120,7 @@ function containsStatement(ingress: Ingress, { statement = '' }: Rejection): boo
 }
 
 /** Reports whether the error refers to a line, variable or value in this Ingress's annotations. */
-export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
+export function errorRefersTo(ingress: Ingress, rejection: Rejection): boolean {
   if (containsStatement(ingress, rejection)) return true
   const variable = unknownVariableOf(rejection)
   if (variable !== undefined)

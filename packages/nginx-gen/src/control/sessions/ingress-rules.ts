@@ -3,7 +3,7 @@
 
 import { literalStart } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { readAdmission, subjectToken } from '../../read/annotations/admission.ts'
+import { readAccessRequirements, subjectToken } from '../../read/annotations/admission.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
@@ -114,7 +114,7 @@ function checkLocation(
   if (denied !== undefined || server.clientAuth?.kind === 'denied') return { cause: 'denied', object }
   if (lacksCertificate(location, server, session, settings) || hasWrongSubject(server, session))
     return { cause: 'certificate', object }
-  return checkAdmission(readAdmission(features, route.path, settings, server.snippet), session, object)
+  return checkAdmission(readAccessRequirements(features, route.path, settings, server.snippet), session, object)
 }
 
 function lacksCertificate(

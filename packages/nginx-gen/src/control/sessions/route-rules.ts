@@ -6,7 +6,7 @@ import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-
 import { listenerKey, type MatchEntry } from '../../generate/routing/gateway-entry.ts'
 import { type GatewayMatch, matchEntries } from '../../generate/routing/gateway-match.ts'
 import { serveTarget } from '../../generate/routing/target-features.ts'
-import { readAdmission } from '../../read/annotations/admission.ts'
+import { readAccessRequirements } from '../../read/annotations/admission.ts'
 import { extensionKey } from '../../read/model/gateway.ts'
 import { printOrigin, type RequestSession } from '../../read/model/session.ts'
 import { hasService, isOwner, type MatchingRule } from './candidate.ts'
@@ -118,7 +118,7 @@ function checkTarget(
   // does not.
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
-  const admission = readAdmission(served.features, path, settings)
+  const admission = readAccessRequirements(served.features, path, settings)
   const hasFilter = target.filters.externalAuth !== undefined
   return checkAdmission(
     hasFilter ? { ...admission, logins: [...admission.logins, 'external'] } : admission,

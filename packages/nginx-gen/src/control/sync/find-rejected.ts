@@ -7,7 +7,7 @@
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import { isNamed, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
+import { errorRefersTo, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
 import { type ConfigCheck, confirmSuspects } from '../quarantine/proof.ts'
 import {
   isExpendableSetting,
@@ -242,7 +242,8 @@ class Search {
     const test = async (part: readonly Ingress[]): Promise<Rejection | undefined> => {
       const rejection = await this.#test({ ingresses: [...this.#sample, ...part] })
       const [only] = part.length === 1 ? part : []
-      if (only && rejection && !this.#served.has(only) && isNamed(only, rejection)) failedAlone.set(only, rejection)
+      if (only && rejection && !this.#served.has(only) && errorRefersTo(only, rejection))
+        failedAlone.set(only, rejection)
       return rejection
     }
     const found = await isolateInvalid(ingresses, test, this.#parallel)

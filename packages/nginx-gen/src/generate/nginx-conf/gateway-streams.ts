@@ -42,7 +42,7 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     ...(mode.isScripted ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
-    ...renderSessionLimits(protocol === 'UDP', model, mode.isAlone),
+    ...renderSessionLimits(protocol === 'UDP', model, mode.isStreamOnly),
     ...(protocol === 'UDP' ? [] : [directive('proxy_half_close', 'on')]),
     ...renderTimeouts(stream, model),
     ...pass,

@@ -11,7 +11,7 @@ import {
   parseRanges,
   type RangeList,
   rangesToken,
-  readAdmission,
+  readAccessRequirements,
   subjectToken,
 } from '../../read/annotations/admission.ts'
 import { isInSnippets } from '../../read/annotations/as-data.ts'
@@ -58,7 +58,7 @@ export function renderSessionDeclarations({ options }: Model): readonly ConfigNo
 export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   const { location, server, settings, options } = context
   if (!watchesSessions(options)) return []
-  const admission = readAdmission(location.features, location.route.path, settings, server.snippet)
+  const admission = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
   const isAddressLate = mayChangeAddress(context)
   const fields = [
     `@${listApplied(admission, context).join(' ')}`,

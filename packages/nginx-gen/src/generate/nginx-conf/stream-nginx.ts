@@ -87,7 +87,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
           ? renderScript({ file: `${tables}/${scriptName(script)}`, tables }, options.streamPort, options)
           : []),
         ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
-        ...renderStreamServers(model, paths, { isAlone: true, isScripted: hasNjs }),
+        ...renderStreamServers(model, paths, { isStreamOnly: true, isScripted: hasNjs }),
         ...defaults.map(({ text }) => raw(text)),
       ],
     ),

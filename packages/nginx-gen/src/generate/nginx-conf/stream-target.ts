@@ -17,7 +17,7 @@ export const closingUpstream: ConfigNode = renderUpstream(noEndpoints, [])
 /** How one nginx process serves TCP and UDP. */
 export interface StreamMode {
   /** Whether this is the TCP/UDP nginx, which serves no HTTP traffic. */
-  readonly isAlone: boolean
+  readonly isStreamOnly: boolean
   /** Whether the njs script picks the targets. */
   readonly isScripted: boolean
 }

@@ -41,7 +41,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         ...renderStreamRealIp(model),
         ...(hasMaps ? renderMapSizes(names) : []),
         ...unique([
-          ...renderStreamServers(model, paths, { isAlone: false, isScripted: false }),
+          ...renderStreamServers(model, paths, { isStreamOnly: false, isScripted: false }),
           ...(paths.streamScript === undefined
             ? []
             : renderScript(paths.streamScript, options.defaultServerPort, options)),
@@ -140,7 +140,7 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths,
         directive('listen', listenArgument(address, service.port), ...options),
       ),
       ...renderHeaderTimeout(service.acceptsProxyProtocol, settings),
-      ...renderSessionLimits(isUdp, model, mode.isAlone),
+      ...renderSessionLimits(isUdp, model, mode.isStreamOnly),
       isUdp ? directive('proxy_responses', settings['proxy-stream-responses']) : directive('proxy_half_close', 'on'),
       directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
       directive('proxy_next_upstream', settings['proxy-stream-next-upstream'] ? 'on' : 'off'),

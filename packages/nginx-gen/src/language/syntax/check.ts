@@ -68,7 +68,7 @@ function checkRule(node: Directive | Block, rule: DirectiveRule, parent: Parent,
     report(rule.isBlock ? `directive ${node.name} needs a block` : `directive ${node.name} takes no block`)
   }
   const count = node.args.length
-  if (count < rule.least || count > rule.most) report(`directive ${node.name} does not take ${count} arguments`)
+  if (count < rule.minArgs || count > rule.maxArgs) report(`directive ${node.name} does not take ${count} arguments`)
   else if (
     rule.isFlag &&
     !/^(?:on|off)$/i.test(argumentText(node.args[0] as Argument, argumentPosition(node, 0, parent.name)))
@@ -117,8 +117,8 @@ const scripted: ReadonlySet<string> = new Set([
 
 const upstreamServer: DirectiveRule = {
   contexts: 'UW',
-  least: 1,
-  most: Number.MAX_SAFE_INTEGER,
+  minArgs: 1,
+  maxArgs: Number.MAX_SAFE_INTEGER,
   isBlock: false,
   isFlag: false,
 }

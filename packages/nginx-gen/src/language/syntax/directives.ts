@@ -17,8 +17,8 @@ export type NginxContext = 'M' | 'E' | 'H' | 'S' | 'L' | 'J' | 'I' | 'X' | 'U' |
  */
 export interface DirectiveRule {
   readonly contexts: string
-  readonly least: number
-  readonly most: number
+  readonly minArgs: number
+  readonly maxArgs: number
   readonly isBlock: boolean
   /** Whether the directive takes a single argument, `on` or `off`. */
   readonly isFlag: boolean
@@ -101,8 +101,8 @@ function readRow(row: string): DirectiveRule {
   const [minArgs = '1', maxArgs = minArgs] = isFlag ? ['1'] : count.split('-')
   return {
     contexts: contexts,
-    least: Number(minArgs),
-    most: maxArgs === '' ? Number.MAX_SAFE_INTEGER : Number(maxArgs),
+    minArgs: Number(minArgs),
+    maxArgs: maxArgs === '' ? Number.MAX_SAFE_INTEGER : Number(maxArgs),
     isBlock: mark === '{',
     isFlag,
   }

@@ -32,7 +32,7 @@ export interface AccessRequirements {
 }
 
 /** Returns the access requirements of a rule, given its parsed annotations and its path. */
-export function readAdmission(
+export function readAccessRequirements(
   features: FeatureValues,
   path: string,
   settings: Settings,

@@ -10,7 +10,7 @@ import { ruleParts } from './rule-parts.ts'
 export function withDistinctBackends(ingresses: readonly ReadIngress[]): readonly ReadIngress[] {
   const owners = new Map<string, string>()
   const ambiguous = new Set<string>()
-  for (const { namespace, mentions } of ingresses) {
+  for (const { namespace, backendRefs: mentions } of ingresses) {
     for (const { name, backend } of mentions) {
       if (name === undefined || name === defaultBackendName) continue
       const service = `${namespace}/${backend.service?.name}`
@@ -20,7 +20,7 @@ export function withDistinctBackends(ingresses: readonly ReadIngress[]): readonl
   }
   if (ambiguous.size === 0) return ingresses
   return ingresses.map((one) => {
-    if (!one.mentions.some(({ name = '' }) => ambiguous.has(name))) return one
+    if (!one.backendRefs.some(({ name = '' }) => ambiguous.has(name))) return one
     const qualified = { ...one, ambiguous }
     return { ...qualified, ...ruleParts(one.ingress, qualified) }
   })

@@ -36,7 +36,7 @@ export function collectBackends(
   drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
   const owners = defaultBackendOwners(ingresses)
   for (const one of ingresses) {
-    for (const { backend, path, name } of one.mentions) {
+    for (const { backend, path, name } of one.backendRefs) {
       if (name === undefined) {
         problems.push(backendProblem(one, path, 'the backend is not a Service', 'the path is ignored'))
         continue
@@ -76,10 +76,13 @@ function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIng
 function defaultBackendOwners(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
   const owners = new Map<string, ReadIngress>()
   for (const one of ingresses) {
-    const first = one.mentions[0]
+    const first = one.backendRefs[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
     const { name } = first
-    if (!one.isCanary || !ingresses.some((other) => !other.isCanary && other.mentions.some((it) => it.name === name)))
+    if (
+      !one.isCanary ||
+      !ingresses.some((other) => !other.isCanary && other.backendRefs.some((it) => it.name === name))
+    )
       owners.set(name, one)
   }
   return owners

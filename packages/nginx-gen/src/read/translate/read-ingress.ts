@@ -121,7 +121,7 @@ function resultOf(
   const object = ingress ?? {}
   const namespace = namespaceOf(ingress)
   const ref = refOf(object, 'Ingress')
-  const { hosts, mentions, paths } = ruleParts(object, { ref, namespace, denied, features })
+  const { hosts, backendRefs: mentions, paths } = ruleParts(object, { ref, namespace, denied, features })
   return {
     ingress: object,
     ref,
@@ -134,7 +134,7 @@ function resultOf(
     files,
     isCanary: featureOf(features, canary) !== undefined,
     hosts,
-    mentions,
+    backendRefs: mentions,
     paths,
   }
 }

@@ -47,7 +47,7 @@ export interface RuleParts {
    * The backend references in order of appearance. Repeated Service ports are listed once; other backends are all
    * listed.
    */
-  readonly mentions: readonly BackendReference[]
+  readonly backendRefs: readonly BackendReference[]
   /** The paths in rule order. */
   readonly paths: readonly PlannedPath[]
 }
@@ -94,7 +94,7 @@ export function ruleParts({ spec }: Ingress, reading: Reading): RuleParts {
       paths.push({ host, location })
     }
   }
-  return { hosts, mentions, paths }
+  return { hosts, backendRefs: mentions, paths }
 }
 
 /** The inputs, other than the Service port, that determine a backend's name. */
