@@ -30,7 +30,7 @@ import type { Input } from '../input/input.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
 import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
 import { type Comparison, comparisonOf, type Dump, type SampleResult, same } from './comparison.ts'
-import { type ConfigResult, configSimulator, listenPort } from './config-ways.ts'
+import { type ConfigResult, configSimulator, listenPort } from './config-simulator.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
 import {

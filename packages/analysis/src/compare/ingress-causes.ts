@@ -12,7 +12,7 @@ import type { InferredController } from '../input/find-controller.ts'
 import type { Input } from '../input/input.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { type ComparedSample, knownAs, type SampleResult } from './comparison.ts'
-import type { ConfigResult } from './config-ways.ts'
+import type { ConfigResult } from './config-simulator.ts'
 import type { DirectiveDifference } from './directives.ts'
 
 /** Kubewire's view of the input, and the changes since the running version, each with the Ingresses that it affects. */

@@ -11,9 +11,9 @@ import { lookUp } from './look-up.ts'
 import { next, type PendingStep, type Plan, split } from './plan.ts'
 import { requestTo } from './proxy-service.ts'
 import { followPublished } from './publications.ts'
+import { mostOpen, publishedPaths } from './published-paths.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
 import { type ExplainContext, isExternalClient } from './scene.ts'
-import { mostOpen, publishedPaths } from './ways-in.ts'
 
 /**
  * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed

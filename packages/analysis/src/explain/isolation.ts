@@ -8,6 +8,7 @@ import { follow } from '../engine/hops.ts'
 import { next, type Plan } from '../engine/plan.ts'
 import { requestTo } from '../engine/proxy-service.ts'
 import { type FollowedPath, followPublished } from '../engine/publications.ts'
+import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/published-paths.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import {
   createExplainContext,
@@ -18,7 +19,6 @@ import {
   peerOf,
 } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
-import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/ways-in.ts'
 import { entryPointsFor, toRoutes } from '../engine/web-hops.ts'
 import { ArgumentError } from '../errors.ts'
 import { repeatedNames } from '../input/environments.ts'

@@ -3,9 +3,9 @@
 
 import { type KubeObject, serviceNameLabel } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { lostEndpoints } from '../diff/access/broken-connections.ts'
 import { serviceEntries, workloadEntries } from '../diff/access/connections.ts'
 import { inSection } from '../diff/access/entry.ts'
-import { lostEndpoints } from '../diff/access/ways.ts'
 import type { EffectChange } from '../diff/report/effect.ts'
 import { followQuestion } from '../engine/diagnosis.ts'
 import type { Edit } from '../engine/edit.ts'

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
 import { app, deployment, object, peer, policy, service, slice } from '../../testing/objects.ts'
+import { lostEndpoints } from './broken-connections.ts'
 import { serviceEntries, workloadEntries } from './connections.ts'
 import { inSection } from './entry.ts'
-import { lostEndpoints } from './ways.ts'
 
 function connectionChanges(before, after, budget) {
   const { entries, notCompared } = serviceEntries([before, after], budget)

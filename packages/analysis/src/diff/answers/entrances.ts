@@ -16,8 +16,8 @@ import { oncePer } from '../../input/knows.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { AccessPath } from './answer.ts'
 import type { DiffSide } from './sides.ts'
-import { simulatedPaths } from './simulated-ways.ts'
-import { ingressExposure, ingressPaths, routePath } from './specified-ways.ts'
+import { simulatedPaths } from './simulated-paths.ts'
+import { ingressExposure, ingressPaths, routePath } from './specified-paths.ts'
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
 export type PathsByEntryPoint = ReadonlyMap<string, readonly AccessPath[]>

@@ -3,7 +3,7 @@ import { toInput } from '../../input/to-input.ts'
 import { app, deployment, ingress, object } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 import { printDiff } from '../report/print-diff.ts'
-import { brokenConnectionEntries } from './ways.ts'
+import { brokenConnectionEntries } from './broken-connections.ts'
 
 const base = [...app('web'), deployment('c')]
 const site = (annotations, ...paths) => ingress('x', paths.length > 0 ? paths : ['/ Prefix web'], annotations)

@@ -26,7 +26,7 @@ import { backendAt, printBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
 import { unknownPortsLabel } from './sides.ts'
-import { type Exposure, gatewayExposure, ingressExposure, policyGuards, vendorFilterGuards } from './specified-ways.ts'
+import { type Exposure, gatewayExposure, ingressExposure, policyGuards, vendorFilterGuards } from './specified-paths.ts'
 
 /** A request and the controller that it was simulated against. */
 export interface Simulation {

@@ -1,5 +1,5 @@
 // Produces the answers for end-to-end checks in `diff`: from the hops that `explain` followed, or from the endpoints of
-// a Service port. Called by access/ways.ts.
+// a Service port. Called by access/broken-connections.ts.
 
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { decidingHop, type Hop, verdictOf } from '../../engine/hop.ts'

@@ -14,7 +14,7 @@ import { objectsByName } from '../questions/workloads.ts'
 import type { AccessAnswer, AccessPath } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import type { DiffSide } from './sides.ts'
-import { annotatedProtections, gatewayExposure } from './specified-ways.ts'
+import { annotatedProtections, gatewayExposure } from './specified-paths.ts'
 
 /** A network path to an exposed port. `subject` and `what` together identify the port on both sides. */
 export interface PortPath extends AccessPath {

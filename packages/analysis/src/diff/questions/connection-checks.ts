@@ -1,5 +1,5 @@
 // Chooses the connections that `diff` follows end to end on both sides with the engine of `explain`: each published
-// URL, each Service port, and each workload's use of cluster DNS. Called by access/ways.ts.
+// URL, each Service port, and each workload's use of cluster DNS. Called by access/broken-connections.ts.
 
 import { keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
