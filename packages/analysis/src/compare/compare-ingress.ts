@@ -13,7 +13,7 @@ import {
   sourceTree,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import type { RequestEvaluator } from '../diff/answers/entrances.ts'
+import type { RequestEvaluator } from '../diff/answers/entry-points.ts'
 import { judgeHost } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
 import { type HostRequests, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'

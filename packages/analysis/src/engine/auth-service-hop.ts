@@ -5,9 +5,9 @@ import { oncePer } from '../input/knows.ts'
 import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } from '../layers/external-auth.ts'
 import { simulationOf } from './client-hops.ts'
 import type { RequestAccess } from './demands.ts'
-import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type HopProblem } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
+import type { WebRequest } from './web-request.ts'
 
 type Field = Pick<HopProblem, 'object' | 'field'>
 

@@ -5,10 +5,10 @@ import { keyOf, printRef } from '@kubewire/kube-model'
 import { nameOfObject } from '../input/environments.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { type Edit, withField } from './edit.ts'
-import type { BackendReference } from './entrance.ts'
 import { fails } from './hop.ts'
 import { next, type Plan, type StepInputs } from './plan.ts'
 import { type ExplainContext, missing } from './scene.ts'
+import type { BackendReference } from './web-request.ts'
 
 /**
  * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop that

@@ -9,9 +9,9 @@ import { oncePer } from '../input/knows.ts'
 import { type AuthPolicy, type Credential, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
 import { frontServices, printSnatWarning, servicesWithSnat } from './client-address.ts'
 import { forSimulation, type RequestAccess, withPassword } from './demands.ts'
-import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
+import type { WebRequest } from './web-request.ts'
 
 /** Returns the object and field that configure an access control. */
 export type FieldLocator = (

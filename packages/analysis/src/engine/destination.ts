@@ -9,7 +9,6 @@ import { otherRoutes } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { isRouted } from './dns-hop.ts'
-import { isHttp, type WebRequest } from './entrance.ts'
 import { unmatchedRank as noClaim } from './gateway-hop.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import type { EntryPoint, ServiceCall } from './plan.ts'
@@ -27,6 +26,7 @@ import {
   servicesAt,
 } from './scene.ts'
 import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
+import { isHttp, type WebRequest } from './web-request.ts'
 
 /**
  * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load

@@ -19,9 +19,9 @@ import { completenessAdvice } from '../input/knows.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import { isListed } from './client.ts'
-import { settingOf, type WebRequest } from './entrance.ts'
 import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
 import { type ExplainContext, missing } from './scene.ts'
+import { settingOf, type WebRequest } from './web-request.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */
 export interface ParentGateway {

@@ -18,13 +18,13 @@ import { gatewayAccess } from '../input/access.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService, nameLabels } from './controller-pods.ts'
-import { isHttp, type WebRequest } from './entrance.ts'
 import { noListener, type ParentGateway, sourceRangeHops } from './gateway-checks.ts'
 import { andThen } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import type { EntryPoint, RouteResult } from './plan.ts'
 import { type ExplainContext, publishedNames } from './scene.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
+import { isHttp, type WebRequest } from './web-request.ts'
 
 /** The rank of a Gateway that does not serve the host. It gets only connections that are sent to its own address. */
 export const unmatchedRank = 4

@@ -15,7 +15,6 @@ import { completenessAdvice } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
 import { accessOf, filterRequirements } from './demands.ts'
-import type { WebRequest } from './entrance.ts'
 import {
   authenticationHops,
   listenerHops,
@@ -31,6 +30,7 @@ import type { RouteResult } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
 import type { ExplainContext } from './scene.ts'
 import { modifiedPath, sentByRule } from './sent-request.ts'
+import type { WebRequest } from './web-request.ts'
 
 /** Picks the listener and the matching rule, checks access, and continues to the rule's redirect or backends. */
 export function throughHttpRoutes(

@@ -11,7 +11,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import type { WebRequest } from './entrance.ts'
+import type { WebRequest } from './web-request.ts'
 
 /**
  * Returns the rule that receives the request. Uses the ingress-ts simulation if `model` is given, and otherwise the

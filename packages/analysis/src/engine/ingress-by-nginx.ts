@@ -10,7 +10,6 @@ import { oncePer } from '../input/knows.ts'
 import { explainAnswer } from '../layers/ask-request.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { simulationOf } from './client-hops.ts'
-import type { WebRequest } from './entrance.ts'
 import { missingTlsSecret } from './handshake.ts'
 import { decidingHop, fails, type Hop, passes, unknown, verdictOf } from './hop.ts'
 import { hostRank, type IngressPathRule, nginxPrefix, noPath, rulesIn, toBackend } from './ingress-rules.ts'
@@ -19,6 +18,7 @@ import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
 import type { ExplainContext } from './scene.ts'
 import { limitsOf, sentByNginx } from './sent-request.ts'
+import type { WebRequest } from './web-request.ts'
 
 /**
  * Simulates the request, and returns its hops and the next steps.

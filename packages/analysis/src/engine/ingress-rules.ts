@@ -3,9 +3,9 @@
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import type { Peer } from '../policy/network-policy.ts'
-import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { next, type Plan } from './plan.ts'
+import type { WebRequest } from './web-request.ts'
 
 /** The prefix of ingress-nginx's annotations. */
 export const nginxPrefix = 'nginx.ingress.kubernetes.io/'

@@ -5,10 +5,10 @@ import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Privacy } from '../input/access.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, Peer } from '../policy/network-policy.ts'
-import type { BackendReference, WebRequest } from './entrance.ts'
 import { combineAlternatives, combineShares, type Hop } from './hop.ts'
 import type { SimulatedLookup } from './look-up.ts'
 import type { ConnectionTarget } from './read-question.ts'
+import type { BackendReference, WebRequest } from './web-request.ts'
 
 /** The input of each step, by step name. */
 export interface StepInputs {

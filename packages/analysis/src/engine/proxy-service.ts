@@ -5,7 +5,6 @@ import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
-import { isHttp, type WebRequest } from './entrance.ts'
 import { unmatchedRank } from './gateway-hop.ts'
 import { fails, passes, verdictOf } from './hop.ts'
 import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
@@ -13,6 +12,7 @@ import { after, next, type Plan } from './plan.ts'
 import type { ConnectionTarget } from './read-question.ts'
 import { type ExplainContext, peerOf, portOf } from './scene.ts'
 import { entryPointsFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
+import { isHttp, type WebRequest } from './web-request.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
 export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {

@@ -5,9 +5,9 @@ import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
 import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
 import type { Model, RequestOutcome, Trace } from '@kubewire/nginx-gen'
 import { bytesOf, effectiveArgument } from '@kubewire/nginx-gen/internal'
-import type { WebRequest } from './entrance.ts'
 import { nginxPrefix } from './ingress-rules.ts'
 import type { ResponseLimits, SentRequest } from './plan.ts'
+import type { WebRequest } from './web-request.ts'
 
 /** Returns the request that nginx sends to an Ingress backend, according to the simulation. */
 export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {

@@ -6,7 +6,6 @@ import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRou
 import { writtenRoute } from '../input/gateway-input.ts'
 import { completenessAdvice } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import type { WebRequest } from './entrance.ts'
 import {
   listenerHops,
   noListener,
@@ -19,6 +18,7 @@ import { andThen, fails, type Hop, passes, unknown } from './hop.ts'
 import { oneOf, type Plan } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
 import type { ExplainContext } from './scene.ts'
+import type { WebRequest } from './web-request.ts'
 
 /**
  * Picks the route and continues to its backends. `listener` is undefined if the port has TLS listeners but none matches

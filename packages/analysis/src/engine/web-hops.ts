@@ -10,7 +10,6 @@ import { completenessAdvice, oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { frontService, isHttp, type WebRequest } from './entrance.ts'
 import { gatewayEntryPoints } from './gateway-hop.ts'
 import { noteServerName } from './handshake.ts'
 import { fails, type Hop, unknown } from './hop.ts'
@@ -18,6 +17,7 @@ import { ingressEntryPoints } from './ingress-hop.ts'
 import type { EntryPoint } from './plan.ts'
 import { after, type Fork, next, oneOf, type PendingStep, type Plan, type StepInputs, split } from './plan.ts'
 import { type ExplainContext, isExternalClient, peerOf, portOf } from './scene.ts'
+import { frontService, isHttp, type WebRequest } from './web-request.ts'
 
 const controllerOf = oncePer(({ input, options }: ExplainContext) => findController(input, options.ingress))
 

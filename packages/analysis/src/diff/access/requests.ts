@@ -21,7 +21,7 @@ import {
   type RequestEvaluator,
   specifiedGateways,
   unservedObjects,
-} from '../answers/entrances.ts'
+} from '../answers/entry-points.ts'
 import { type DiffSide, isConversion } from '../answers/sides.ts'
 import { judgeHost, type RequestFinding } from '../judgement/judge-requests.ts'
 import { addressToExplain, printRequest, witnessOf } from '../judgement/witness.ts'

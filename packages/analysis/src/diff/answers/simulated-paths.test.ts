@@ -5,7 +5,7 @@ import { configMap, gateway, ingress, object, route, service, to } from '../../t
 import { pem } from '../../testing/pem.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
 import { answerFor } from './answer.ts'
-import { createEvaluator } from './entrances.ts'
+import { createEvaluator } from './entry-points.ts'
 import { completeSides } from './sides.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })

@@ -1,6 +1,6 @@
 // Builds the network paths of a request through a controller that is not simulated. The Ingress or Gateway API
 // specification determines which rule matches, and protections are guessed from the names of annotations and filters.
-// Mainly called by entrances.ts.
+// Mainly called by entry-points.ts.
 
 import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type {

@@ -4,7 +4,7 @@
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
 import { type AccessAnswer, type AccessPath, answerFor, filtersOf } from '../answers/answer.ts'
-import type { PathsByEntryPoint, RequestEvaluator } from '../answers/entrances.ts'
+import type { PathsByEntryPoint, RequestEvaluator } from '../answers/entry-points.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostRequests } from '../questions/sample-requests.ts'
 import { type ClassifyContext, classify, type DiffFinding } from './judge.ts'

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { deployment, service } from '../testing/objects.ts'
-import { frontService, isHttp } from './entrance.ts'
 import { createExplainContext } from './scene.ts'
+import { frontService, isHttp } from './web-request.ts'
 
 it.each([
   [false, 'TCP', 8080, true],
