@@ -2,7 +2,7 @@
 // controller's Pod. Such a session ends after a grace period, unless the change is undone.
 
 import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } from '@kubewire/nginx-gen/internal'
-import type { DaemonContext } from '../base.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 
 /** Observes the requests and responses of serve-sessions.ts. */
 export interface SessionReport {

@@ -3,7 +3,7 @@
 
 import { type Pipeline, type SyncReport, shutdownLimitMs } from '@kubewire/nginx-gen/internal'
 import { type Observable, Subject } from 'rxjs'
-import type { DaemonContext } from '../base.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 import type { Feedback } from '../feedback.ts'
 import { createDataPush, type DataPush } from '../nginx/data-push.ts'
 import { luaDirectory } from '../nginx/link-lua.ts'

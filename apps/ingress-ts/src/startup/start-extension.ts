@@ -3,8 +3,8 @@
 
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
-import type { DaemonContext } from '../base.ts'
 import { followExtension, loadExtension } from '../config/extension-file.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 import { StartError } from '../start-error.ts'
 import type { SyncController } from '../sync/controller.ts'
 

@@ -3,8 +3,8 @@
 
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
-import type { DaemonContext } from '../base.ts'
 import { configPaths, controllerOptions } from '../config/controller-options.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 import { serveNames } from '../names/serve-names.ts'
 import { linkLua, luaDirectory } from '../nginx/link-lua.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
-import type { DaemonContext } from '../base.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 import { createLeakCorrection } from '../metrics/leaked-connections.ts'
 import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'

@@ -2,9 +2,9 @@
 // and busy ports.
 
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
-import type { DaemonContext } from '../base.ts'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
 import { watchGatewayObjects } from '../cluster/gateway-objects.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 import type { Feedback } from '../feedback.ts'
 import { createLookUp } from '../names/look-up.ts'
 import { createNameResolver, type NameResolver } from '../names/name-resolver.ts'

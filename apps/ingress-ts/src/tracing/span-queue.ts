@@ -3,7 +3,7 @@
 // queue.
 
 import type { Settings } from '@kubewire/nginx-gen'
-import type { DaemonContext } from '../base.ts'
+import type { DaemonContext } from '../daemon-context.ts'
 import type { BatchReader } from '../nginx/serve-batches.ts'
 import type { SpanExport, SpanRow } from './spans.ts'
 

@@ -5,7 +5,7 @@
 import { groupBy } from '@kubewire/kube-model'
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 
 /** The contents of nested blocks, outermost first: for example `http`, `server`, `location`. */
 export type Levels = readonly (readonly SourceNode[])[]

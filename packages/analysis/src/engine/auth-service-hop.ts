@@ -1,7 +1,7 @@
 // The auth subrequest of a location: whether its Service can answer, and whether a client can reach the sign-in page.
 
 import type { Model } from '@kubewire/nginx-gen'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } from '../layers/external-auth.ts'
 import { simulationOf } from './client-hops.ts'
 import type { RequestAccess } from './demands.ts'

@@ -4,8 +4,8 @@
 
 import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
+import { oncePer } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
-import { oncePer } from '../input/knows.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { controllerPods, gatewayOfService, servicesOf } from './controller-pods.ts'
 

@@ -3,7 +3,7 @@
 
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 import { isPrivate } from './scene.ts'
 
 /** A client outside the cluster. */

@@ -1,7 +1,7 @@
 // Finds the Pods and Services of an ingress controller or Gateway in the input, by their labels and command-line flags.
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { ExplainContext } from './scene.ts'
 

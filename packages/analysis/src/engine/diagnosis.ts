@@ -3,7 +3,7 @@
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
-import { forEachCreationOrder } from './any-age.ts'
+import { forEachCreationOrder } from './creation-orders.ts'
 import { namedService } from './destination.ts'
 import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
 import { follow } from './hops.ts'

@@ -15,7 +15,7 @@ import {
 import type { Model } from '@kubewire/nginx-gen'
 import { admitsAll, gatewayAccess } from '../input/access.ts'
 import { attachedPolicies, writtenTarget } from '../input/attached-policies.ts'
-import { completenessAdvice } from '../input/knows.ts'
+import { completenessAdvice } from '../input/completeness.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import { isListed } from './client.ts'

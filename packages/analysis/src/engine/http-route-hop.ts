@@ -10,8 +10,8 @@ import {
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
 import { simulateController } from '@kubewire/nginx-gen/internal'
+import { completenessAdvice } from '../input/completeness.ts'
 import { weighted, writtenRoute } from '../input/gateway-input.ts'
-import { completenessAdvice } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
 import { accessOf, filterRequirements } from './demands.ts'

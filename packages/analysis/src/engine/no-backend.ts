@@ -2,7 +2,7 @@
 // ready, or a mismatched port name. Used by `explain` and `--probe`.
 
 import { type KubeObject, type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
-import { completenessAdvice } from '../input/knows.ts'
+import { completenessAdvice } from '../input/completeness.ts'
 import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index.ts'
 import { printLabels, selectorMiss } from '../input/selector-miss.ts'
 import { readyEndpoints, slicesOf } from '../input/slices-of.ts'

@@ -1,7 +1,8 @@
 // Applies the snippet defaults of the ingress-nginx version that the cluster runs, for `explain`. Older releases accept
 // snippet annotations that the current defaults reject.
+
+import { oncePer } from '../input/completeness.ts'
 import type { InferredController } from '../input/find-controller.ts'
-import { oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { withSettings } from '../versions/ingress-changes.ts'
 import { changesSince, runningVersions } from '../versions/running-version.ts'

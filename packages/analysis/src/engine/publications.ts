@@ -1,6 +1,7 @@
 // Lists every Ingress or route rule that exposes a Service, each with a sample request that probably matches the rule.
 // Callers such as `explain` and `diff` must follow that request to learn whether it really reaches the Service.
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { oncePer } from '../input/completeness.ts'
 import {
   routesOf,
   type ServedRule,
@@ -10,11 +11,10 @@ import {
   writtenRoute,
 } from '../input/gateway-input.ts'
 import type { Input } from '../input/input.ts'
-import { oncePer } from '../input/knows.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import { regexExample } from '../layers/regex-example.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { forEachCreationOrder } from './any-age.ts'
+import { forEachCreationOrder } from './creation-orders.ts'
 import type { Arrival, Hop } from './hop.ts'
 import { follow } from './hops.ts'
 import { nginxPrefix, rulesIn } from './ingress-rules.ts'

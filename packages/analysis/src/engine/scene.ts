@@ -12,9 +12,9 @@ import {
   sortedObjects,
 } from '@kubewire/kube-model'
 import type { Corefile } from '../input/cluster-dns.ts'
+import { completenessAdvice, hasAllOfKind } from '../input/completeness.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { completenessAdvice, hasAllOfKind } from '../input/knows.ts'
 import { type KnownPod, type PodIndex, podIndex } from '../input/pod-index.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { withAssumedSecrets } from '../input/referenced-secrets.ts'

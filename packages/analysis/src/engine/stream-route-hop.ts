@@ -3,8 +3,8 @@
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { completenessAdvice } from '../input/completeness.ts'
 import { writtenRoute } from '../input/gateway-input.ts'
-import { completenessAdvice } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import {
   listenerHops,

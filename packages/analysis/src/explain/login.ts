@@ -2,7 +2,7 @@
 // matchers, by scenarios, by `currentRules` and by the map in the UI.
 
 import { printRef } from '@kubewire/kube-model'
-import { forEachCreationOrder } from '../engine/any-age.ts'
+import { forEachCreationOrder } from '../engine/creation-orders.ts'
 import { accountForUnreadInput, diagnosisOf } from '../engine/diagnosis.ts'
 import { type Diagnosis, type Hop, unknown, verdictOf } from '../engine/hop.ts'
 import { follow } from '../engine/hops.ts'

@@ -4,9 +4,9 @@
 import { type KubeObject, type ObjectRef, withDefaultNamespace } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { isReadKind } from './api-versions.ts'
+import { oncePer } from './completeness.ts'
 import { writtenRoute } from './gateway-input.ts'
 import type { Input } from './input.ts'
-import { oncePer } from './knows.ts'
 
 interface Policy extends KubeObject {
   readonly spec?: { readonly [field: string]: unknown }

@@ -17,9 +17,9 @@ import { definedOptions } from '@kubewire/kube-model/internal'
 import { controllerOptionsOfArgs, type Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isReadKind } from './api-versions.ts'
+import { oncePer } from './completeness.ts'
 import { type IngressOptions, translateInput } from './ingress-input.ts'
 import type { Input } from './input.ts'
-import { oncePer } from './knows.ts'
 
 /** One ingress controller, with its translation of the input. */
 export interface InferredController {

@@ -19,7 +19,7 @@ import {
 } from '@kubewire/kube-model'
 import { assumedPods, podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from './api-versions.ts'
-import { oncePer } from './knows.ts'
+import { oncePer } from './completeness.ts'
 
 /** A real or inferred Pod, or the Pod template of a workload that has no Pods. */
 export interface KnownPod {

@@ -2,8 +2,8 @@
 // Repositories rarely contain them, so `explain` and `diff` assume that they exist.
 
 import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
+import { oncePer } from './completeness.ts'
 import type { Input } from './input.ts'
-import { oncePer } from './knows.ts'
 
 /** Identifies a Secret. */
 export interface SecretName {

@@ -18,8 +18,8 @@ import {
   resolveGateways,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
+import { oncePer } from './completeness.ts'
 import { routesOf } from './gateway-input.ts'
-import { oncePer } from './knows.ts'
 
 /** The resolved Gateways of other controllers. */
 export interface SpecGateways {

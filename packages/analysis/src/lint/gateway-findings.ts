@@ -4,7 +4,7 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { ObjectFault } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'

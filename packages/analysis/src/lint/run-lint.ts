@@ -2,8 +2,8 @@
 // to notes if the input may be incomplete, and applies suppressions.
 
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
+import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
-import { hasAllOfKind } from '../input/knows.ts'
 import { placeholder } from '../input/repository-files.ts'
 import type { LintRule } from './lint-rule.ts'
 import type { RuleFinding } from './rule-finding.ts'

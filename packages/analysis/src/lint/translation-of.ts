@@ -5,8 +5,8 @@ import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { oncePer } from '../input/completeness.ts'
 import { translateInput } from '../input/ingress-input.ts'
-import { oncePer } from '../input/knows.ts'
 
 const translations = new WeakMap<ClusterSnapshot, Translation>()
 

@@ -13,7 +13,7 @@ import {
   parseCidrSloppy,
   selectorOf,
 } from '@kubewire/kube-model'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 
 /** The fields of a networking.k8s.io/v1 NetworkPolicy that are evaluated. */

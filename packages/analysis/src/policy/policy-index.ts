@@ -12,8 +12,8 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { isReadKind } from '../input/api-versions.ts'
+import { hasAllOfKind, oncePer } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
-import { hasAllOfKind, oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { policyGenerators } from './generated-policies.ts'
 import {

@@ -1,7 +1,7 @@
 // Detects unknown fields in a NetworkPolicy, for policy-index.ts. An absent field matches everything, so ignoring a
 // misspelt field would make a rule seem to allow more than intended.
 import type { KubeObject } from '@kubewire/kube-model'
-import { oncePer } from '../input/knows.ts'
+import { oncePer } from '../input/completeness.ts'
 
 /** The known fields of a value. `true` accepts any value. A list is described by the shape of its items. */
 type Shape = true | { readonly [field: string]: Shape }

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { answer, pod, probeIn } from '../testing/fake-probe-cluster.ts'
 import { deployment, gateway, ingress, object, policy, route, service, to } from '../testing/objects.ts'
 import { outcomeOf } from '../testing/outcome.ts'
-import { answer, pod, probeIn } from '../testing/probe-world.ts'
 import { printProbed } from './judge.ts'
 
 const refused = 'bash: connect: Connection refused'

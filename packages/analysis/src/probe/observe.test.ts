@@ -1,7 +1,7 @@
 // What a probe may and may not do on a production cluster.
 import { describe, expect, it } from 'vitest'
+import { answer, pod, probeIn, scripts } from '../testing/fake-probe-cluster.ts'
 import { ingress, object } from '../testing/objects.ts'
-import { answer, pod, probeIn, scripts } from '../testing/probe-world.ts'
 import { printCommand } from './commands.ts'
 import { printProbe } from './observe.ts'
 import { sessionOf } from './session.ts'

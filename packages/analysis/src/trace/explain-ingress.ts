@@ -14,7 +14,7 @@ import { parsePlace } from '../layers/proxy-place.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
 import { noEndpointReason } from './hints/no-endpoint-reason.ts'
-import { runtimeWarnings } from './hints/runtime-doubts.ts'
+import { runtimeWarnings } from './hints/runtime-warnings.ts'
 import { unservedHost } from './hints/unserved-host.ts'
 import { resolvePlace } from './resolve-place.ts'
 

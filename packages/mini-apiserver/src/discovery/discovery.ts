@@ -9,7 +9,7 @@ import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { parseClause } from '../request/negotiate.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { ApiResponse, ResponseHeaders } from '../verbs/answer.ts'
+import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
 
 /**
  * Returns the response for `/api`, `/apis`, a group or a group version. Returns `undefined` for an unknown path or

@@ -3,7 +3,7 @@
 import { methodNotAllowed } from '../api-status.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 import { discoveryResponse } from './discovery.ts'
 import { openApiResponse } from './openapi.ts'
 

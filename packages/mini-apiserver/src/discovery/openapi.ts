@@ -7,7 +7,7 @@ import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 import { groupNames, kindsOf, versionsOf } from './discovery.ts'
 import { gvkKey, kindSchemaName, schemasOf } from './openapi-schemas.ts'
 

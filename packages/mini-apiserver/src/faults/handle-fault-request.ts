@@ -5,7 +5,7 @@ import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, forbidden, methodNotAllowed } from '../api-status.ts'
 import { decodeText } from '../request/decode-body.ts'
 import type { ApiRequest } from '../request/request.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 import type { FaultRules } from './faults.ts'
 import { faultOf, parseFault } from './parse-fault.ts'
 

@@ -7,7 +7,7 @@ import type { ApiRequest } from '../request/request.ts'
 import { parseRoute, type ResourceRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import { mayReadPath, mayUseResource } from '../users.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 import { handleResource, verbOf } from './handle-resource.ts'
 
 /**

@@ -2,7 +2,7 @@
 
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { FaultRule } from '../faults/faults.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 import { tooLargeVersion } from '../verbs/list.ts'
 import { statusResponse, unauthorized } from './handle-request.ts'
 

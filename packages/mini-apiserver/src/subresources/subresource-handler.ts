@@ -4,7 +4,7 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ResourceRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 
 /** Handles a request for a subresource. `kind` is the kind of the parent object. */
 export type SubresourceHandler = (

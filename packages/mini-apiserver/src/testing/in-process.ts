@@ -6,7 +6,7 @@ import { createState, type StateOptions } from '../create-state.ts'
 import { handleRequest } from '../http/handle-request.ts'
 import type { ServerState } from '../server-state.ts'
 import { admin } from '../users.ts'
-import type { ApiResponse } from '../verbs/answer.ts'
+import type { ApiResponse } from '../verbs/api-response.ts'
 import { listDocument } from '../verbs/list.ts'
 import type { WatchEvent } from '../verbs/watch.ts'
 

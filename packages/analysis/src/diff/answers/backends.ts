@@ -2,8 +2,8 @@
 // different Pods.
 
 import { keyOf, type ObjectRef } from '@kubewire/kube-model'
+import { oncePer } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
-import { oncePer } from '../../input/knows.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
 import { endsOf, workloadsOf } from '../questions/workloads.ts'
 import type { ReachedBackend } from './answer.ts'

@@ -4,8 +4,8 @@
 
 import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { assumedPods } from '@kubewire/kube-model/infer'
+import { oncePer } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
-import { oncePer } from '../../input/knows.ts'
 
 /**
  * Returns the new input with the addresses in its Services and EndpointSlices remapped, so that each object keeps the

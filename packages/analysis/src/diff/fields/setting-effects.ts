@@ -8,7 +8,7 @@ import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
-import { type AnnotationCauses, createAnnotationCauses } from './annotations-behind.ts'
+import { type AnnotationCauses, createAnnotationCauses } from './annotation-causes.ts'
 
 /**
  * Returns one effect for each setting of each location and host, each ConfigMap key and flag, each www redirect and

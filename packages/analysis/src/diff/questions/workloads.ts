@@ -4,9 +4,9 @@
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { type Callee, calleesOf, clientsOf } from '../../engine/connections.ts'
 import { createExplainContext, type ExplainContext } from '../../engine/scene.ts'
+import { oncePer } from '../../input/completeness.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { oncePer } from '../../input/knows.ts'
 import type { KnownPod } from '../../input/pod-index.ts'
 
 /** The workloads (`clients`) and Service ports (`callees`) of one input, by name. */

@@ -8,8 +8,8 @@ import { statusOf } from '../../api/status.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { createObjectParser } from './json-object.ts'
 import { receiveObject } from './receive-object.ts'
+import { badJson, transformError } from './response-errors.ts'
 import { createLineSplitter } from './split-lines.ts'
-import { badJson, transformError } from './unusable.ts'
 
 const initialEventsEnd = 'k8s.io/initial-events-end'
 

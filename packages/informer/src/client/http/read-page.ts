@@ -5,8 +5,8 @@ import { projectObject, type Resource } from '../../api/resource.ts'
 import type { ListPage, Scope } from '../../api/source.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { receiveObject } from './receive-object.ts'
+import { badJson, transformError } from './response-errors.ts'
 import { createListSplitter } from './split-list.ts'
-import { badJson, transformError } from './unusable.ts'
 
 interface Envelope {
   readonly kind?: string

@@ -4,7 +4,7 @@
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
-import { readAccessRequirements } from '../../read/annotations/admission.ts'
+import { readAccessRequirements } from '../../read/annotations/access-requirements.ts'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { snippets } from '../../read/annotations/snippets.ts'

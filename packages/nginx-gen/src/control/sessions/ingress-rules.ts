@@ -3,7 +3,7 @@
 
 import { literalStart } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { readAccessRequirements, subjectToken } from '../../read/annotations/admission.ts'
+import { readAccessRequirements, subjectToken } from '../../read/annotations/access-requirements.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'

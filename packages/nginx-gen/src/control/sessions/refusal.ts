@@ -2,7 +2,12 @@
 // that Ingress rules and route rules share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { type AccessRequirements, checkAddress, type RangeList, rangesToken } from '../../read/annotations/admission.ts'
+import {
+  type AccessRequirements,
+  checkAddress,
+  type RangeList,
+  rangesToken,
+} from '../../read/annotations/access-requirements.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
 /** The reasons for ending a session, which `describeCause` spells out. They are also the values of a metric label. */

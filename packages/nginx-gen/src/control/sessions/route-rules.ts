@@ -6,7 +6,7 @@ import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-
 import { listenerKey, type MatchEntry } from '../../generate/routing/gateway-entry.ts'
 import { type GatewayMatch, matchEntries } from '../../generate/routing/gateway-match.ts'
 import { serveTarget } from '../../generate/routing/target-features.ts'
-import { readAccessRequirements } from '../../read/annotations/admission.ts'
+import { readAccessRequirements } from '../../read/annotations/access-requirements.ts'
 import { extensionKey } from '../../read/model/gateway.ts'
 import { printOrigin, type RequestSession } from '../../read/model/session.ts'
 import { hasService, isOwner, type MatchingRule } from './candidate.ts'

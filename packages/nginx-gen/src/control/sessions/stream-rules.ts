@@ -4,7 +4,7 @@
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
-import { checkAddress, unmapped } from '../../read/annotations/admission.ts'
+import { checkAddress, unmapped } from '../../read/annotations/access-requirements.ts'
 import { serviceOf } from '../../read/model/location.ts'
 import type { StreamSession } from '../../read/model/session.ts'
 import { deadEnd, hasService, type MatchingRule } from './candidate.ts'

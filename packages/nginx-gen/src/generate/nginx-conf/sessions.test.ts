@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { rangesToken } from '../../read/annotations/admission.ts'
+import { rangesToken } from '../../read/annotations/access-requirements.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'

@@ -13,7 +13,7 @@ import {
   rangesToken,
   readAccessRequirements,
   subjectToken,
-} from '../../read/annotations/admission.ts'
+} from '../../read/annotations/access-requirements.ts'
 import { isInSnippets } from '../../read/annotations/as-data.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
 import { watchesSessions } from '../../read/flags/form.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { object } from '../testing/objects.ts'
-import { requestUncertainty } from './request-doubt.ts'
+import { requestUncertainty } from './request-uncertainty.ts'
 
 const traefik = object('traefik.io/v1alpha1 IngressRoute', 'r', { routes: [{ match: 'Host(`shop.test`)' }] })
 const skipping = (reason, digest) => ({ objects: [], skipped: [{ name: 'the chart', reason, digest }] })

@@ -4,10 +4,10 @@
 import { compareText, creationTimeMs, groupBy, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { claimsOf } from '@kubewire/nginx-gen/internal'
+import { oncePer } from './completeness.ts'
 import { nameOfObject } from './environments.ts'
 import { routesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
-import { oncePer } from './knows.ts'
 
 /** An Ingress or route, with the hosts and paths on which it may conflict with others of its kind. */
 interface Contender {

@@ -1,6 +1,6 @@
 // Handles conflicting Ingresses or routes that have no `creationTimestamp`, as in manifest files. The oldest object
 // wins a conflict, so `explain` follows the request for the other possible creation orders too.
-import { otherCreationOrders, undatedContenders } from '../input/age-orders.ts'
+import { otherCreationOrders, undatedContenders } from '../input/creation-orders.ts'
 import { nameOfObject } from '../input/environments.ts'
 import { combineAlternatives, type Hop, unknown, verdictOf } from './hop.ts'
 import type { ExplainContext } from './scene.ts'
