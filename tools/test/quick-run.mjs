@@ -77,7 +77,7 @@ export const slowUnitTests = [
   'packages/mini-apiserver/src/controllers/endpoint-slices.test.ts',
   'packages/nginx-gen/src/control/pipeline/pipeline.test.ts',
   'packages/nginx-gen/src/control/quarantine/quarantine.test.ts',
-  'packages/nginx-gen/src/control/sessions/judge-session.test.ts',
+  'packages/nginx-gen/src/control/sessions/reauthorize-session.test.ts',
   'packages/nginx-gen/src/control/sync/access-guard.test.ts',
   'packages/nginx-gen/src/control/sync/find-rejected.test.ts',
   'packages/nginx-gen/src/control/sync/retries.test.ts',

@@ -78,7 +78,7 @@ export {
   type ProbeCommandResult,
   type ProbeOptions,
 } from './probe/commands.ts'
-export { printProbed } from './probe/judge.ts'
+export { printProbed } from './probe/diagnose-probe.ts'
 export { printProbe } from './probe/observe.ts'
 export { checkProbe, planProbe } from './probe/plan-probe.ts'
 export { probe } from './probe/probe.ts'

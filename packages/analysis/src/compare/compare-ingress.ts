@@ -14,7 +14,7 @@ import {
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import type { RequestEvaluator } from '../diff/answers/entry-points.ts'
-import { judgeHost } from '../diff/judgement/judge-requests.ts'
+import { judgeHost } from '../diff/judgement/compare-host.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
 import { type HostRequests, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
 import { outsideAddress } from '../engine/client.ts'

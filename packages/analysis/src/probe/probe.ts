@@ -2,7 +2,7 @@
 // decides which commands to run and interprets their output; the caller runs them.
 
 import type { Diagnosis } from '../engine/hop.ts'
-import { diagnoseProbe, type Probed } from './judge.ts'
+import { diagnoseProbe, type Probed } from './diagnose-probe.ts'
 import { observe } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { type RunProbeCommand, sessionOf } from './session.ts'

@@ -6,7 +6,7 @@
 import type { Input } from '../../input/input.ts'
 import type { AccessAnswer, Guard, MatchedRule } from '../answers/answer.ts'
 import { annotatedProtections, filterGuards, gatewayExposure } from '../answers/specified-paths.ts'
-import type { RequestFinding } from '../judgement/judge-requests.ts'
+import type { RequestFinding } from '../judgement/compare-host.ts'
 import { printRequest } from '../judgement/witness.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 

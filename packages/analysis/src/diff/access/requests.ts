@@ -23,7 +23,7 @@ import {
   unservedObjects,
 } from '../answers/entry-points.ts'
 import { type DiffSide, isConversion } from '../answers/sides.ts'
-import { judgeHost, type RequestFinding } from '../judgement/judge-requests.ts'
+import { judgeHost, type RequestFinding } from '../judgement/compare-host.ts'
 import { addressToExplain, printRequest, witnessOf } from '../judgement/witness.ts'
 import { type ControllerModels, changedHostnames, hasPatternName } from '../questions/changed-hosts.ts'
 import { firstOfEach } from '../questions/clients.ts'

@@ -1,5 +1,5 @@
 // Finds the Ingress rules that match an open request, such as a WebSocket, and checks whether each would still admit
-// its client. judge-session.ts uses them to re-authorize the request after a configuration change.
+// its client. reauthorize-session.ts uses them to re-authorize the request after a configuration change.
 
 import { literalStart } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'

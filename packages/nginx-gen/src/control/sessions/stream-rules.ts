@@ -1,5 +1,5 @@
 // Finds the rules of TLS, TCP and UDP routes and of SSL passthrough Ingresses that match an open TCP or UDP session,
-// and checks whether each would still admit its client. judge-session.ts uses them to re-authorize the session after a
+// and checks whether each would still admit its client. reauthorize-session.ts uses them to re-authorize the session after a
 // configuration change.
 
 import { printRef } from '@kubewire/kube-model'

@@ -7,7 +7,7 @@
 
 import { printOrigin, type Session } from '../../read/model/session.ts'
 import { graceMs, msOf } from './grace.ts'
-import { reauthorizeSession } from './judge-session.ts'
+import { reauthorizeSession } from './reauthorize-session.ts'
 import { describeRefusal, type Refusal } from './refusal.ts'
 import { RuleReads } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'

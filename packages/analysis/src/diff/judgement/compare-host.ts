@@ -7,7 +7,7 @@ import { type AccessAnswer, type AccessPath, answerFor, filtersOf } from '../ans
 import type { PathsByEntryPoint, RequestEvaluator } from '../answers/entry-points.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostRequests } from '../questions/sample-requests.ts'
-import { type ClassifyContext, classify, type DiffFinding } from './judge.ts'
+import { type ClassifyContext, classify, type DiffFinding } from './classify.ts'
 
 /** A finding, with the request, the client and the two answers that produced it. */
 export interface RequestFinding {

@@ -13,8 +13,8 @@ import {
   verdictOf,
 } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
-import type { CandidateCauses } from './judge-backend.ts'
-import { diagnosePath, printCheck } from './judge-way.ts'
+import type { CandidateCauses } from './diagnose-backend.ts'
+import { diagnosePath, printCheck } from './diagnose-path.ts'
 import type { Observations } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isGood, printReply } from './read-output.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { diagnoseServerName } from './judge-tls.ts'
+import { diagnoseServerName } from './diagnose-tls.ts'
 
 const byName = { kind: 'https', address: '192.0.2.1', port: 443, host: 'shop.test', path: '/' }
 const byAddress = { ...byName, serverName: '192.0.2.1' }

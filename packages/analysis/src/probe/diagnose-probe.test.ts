@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { answer, pod, probeIn } from '../testing/fake-probe-cluster.ts'
 import { deployment, gateway, ingress, object, policy, route, service, to } from '../testing/objects.ts'
 import { outcomeOf } from '../testing/outcome.ts'
-import { printProbed } from './judge.ts'
+import { printProbed } from './diagnose-probe.ts'
 
 const refused = 'bash: connect: Connection refused'
 const dropped = 'timed out'

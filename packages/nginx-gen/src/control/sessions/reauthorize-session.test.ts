@@ -14,7 +14,7 @@ import {
   withDefault,
   withSnippets,
 } from '../../testing/sync-objects.ts'
-import { reauthorizeSession } from './judge-session.ts'
+import { reauthorizeSession } from './reauthorize-session.ts'
 
 const checkSession = (session, rules) => reauthorizeSession(session, rules).refusal
 const ref = (kind, name, namespace = 'shop') => ({ kind, namespace, name })

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { diagnoseLimits } from './judge-limits.ts'
+import { diagnoseLimits } from './diagnose-limits.ts'
 
 const answer = (status, headerBytes = 100) => ({ outcome: 'answered', status, headerBytes })
 const usual = { headerBytes: 4096, readSeconds: 60 }

@@ -1,4 +1,4 @@
-// Interprets the DNS lookup that `explain --probe` ran on the client. Called from judge-way.ts.
+// Interprets the DNS lookup that `explain --probe` ran on the client. Called from diagnose-path.ts.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
