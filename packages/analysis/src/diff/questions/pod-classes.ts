@@ -1,6 +1,6 @@
 // Chooses the sample Pods for comparing NetworkPolicies: a few from each group of Pods that the policies' selectors
 // distinguish. It uses workloads of the input where possible, and otherwise a synthetic Pod with exactly the selected
-// labels. Called by policy-questions.ts.
+// labels. Called by policy-checks.ts.
 
 import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/pod-index.ts'
