@@ -63,7 +63,7 @@ export const slowUnitTests = [
   'packages/analysis/src/engine/http-route-match.test.ts',
   'packages/analysis/src/engine/ingress-by-nginx.test.ts',
   'packages/analysis/src/explain/isolation.test.ts',
-  'packages/analysis/src/explain/login.test.ts',
+  'packages/analysis/src/explain/explain-auth.test.ts',
   'packages/analysis/src/explain/try-fixes.test.ts',
   'packages/dns-core/src/hot/hot-limits.test.ts',
   'packages/dns-core/src/plugins/forward/isolation.test.ts',

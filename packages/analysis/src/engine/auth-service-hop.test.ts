@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { explainAuth } from '../explain/login.ts'
+import { explainAuth } from '../explain/explain-auth.ts'
 import { lint } from '../lint/lint.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, ingress, object, service } from '../testing/objects.ts'

@@ -10,7 +10,7 @@ import { readTarget } from '../engine/read-question.ts'
 import type { ExplainOptions } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import { explainVerdict } from './explain.ts'
-import { explainAuth } from './login.ts'
+import { explainAuth } from './explain-auth.ts'
 
 /** The assertions for a scenario file, and the URLs that they do not cover. */
 export interface CurrentRules {

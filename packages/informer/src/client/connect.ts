@@ -3,7 +3,7 @@
 
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
-import { clientNodeCredentials, contextView, type LoadedKubeConfig } from './auth/client-node-login.ts'
+import { clientNodeCredentials, contextView, type LoadedKubeConfig } from './auth/client-node-credentials.ts'
 import { findContext, type KubeconfigOptions } from './auth/kubeconfig.ts'
 import { connectContext } from './connect-kubeconfig.ts'
 import type { ClientOptions } from './http/client-options.ts'

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { controllerSettings, secret } from '../testing/changes.ts'
 import { app, configMap, controller, front, gateway, ingress, route, to } from '../testing/objects.ts'
 import { explain } from './explain.ts'
-import { explainAuth } from './login.ts'
+import { explainAuth } from './explain-auth.ts'
 
 const url = 'http://shop.test/'
 const site = (annotations, more) => [ingress('x', ['/ Prefix web'], annotations, more)]
