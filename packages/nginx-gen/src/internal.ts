@@ -42,13 +42,13 @@ export { type DestinationQuery, parseDestinationName } from './read/destinations
 export { parseSearchList, type SearchList, searchNames } from './read/destinations/search-list.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { compareIngresses } from './read/translate/select.ts'
+export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
+export { isPassedThrough } from './simulate/gateway.ts'
+export { effectiveArgument, hostBlock } from './simulate/host-block.ts'
 export {
   type ControllerResult,
   type RequestBranch,
   simulateController,
   simulateIngresses,
-} from './simulate/ask-controller.ts'
-export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
-export { isPassedThrough } from './simulate/gateway.ts'
-export { effectiveArgument, hostBlock } from './simulate/host-block.ts'
+} from './simulate/simulate-controller.ts'
 export { effectiveDirectives, httpLevel } from './simulate/source-tree.ts'

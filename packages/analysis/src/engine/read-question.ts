@@ -5,7 +5,7 @@ import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube
 import { closestNamed, printObjectName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import { requestOf } from '../layers/ask-request.ts'
+import { requestOf } from '../layers/http-request.ts'
 import { parsePlace } from '../layers/proxy-place.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Credential, parseCredentials } from './client.ts'

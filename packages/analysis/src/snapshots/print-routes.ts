@@ -31,7 +31,7 @@ import { podIndex } from '../input/pod-index.ts'
 import { placeholder } from '../input/repository-files.ts'
 import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
 import { isVendorNetworking, trafficAnnotations } from '../input/vendor-objects.ts'
-import { requestOf } from '../layers/ask-request.ts'
+import { requestOf } from '../layers/http-request.ts'
 
 type Section = readonly [title: string, lines: readonly string[]]
 

@@ -5,11 +5,11 @@ import { createExplainContext } from '../engine/scene.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/proxy-place.ts'
-import { explainNameAnswer, simulateLookup } from './ask-name.ts'
 import type { Explained } from './explained.ts'
 import { blockHints } from './hints/block-hints.ts'
 import { aliasHints, nameHints } from './hints/name-hints.ts'
 import { resolvePlace } from './resolve-place.ts'
+import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
 
 /** The DNS lookup that `explainDns` traces. */
 export interface DnsLookup {

@@ -21,7 +21,7 @@ import {
 } from '@kubewire/nginx-gen/gateway'
 import { isPassedThrough } from '@kubewire/nginx-gen/internal'
 import { unhandledParents } from '../input/gateway-input.ts'
-import { explainAnswer } from '../layers/ask-request.ts'
+import { explainAnswer } from '../layers/http-request.ts'
 
 /** Describes the listener, the matching rules, and the outcome for each weighted backend. */
 export function explainGateway(

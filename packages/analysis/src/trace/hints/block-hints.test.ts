@@ -2,7 +2,7 @@ import { queryOf } from '@kubewire/dns-core'
 import { emptySnapshot } from '@kubewire/kube-model'
 import { expect, test } from 'vitest'
 import { plainListener, startClusterDns } from '../../input/cluster-dns.ts'
-import { simulateLookup } from '../ask-name.ts'
+import { simulateLookup } from '../simulate-lookup.ts'
 import { blockHints } from './block-hints.ts'
 
 const corefile = `.:53 {

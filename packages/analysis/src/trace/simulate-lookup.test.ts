@@ -2,8 +2,8 @@ import { emptySnapshot, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
 import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
-import { explainNameAnswer, simulateLookup } from './ask-name.ts'
 import { aliasHints } from './hints/name-hints.ts'
+import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
 
 async function what(name: string, corefile = corefileOf(emptySnapshot).text): Promise<string> {
   const { server } = startClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })

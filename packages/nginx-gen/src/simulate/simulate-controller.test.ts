@@ -2,10 +2,10 @@ import { ingress } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { type ShopOptions, shop } from '../testing/shop.ts'
-import { simulateController } from './ask-controller.ts'
 import { explainRequest } from './explain.ts'
 import { effectiveArgument } from './host-block.ts'
 import type { SimulatedRequest } from './request.ts'
+import { simulateController } from './simulate-controller.ts'
 
 function ask(options: ShopOptions, request: Partial<SimulatedRequest> = {}) {
   const { value: model } = shop(options).translation

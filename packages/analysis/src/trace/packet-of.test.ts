@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { node } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { nodeForPacket, packetOf } from './ask-packet.ts'
+import { nodeForPacket, packetOf } from './packet-of.ts'
 
 const snapshot = snapshotOf([
   node('node-1', ['192.0.2.11']),
