@@ -16,7 +16,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { localAddresses, proxyOptionsOf } from '../input/proxy-input.ts'
-import { hostPrefix } from '../layers/place-on-node.ts'
+import { hostPrefix } from '../layers/packet-on-node.ts'
 import { withField } from './edit.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import type { ServiceCall } from './plan.ts'

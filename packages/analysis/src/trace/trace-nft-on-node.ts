@@ -3,7 +3,7 @@
 
 import { type NftTrace, type Packet, type ParsedNftRuleset, traceNftPacket } from '@kubewire/iptables-gen'
 import type { Node } from '@kubewire/kube-model'
-import { hostPrefix, packetOnNode } from '../layers/place-on-node.ts'
+import { hostPrefix, packetOnNode } from '../layers/packet-on-node.ts'
 import type { NodeDetails } from './trace-on-node.ts'
 
 /** Returns the trace and its explanation, whose summary line lists the assumptions. */

@@ -13,7 +13,7 @@ import {
   type Trace,
 } from '@kubewire/iptables-gen'
 import type { Explanation, Node, WithProblems } from '@kubewire/kube-model'
-import { hostPrefix, packetOnNode } from '../layers/place-on-node.ts'
+import { hostPrefix, packetOnNode } from '../layers/packet-on-node.ts'
 
 /** Details of a node that manifests do not contain. */
 export interface NodeDetails {
