@@ -13,7 +13,7 @@ export {
   isSameDistribution,
   type OutcomeDistribution,
   printDistribution,
-} from './compare/packet-fate.ts'
+} from './compare/packet-outcomes.ts'
 export { printComparison } from './compare/print-comparison.ts'
 export { type EditedField, editedFields, editedValues } from './diff/edited-fields.ts'
 export { overlayObjects } from './diff/overlay-objects.ts'

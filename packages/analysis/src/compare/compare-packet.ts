@@ -4,7 +4,7 @@
 import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { assumedCause, knownAs, type SampleResult, same } from './comparison.ts'
-import { isSameDistribution, printDistribution } from './packet-fate.ts'
+import { isSameDistribution, printDistribution } from './packet-outcomes.ts'
 import type { PacketResult } from './proxy-sides.ts'
 import type { PacketDestination, PacketSource } from './sample-packets.ts'
 

@@ -14,7 +14,7 @@ import {
 } from '@kubewire/iptables-gen'
 import { soleDestination } from '@kubewire/iptables-gen/internal'
 import type { Cidr } from '@kubewire/kube-model'
-import { distributionOf, type OutcomeDistribution } from './packet-fate.ts'
+import { distributionOf, type OutcomeDistribution } from './packet-outcomes.ts'
 
 /** An inclusive range of IP addresses. */
 export type SourceRange = Pick<Cidr, 'first' | 'last'>
