@@ -13,8 +13,8 @@ import { simulateController } from '@kubewire/nginx-gen/internal'
 import { completenessAdvice } from '../input/completeness.ts'
 import { weighted, writtenRoute } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import { accessOf, filterRequirements } from './auth-requirements.ts'
 import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
-import { accessOf, filterRequirements } from './demands.ts'
 import {
   authenticationHops,
   listenerHops,

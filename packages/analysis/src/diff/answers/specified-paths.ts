@@ -12,7 +12,7 @@ import type {
 } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { filterRequirements } from '../../engine/demands.ts'
+import { filterRequirements } from '../../engine/auth-requirements.ts'
 import { chooseRule } from '../../engine/http-route-match.ts'
 import { matchingRules } from '../../engine/ingress-by-spec.ts'
 import { hostRank, type IngressPathRule } from '../../engine/ingress-rules.ts'
