@@ -7,7 +7,7 @@ export { explain } from './explain/explain.ts'
 export type { Arrival, Assumption, Cause, Diagnosis, Hop, Verdict } from './engine/hop.ts'
 export { printDiagnosis } from './engine/print-diagnosis.ts'
 export type { Question } from './engine/read-question.ts'
-export type { ExplainOptions } from './engine/scene.ts'
+export type { ExplainOptions } from './engine/explain-context.ts'
 
 // What a change affects
 

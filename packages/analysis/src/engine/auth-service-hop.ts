@@ -5,8 +5,8 @@ import { oncePer } from '../input/completeness.ts'
 import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } from '../layers/external-auth.ts'
 import type { RequestAccess } from './auth-requirements.ts'
 import { simulationOf } from './client-hops.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, type HopProblem } from './hop.ts'
-import type { ExplainContext } from './scene.ts'
 import type { WebRequest } from './web-request.ts'
 
 type Field = Pick<HopProblem, 'object' | 'field'>

@@ -5,9 +5,9 @@ import { keyOf, printRef } from '@kubewire/kube-model'
 import { nameOfObject } from '../input/environments.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { type Edit, withField } from './edit.ts'
+import { type ExplainContext, missing } from './explain-context.ts'
 import { fails } from './hop.ts'
 import { next, type Plan, type StepInputs } from './plan.ts'
-import { type ExplainContext, missing } from './scene.ts'
 import type { BackendReference } from './web-request.ts'
 
 /**

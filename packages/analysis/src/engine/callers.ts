@@ -6,7 +6,7 @@ import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { typicalDnsPod } from '../policy/network-policy.ts'
 import { type Callee, calleesOf, clientsOf, type PolicyAccess, policyAccessOf } from './connections.ts'
-import { createExplainContext, type ExplainContext, peerOf } from './scene.ts'
+import { createExplainContext, type ExplainContext, peerOf } from './explain-context.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */

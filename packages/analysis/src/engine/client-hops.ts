@@ -9,8 +9,8 @@ import { oncePer } from '../input/completeness.ts'
 import { forSimulation, type RequestAccess, withPassword } from './auth-requirements.ts'
 import { type AuthPolicy, type Credential, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
 import { frontServices, printSnatWarning, servicesWithSnat } from './client-address.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
-import type { ExplainContext } from './scene.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Returns the object and field that configure an access control. */

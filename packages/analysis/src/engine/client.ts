@@ -4,7 +4,7 @@
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { oncePer } from '../input/completeness.ts'
-import { isPrivate } from './scene.ts'
+import { isPrivate } from './explain-context.ts'
 
 /** A client outside the cluster. */
 export interface Client {

@@ -5,8 +5,8 @@ import { toInput } from '../input/to-input.ts'
 import { deployment, peer, pod, policy, service, slice } from '../testing/objects.ts'
 import { calleesOf, clientsOf, commonCallees, policyAccessOf } from './connections.ts'
 import { followQuestion } from './diagnosis.ts'
+import { createExplainContext, nameOf, peerOf } from './explain-context.ts'
 import { verdictOf } from './hop.ts'
-import { createExplainContext, nameOf, peerOf } from './scene.ts'
 
 const name = fc.constantFrom('a', 'b', '')
 const peers = fc.array(

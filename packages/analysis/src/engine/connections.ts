@@ -4,7 +4,7 @@
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { allMatch, type Peer, typicalDnsPod } from '../policy/network-policy.ts'
-import { type ExplainContext, peerOf } from './scene.ts'
+import { type ExplainContext, peerOf } from './explain-context.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A destination of connections: a Service port, the cluster DNS or the internet. */

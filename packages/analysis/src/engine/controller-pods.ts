@@ -3,7 +3,7 @@
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { oncePer } from '../input/completeness.ts'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
-import type { ExplainContext } from './scene.ts'
+import type { ExplainContext } from './explain-context.ts'
 
 const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
 

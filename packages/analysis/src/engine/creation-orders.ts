@@ -2,8 +2,8 @@
 // wins a conflict, so `explain` follows the request for the other possible creation orders too.
 import { otherCreationOrders, undatedContenders } from '../input/creation-orders.ts'
 import { nameOfObject } from '../input/environments.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { combineAlternatives, type Hop, unknown, verdictOf } from './hop.ts'
-import type { ExplainContext } from './scene.ts'
 
 /**
  * Runs `followIn` for each possible creation order, and combines the resulting hops. The verdict is `unknown` if the

@@ -9,11 +9,6 @@ import { otherRoutes } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { isRouted } from './dns-hop.ts'
-import { unmatchedRank as noClaim } from './gateway-hop.ts'
-import { fails, type Hop, unknown } from './hop.ts'
-import type { EntryPoint, ServiceCall } from './plan.ts'
-import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
-import { requestTo, toService } from './proxy-service.ts'
 import {
   assume,
   type ExplainContext,
@@ -24,7 +19,12 @@ import {
   portOf,
   publishedNames,
   servicesAt,
-} from './scene.ts'
+} from './explain-context.ts'
+import { unmatchedRank as noClaim } from './gateway-hop.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import type { EntryPoint, ServiceCall } from './plan.ts'
+import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
+import { requestTo, toService } from './proxy-service.ts'
 import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
 

@@ -5,6 +5,7 @@ import { type Input, isUnreadable } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
 import { forEachCreationOrder } from './creation-orders.ts'
 import { namedService } from './destination.ts'
+import { type ExplainContext, isExternalClient } from './explain-context.ts'
 import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
 import { follow } from './hops.ts'
 import { lookUp } from './look-up.ts'
@@ -13,7 +14,6 @@ import { requestTo } from './proxy-service.ts'
 import { followPublished } from './publications.ts'
 import { mostOpen, publishedPaths } from './published-paths.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
-import { type ExplainContext, isExternalClient } from './scene.ts'
 
 /**
  * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed

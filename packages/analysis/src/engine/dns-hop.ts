@@ -11,10 +11,10 @@ import { slicesOf } from '../input/slices-of.ts'
 import { usesClusterDns } from '../layers/pod-resolver.ts'
 import { rulesOf, typicalDnsPod } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
+import { type ExplainContext, isExternalClient, isNode, isPrivate, missing, peerOf } from './explain-context.ts'
 import { decidingHop, fails, type Hop, passes, type UntriedHop, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import { after, next, type Plan, type StepInputs, split } from './plan.ts'
-import { type ExplainContext, isExternalClient, isNode, isPrivate, missing, peerOf } from './scene.ts'
 
 /** The API server's Service, which every cluster has even if the input omits it. */
 const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }

@@ -6,11 +6,11 @@ import { printLabels } from '../input/selector-miss.ts'
 import { runsSameProgram, strayPods } from '../input/stray-pods.ts'
 import { type Flow, rulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
+import { assume, type ExplainContext, nameOf, portOf } from './explain-context.ts'
 import { type Hop, type HopProblem, passes, unknown } from './hop.ts'
 import { stateOf } from './no-backend.ts'
 import type { Plan, ServiceCall, StepInputs } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
-import { assume, type ExplainContext, nameOf, portOf } from './scene.ts'
 
 /**
  * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Records a final destination in

@@ -19,8 +19,8 @@ import { completenessAdvice } from '../input/completeness.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import { isListed } from './client.ts'
+import { type ExplainContext, missing } from './explain-context.ts'
 import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
-import { type ExplainContext, missing } from './scene.ts'
 import { settingOf, type WebRequest } from './web-request.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */

@@ -3,9 +3,9 @@
 // request.
 
 import { type Ingress, parseIp, refOf } from '@kubewire/kube-model'
+import type { ExplainContext } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
 import { hostRank } from './ingress-rules.ts'
-import type { ExplainContext } from './scene.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Returns the explanation and fix for a client whose URL has a different host than its Host header. */

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { app, deployment, ingress } from '../testing/objects.ts'
 import { followQuestion } from './diagnosis.ts'
+import { createExplainContext } from './explain-context.ts'
 import { fails, passes, unknown } from './hop.ts'
 import { follow } from './hops.ts'
 import { after, oneOf, split } from './plan.ts'
-import { createExplainContext } from './scene.ts'
 
 const scene = () =>
   createExplainContext(toInput([deployment('client'), ...app('web'), ingress('x', ['/ Prefix web'])]), {})

@@ -15,6 +15,7 @@ import { weighted, writtenRoute } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { accessOf, filterRequirements } from './auth-requirements.ts'
 import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
+import type { ExplainContext } from './explain-context.ts'
 import {
   authenticationHops,
   listenerHops,
@@ -28,7 +29,6 @@ import { andThen, combineShares, fails, type Hop, passes, unknown } from './hop.
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
-import type { ExplainContext } from './scene.ts'
 import { modifiedPath, sentByRule } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 

@@ -4,10 +4,10 @@
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { andThen, passes, unknown } from './hop.ts'
 import { hostRank, type IngressPathRule, noPath, rulesIn, toBackend } from './ingress-rules.ts'
 import type { RouteResult } from './plan.ts'
-import type { ExplainContext } from './scene.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**

@@ -11,13 +11,13 @@ import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
 import { controllerPods } from './controller-pods.ts'
 import { withField } from './edit.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { throughNginx } from './ingress-by-nginx.ts'
 import { bySpecification } from './ingress-by-spec.ts'
 import { nginxPrefix } from './ingress-rules.ts'
 import { withOwnDefaults } from './older-nginx.ts'
 import type { EntryPoint } from './plan.ts'
-import type { ExplainContext } from './scene.ts'
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host. */
 export function ingressEntryPoints(

@@ -3,9 +3,9 @@ import { InputError } from '../errors.ts'
 import { toInput } from '../input/to-input.ts'
 import { configMap, deployment, node, object, pod, service } from '../testing/objects.ts'
 import { runningCluster } from '../testing/outcome.ts'
+import { createExplainContext } from './explain-context.ts'
 import { lookUp } from './look-up.ts'
 import { readClients } from './read-question.ts'
-import { createExplainContext } from './scene.ts'
 
 const base = [pod('shop/client', '10.1.0.2'), service('shop/web', { clusterIP: '10.96.0.5' })]
 const corefile = (text) => configMap('kube-system/coredns', { Corefile: text })

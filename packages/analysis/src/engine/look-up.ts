@@ -15,7 +15,7 @@ import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns
 import { podResolver, usesClusterDns } from '../layers/pod-resolver.ts'
 import { searchNames } from '../layers/search-list.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { type ExplainContext, isExternalClient, isNode } from './scene.ts'
+import { type ExplainContext, isExternalClient, isNode } from './explain-context.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
 export interface SimulatedLookup extends Walk {

@@ -7,9 +7,9 @@ import type { Decision, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { accessOf } from './auth-requirements.ts'
 import { authServiceHop } from './auth-service-hop.ts'
 import { clientHops, type FieldLocator, noteReplacedAddress } from './client-hops.ts'
+import { type ExplainContext, missing } from './explain-context.ts'
 import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginxPrefix } from './ingress-rules.ts'
-import { type ExplainContext, missing } from './scene.ts'
 import { settingOf, type WebRequest } from './web-request.ts'
 
 /** Returns the hops at which nginx denies the request or might. Empty if the request continues to its backends. */

@@ -7,8 +7,8 @@ import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index
 import { printLabels, selectorMiss } from '../input/selector-miss.ts'
 import { readyEndpoints, slicesOf } from '../input/slices-of.ts'
 import { withField } from './edit.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, unknown } from './hop.ts'
-import type { ExplainContext } from './scene.ts'
 
 /** Returns a failing hop with the cause, or an `unknown` hop if the input may lack the Pods or EndpointSlices. */
 export function whyNoBackend(context: ExplainContext, service: Service, port?: ServicePort): Hop {

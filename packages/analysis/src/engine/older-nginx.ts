@@ -6,7 +6,7 @@ import type { InferredController } from '../input/find-controller.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { withSettings } from '../versions/ingress-changes.ts'
 import { changesSince, runningVersions } from '../versions/running-version.ts'
-import type { ExplainContext } from './scene.ts'
+import type { ExplainContext } from './explain-context.ts'
 
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 

@@ -7,9 +7,9 @@ import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { diagnosisOf } from './diagnosis.ts'
+import { createExplainContext } from './explain-context.ts'
 import type { Diagnosis } from './hop.ts'
 import { follow } from './hops.ts'
-import { createExplainContext } from './scene.ts'
 import { entryPointsFor, throughBest, toRoutes } from './web-hops.ts'
 
 /**

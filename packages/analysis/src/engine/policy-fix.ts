@@ -5,8 +5,8 @@ import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, NetworkPolicy, Peer, PolicyPeer } from '../policy/network-policy.ts'
 import { printFlowYaml, withField } from './edit.ts'
+import { type ExplainContext, nameOf } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
-import { type ExplainContext, nameOf } from './scene.ts'
 
 /**
  * Returns a fix that allows only this connection. It adds a rule to `policy` if that selects only the Pod's workload,

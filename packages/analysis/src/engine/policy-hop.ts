@@ -15,10 +15,10 @@ import {
 } from '../policy/network-policy.ts'
 import { otherRef, type PolicyDecision } from '../policy/policy-index.ts'
 import { type Edit, withField } from './edit.ts'
+import { type ExplainContext, nameOf } from './explain-context.ts'
 import { fails, type Hop, type HopProblem, passes, unknown } from './hop.ts'
 import type { ServiceCall, StepInputs } from './plan.ts'
 import { allowOnly } from './policy-fix.ts'
-import { type ExplainContext, nameOf } from './scene.ts'
 
 /**
  * Checks egress from the client, then ingress to the destination. Both results are reported, because both may need a

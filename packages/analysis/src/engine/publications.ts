@@ -15,12 +15,12 @@ import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import { regexExample } from '../layers/regex-example.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { forEachCreationOrder } from './creation-orders.ts'
+import type { ExplainContext } from './explain-context.ts'
 import type { Arrival, Hop } from './hop.ts'
 import { follow } from './hops.ts'
 import { nginxPrefix, rulesIn } from './ingress-rules.ts'
 import { next } from './plan.ts'
 import { type Question, readTarget } from './read-question.ts'
-import type { ExplainContext } from './scene.ts'
 
 /** One backend of an Ingress or route rule, with a sample request (`question`) for it. */
 export interface Publication {

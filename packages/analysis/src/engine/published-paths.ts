@@ -4,11 +4,11 @@
 import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { controllersOf } from '../input/find-controller.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { decidingHop, unknown, verdictOf } from './hop.ts'
 import { nginxPrefix } from './ingress-rules.ts'
 import { type FollowedPath, type Publication, publicationsOf } from './publications.ts'
 import type { Question } from './read-question.ts'
-import type { ExplainContext } from './scene.ts'
 
 /** One network path that a client could try, with its result. */
 export interface NetworkPath extends FollowedPath {

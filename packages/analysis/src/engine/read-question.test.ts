@@ -3,8 +3,8 @@ import { ArgumentError } from '../errors.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, deployment, node, object, pod, withMetadata } from '../testing/objects.ts'
+import { createExplainContext, nameOf } from './explain-context.ts'
 import { readClients, readTarget } from './read-question.ts'
-import { createExplainContext, nameOf } from './scene.ts'
 
 const longest = `${'a'.repeat(63)}.`.repeat(3) + `${'a'.repeat(61)}.`
 

@@ -9,8 +9,8 @@ import { requestOf } from '../layers/http-request.ts'
 import { parsePlace } from '../layers/proxy-place.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Credential, parseCredentials } from './client.ts'
+import { type ExplainContext, missing, peerAt, peerOf } from './explain-context.ts'
 import type { Hop } from './hop.ts'
-import { type ExplainContext, missing, peerAt, peerOf } from './scene.ts'
 
 /** The connection that `explain` follows. */
 export interface Question {

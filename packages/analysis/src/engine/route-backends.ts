@@ -3,10 +3,10 @@
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
 import { weighted } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import type { ExplainContext } from './explain-context.ts'
 import type { ParentGateway } from './gateway-checks.ts'
 import { fails, unknown } from './hop.ts'
 import { after, next, type Plan, split } from './plan.ts'
-import type { ExplainContext } from './scene.ts'
 
 /** Lists the backends that receive traffic, with their percentages if there are several. */
 export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { app, gateway, ingress, object, route, service } from '../testing/objects.ts'
+import { createExplainContext } from './explain-context.ts'
 import { requestTo } from './proxy-service.ts'
 import { readTarget } from './read-question.ts'
-import { createExplainContext } from './scene.ts'
 import { entryPointsFor } from './web-hops.ts'
 
 /** What Service `web` gets, as a URL. */

@@ -12,7 +12,7 @@ import {
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { slicesOf, usableEndpoints } from '../input/slices-of.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { type ExplainContext, peerAt } from './scene.ts'
+import { type ExplainContext, peerAt } from './explain-context.ts'
 
 /** An endpoint that receives connections to a Service port. */
 export interface ServiceEndpoint {

@@ -18,9 +18,9 @@ import {
 import { localAddresses, proxyOptionsOf } from '../input/proxy-input.ts'
 import { hostPrefix } from '../layers/packet-on-node.ts'
 import { withField } from './edit.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import type { ServiceCall } from './plan.ts'
-import type { ExplainContext } from './scene.ts'
 import { printBackends, type ServiceEndpoint } from './service-endpoints.ts'
 
 const maxNodes = 20

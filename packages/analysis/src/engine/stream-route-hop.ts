@@ -6,6 +6,7 @@ import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRou
 import { completenessAdvice } from '../input/completeness.ts'
 import { writtenRoute } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import type { ExplainContext } from './explain-context.ts'
 import {
   listenerHops,
   noListener,
@@ -17,7 +18,6 @@ import {
 import { andThen, fails, type Hop, passes, unknown } from './hop.ts'
 import { oneOf, type Plan } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
-import type { ExplainContext } from './scene.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**

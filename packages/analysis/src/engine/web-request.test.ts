@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { deployment, service } from '../testing/objects.ts'
-import { createExplainContext } from './scene.ts'
+import { createExplainContext } from './explain-context.ts'
 import { frontService, isHttp } from './web-request.ts'
 
 it.each([

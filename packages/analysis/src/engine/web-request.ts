@@ -6,7 +6,7 @@ import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Credential } from './client.ts'
 import { servicesOf } from './controller-pods.ts'
-import { type ExplainContext, portOf } from './scene.ts'
+import { type ExplainContext, portOf } from './explain-context.ts'
 
 /** A connection, with the HTTP request that it carries or may carry. `host` does not include a port. */
 export interface WebRequest extends SimulatedRequest {

@@ -2,9 +2,9 @@
 // means that the configuration allows the connection: manifests cannot show, for example, that a process listens on the
 // port.
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
-import type { ExplainContext } from '../engine/scene.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { shellArg } from '../report/escape.ts'
 

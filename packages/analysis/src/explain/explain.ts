@@ -4,9 +4,9 @@
 
 import { type KubeObject, printRef } from '@kubewire/kube-model'
 import { accountForUnreadInput, diagnosisOf, followQuestion } from '../engine/diagnosis.ts'
+import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
 import { combineAlternatives, type Diagnosis, type Hop } from '../engine/hop.ts'
 import { type Question, readTarget } from '../engine/read-question.ts'
-import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'

@@ -3,13 +3,6 @@
 import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { namedService } from '../engine/destination.ts'
 import { diagnosisOf } from '../engine/diagnosis.ts'
-import { type Diagnosis, decidingHop, fails, passes, verdictOf } from '../engine/hop.ts'
-import { follow } from '../engine/hops.ts'
-import { next, type Plan } from '../engine/plan.ts'
-import { requestTo } from '../engine/proxy-service.ts'
-import { type FollowedPath, followPublished } from '../engine/publications.ts'
-import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/published-paths.ts'
-import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import {
   createExplainContext,
   type ExplainContext,
@@ -17,7 +10,14 @@ import {
   isExternalClient,
   nameOf,
   peerOf,
-} from '../engine/scene.ts'
+} from '../engine/explain-context.ts'
+import { type Diagnosis, decidingHop, fails, passes, verdictOf } from '../engine/hop.ts'
+import { follow } from '../engine/hops.ts'
+import { next, type Plan } from '../engine/plan.ts'
+import { requestTo } from '../engine/proxy-service.ts'
+import { type FollowedPath, followPublished } from '../engine/publications.ts'
+import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/published-paths.ts'
+import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { entryPointsFor, toRoutes } from '../engine/web-hops.ts'
 import { ArgumentError } from '../errors.ts'

@@ -1,8 +1,8 @@
 // Runs some lint rules on the Ingresses and Services of a connection, so that `explain` can mention misconfigurations
 // that none of its hops detects.
 import { printRef, refOf, snapshotOf } from '@kubewire/kube-model'
+import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Hop } from '../engine/hop.ts'
-import type { ExplainContext } from '../engine/scene.ts'
 import { lint } from '../lint/lint.ts'
 
 /** The lint rules that give correct results with only the Ingresses on the connection's path. */

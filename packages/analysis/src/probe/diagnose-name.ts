@@ -1,8 +1,8 @@
 // Interprets the DNS lookup that `explain --probe` ran on the client. Called from diagnose-path.ts.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
+import type { ExplainContext } from '../engine/explain-context.ts'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
-import type { ExplainContext } from '../engine/scene.ts'
 import type { PathObservations } from './observe.ts'
 import { isConnected, isGood } from './read-output.ts'
 

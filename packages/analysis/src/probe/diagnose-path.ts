@@ -2,9 +2,9 @@
 // backend explains that reply. The results are hops, the steps of the connection's path. Called from judge.ts.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
+import type { ExplainContext } from '../engine/explain-context.ts'
 import { combineShares, fails, type Hop, unknown, verdictOf } from '../engine/hop.ts'
 import { stateOf } from '../engine/no-backend.ts'
-import type { ExplainContext } from '../engine/scene.ts'
 import type { ProbeCheck } from './commands.ts'
 import { type CandidateCauses, diagnoseBackend, diagnoseReply } from './diagnose-backend.ts'
 import { type BackendReply, diagnoseLimits } from './diagnose-limits.ts'

@@ -2,9 +2,9 @@
 // certificate that it received.
 
 import type { ObjectRef } from '@kubewire/kube-model'
+import type { ExplainContext } from '../engine/explain-context.ts'
 import { missingTlsSecret, otherServerName } from '../engine/handshake.ts'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
-import type { ExplainContext } from '../engine/scene.ts'
 import { hostNameOf } from './commands.ts'
 import type { ProbeExchange } from './observe.ts'
 

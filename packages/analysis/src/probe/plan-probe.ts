@@ -3,10 +3,15 @@
 
 import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { followQuestion } from '../engine/diagnosis.ts'
+import {
+  createExplainContext,
+  type ExplainContext,
+  type ExplainOptions,
+  externalAddresses,
+} from '../engine/explain-context.ts'
 import type { PendingStep, ResponseLimits, ServiceCall, StepInputs } from '../engine/plan.ts'
 import { beyondEndpoint, requestTo } from '../engine/proxy-service.ts'
 import { type ConnectionTarget, type Question, readTarget } from '../engine/read-question.ts'
-import { createExplainContext, type ExplainContext, type ExplainOptions, externalAddresses } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { frontService } from '../engine/web-request.ts'
 import { ArgumentError } from '../errors.ts'

@@ -2,7 +2,7 @@
 // `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
 import { calleesOf, clientsOf, type PolicyAccess, policyAccessOf } from '../engine/connections.ts'
-import { createExplainContext, type ExplainOptions, peerOf } from '../engine/scene.ts'
+import { createExplainContext, type ExplainOptions, peerOf } from '../engine/explain-context.ts'
 import type { Input } from '../input/input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 

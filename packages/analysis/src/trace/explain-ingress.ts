@@ -3,8 +3,8 @@
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateController } from '@kubewire/nginx-gen/internal'
+import { createExplainContext } from '../engine/explain-context.ts'
 import { explainOtherController } from '../engine/other-controller.ts'
-import { createExplainContext } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
 import { findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'

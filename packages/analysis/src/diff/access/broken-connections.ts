@@ -3,9 +3,9 @@
 // and try-fixes.ts.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
 import { type Publication, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 import type { AccessAnswer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/connection-answers.ts'

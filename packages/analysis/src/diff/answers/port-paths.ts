@@ -3,7 +3,7 @@
 
 import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
-import { portOf } from '../../engine/scene.ts'
+import { portOf } from '../../engine/explain-context.ts'
 import { isInternalBalancer } from '../../input/access.ts'
 import { routesOf, servedStreams } from '../../input/gateway-input.ts'
 import { hostPortsOf } from '../../input/host-ports.ts'

@@ -3,12 +3,12 @@
 
 import { keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
+import { type ExplainContext, portOf } from '../../engine/explain-context.ts'
 import type { Hop } from '../../engine/hop.ts'
 import { follow } from '../../engine/hops.ts'
 import { next, type Plan, split } from '../../engine/plan.ts'
 import { followPublished, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import { type ExplainContext, portOf } from '../../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'

@@ -4,7 +4,7 @@
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
 import { isListed } from '../../engine/client.ts'
-import { peerOf } from '../../engine/scene.ts'
+import { peerOf } from '../../engine/explain-context.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
 import { type Direction, type Peer, type PolicyPeer, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
 import { addressesAround, firstOfEach } from './clients.ts'

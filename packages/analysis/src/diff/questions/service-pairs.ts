@@ -3,7 +3,7 @@
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { commonCallees } from '../../engine/connections.ts'
-import { peerOf } from '../../engine/scene.ts'
+import { peerOf } from '../../engine/explain-context.ts'
 import type { Direction, Peer } from '../../policy/network-policy.ts'
 import type { Workloads } from './workloads.ts'
 

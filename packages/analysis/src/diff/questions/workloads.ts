@@ -3,7 +3,7 @@
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { type Callee, calleesOf, clientsOf } from '../../engine/connections.ts'
-import { createExplainContext, type ExplainContext } from '../../engine/scene.ts'
+import { createExplainContext, type ExplainContext } from '../../engine/explain-context.ts'
 import { oncePer } from '../../input/completeness.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'

@@ -2,7 +2,7 @@
 // queries that it needs for them.
 
 import { printRef } from '@kubewire/kube-model'
-import { peerOf } from '../../engine/scene.ts'
+import { peerOf } from '../../engine/explain-context.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { type NetworkPolicy, type PolicyRule, rulesOf, typicalDnsPod } from '../../policy/network-policy.ts'
 import { policyIndex } from '../../policy/policy-index.ts'

@@ -1,7 +1,7 @@
 import type { QueryExplanation } from '@kubewire/dns-core'
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { createExplainContext } from '../../engine/scene.ts'
+import { createExplainContext } from '../../engine/explain-context.ts'
 import { toInput } from '../../input/to-input.ts'
 import { nameHints } from './name-hints.ts'
 

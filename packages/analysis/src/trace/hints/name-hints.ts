@@ -2,11 +2,11 @@
 
 import type { QueryExplanation } from '@kubewire/dns-core'
 import type { Explanation } from '@kubewire/kube-model'
+import type { ExplainContext } from '../../engine/explain-context.ts'
 import { follow } from '../../engine/hops.ts'
 import { lookUp } from '../../engine/look-up.ts'
 import { next } from '../../engine/plan.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import type { ExplainContext } from '../../engine/scene.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { why } from './why.ts'
 

@@ -3,9 +3,9 @@
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { Decision } from '@kubewire/nginx-gen/internal'
+import type { ExplainContext } from '../../engine/explain-context.ts'
 import { follow } from '../../engine/hops.ts'
 import { next } from '../../engine/plan.ts'
-import type { ExplainContext } from '../../engine/scene.ts'
 import { why } from './why.ts'
 
 /** Returns one step with the reason, or none if the request does not fail in one of these two cases. */

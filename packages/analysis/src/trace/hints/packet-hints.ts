@@ -3,8 +3,6 @@
 
 import { buildRuleset, explainPacket, type Packet, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type Explanation, sortedObjects } from '@kubewire/kube-model'
-import { follow } from '../../engine/hops.ts'
-import { next, type ServiceCall } from '../../engine/plan.ts'
 import {
   createExplainContext,
   type ExplainContext,
@@ -13,7 +11,9 @@ import {
   peerAt,
   portOf,
   servicesAt,
-} from '../../engine/scene.ts'
+} from '../../engine/explain-context.ts'
+import { follow } from '../../engine/hops.ts'
+import { next, type ServiceCall } from '../../engine/plan.ts'
 import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { localAddresses, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'

@@ -2,10 +2,10 @@
 
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
+import { createExplainContext, peerAt, servicesAt } from '../../engine/explain-context.ts'
 import { combineShares, decidingHop } from '../../engine/hop.ts'
 import { follow } from '../../engine/hops.ts'
 import { toEndpoint } from '../../engine/plan.ts'
-import { createExplainContext, peerAt, servicesAt } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 
 /**

@@ -3,7 +3,14 @@ import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { deployment, node, pod } from '../testing/objects.ts'
-import { createExplainContext, externalAddresses, isExternalClient, nameOf, peerAt, publishedNames } from './scene.ts'
+import {
+  createExplainContext,
+  externalAddresses,
+  isExternalClient,
+  nameOf,
+  peerAt,
+  publishedNames,
+} from './explain-context.ts'
 
 describe('a Service that the input lacks', () => {
   const [fails, unknown] = ['fails at service: Service', 'unknown at service: Service']
