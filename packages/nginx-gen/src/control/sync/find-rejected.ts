@@ -3,12 +3,12 @@
 // It tests configurations rendered from parts of the cluster, and looks for the cause in this order: the *contents* of
 // Gateways (their Secrets, ConfigMaps and regexes), keys of the main ConfigMap, Ingresses that are invalid by
 // themselves, and Ingresses that conflict with others. Each finding is confirmed by control tests
-// (../quarantine/proof.ts).
+// (../quarantine/confirm-suspects.ts).
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
+import { type ConfigCheck, confirmSuspects } from '../quarantine/confirm-suspects.ts'
 import { errorRefersTo, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
-import { type ConfigCheck, confirmSuspects } from '../quarantine/proof.ts'
 import {
   isExpendableSetting,
   isVitalSetting,

@@ -4,8 +4,8 @@
 
 import { type Ingress, keyOf } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
+import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
 import { withVariablesOf } from '../quarantine/isolate.ts'
-import type { ConfigCheck } from '../quarantine/proof.ts'
 import type { Quarantine, Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { SubsetRenderer } from './subset-renderer.ts'
