@@ -15,7 +15,6 @@ import {
 } from '@kubewire/kube-model'
 import { type PartChange, PartTable } from '../ruleset/part-table.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
-import { buildStaticTables, type StaticTables } from './frames.ts'
 import { sliceServiceKey } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
 import type { PortView } from './sections/section.ts'
@@ -27,6 +26,7 @@ import {
   type ServiceRulesDraft,
   serviceMaker,
 } from './service-rules.ts'
+import { buildStaticTables, type StaticTables } from './static-chains.ts'
 import { changedTally, emptyTally, type Tally } from './tally.ts'
 
 /** The cluster objects from which rules are generated. */

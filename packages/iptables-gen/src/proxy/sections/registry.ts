@@ -1,5 +1,5 @@
 // Lists the "sections", the functions that each generate one kind of iptables rule. Their order here is the order of
-// the rules in each chain. frames.ts calls the static sections, and service-rules.ts the per-Service ones.
+// the rules in each chain. static-chains.ts calls the static sections, and service-rules.ts the per-Service ones.
 
 import { clusterIpSection } from './cluster-ip.ts'
 import { clusterDispatchSection, endpointChainsSection, localDispatchSection } from './endpoint-chains.ts'

@@ -1,4 +1,4 @@
-// Renders the `server` blocks of Gateways, for frame.ts.
+// Renders the `server` blocks of Gateways, for base-config.ts.
 //
 // Gateways with their own Service listen on their own local ports. Ports with the same client validation and proxy
 // settings share one server. Gateways on the address shared with Ingresses normally use the Ingresses' router, and need

@@ -1,5 +1,5 @@
 // Decides whether a host can be "routed" (served by the Lua router from the routing table) or needs its own `server`
-// block, and gives the reason. Used by frame.ts and by the controller's pipeline.
+// block, and gives the reason. Used by base-config.ts and by the controller's pipeline.
 //
 // A host needs a block if it has settings that nginx reads before the request arrives, or that nginx supports only per
 // server.

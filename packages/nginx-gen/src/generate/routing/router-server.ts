@@ -1,6 +1,6 @@
 // Renders the `server` block for all hosts in the routing table. Its `location /` runs the Lua router, which passes
 // each request to a settings class (a named location shared by routes with equal settings). Everything outside the
-// classes depends only on the ConfigMap and the flags. Used by frame.ts and gateway-servers.ts.
+// classes depends only on the ConfigMap and the flags. Used by base-config.ts and gateway-servers.ts.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal, regex } from '../../language/syntax/node.ts'

@@ -1,5 +1,5 @@
 // Builds the routing table of a model, from which the Lua router serves hosts without a `server` block, and collects
-// the settings classes (named locations shared by routes with equal settings) that the routes use. Used by frame.ts and
+// the settings classes (named locations shared by routes with equal settings) that the routes use. Used by base-config.ts and
 // by the controller's pipeline.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'

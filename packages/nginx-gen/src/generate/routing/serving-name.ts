@@ -1,4 +1,4 @@
-// Makes `$server_name` work with dynamic routing, for frame.ts. One server block serves many hosts there, so its own
+// Makes `$server_name` work with dynamic routing, for base-config.ts. One server block serves many hosts there, so its own
 // name is not the matched host. References to `$server_name` are therefore replaced by `$serving_name`, which is the
 // host that the Lua router matched.
 
