@@ -8,7 +8,7 @@ import { readIpv4, readIpv6, writeIpv4, writeIpv6 } from '../wire/address-bytes.
 import { Buffer } from '../wire/buffer.ts'
 import { writeName } from '../wire/compress.ts'
 import { readName, readUint16 } from '../wire/reader.ts'
-import { unescapeText } from './words.ts'
+import { unescapeText } from './split-zone-text.ts'
 
 /** The parameter names, indexed by key number. Other keys are written as `keyNNNNN`. */
 const keys = [

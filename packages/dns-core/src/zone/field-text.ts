@@ -7,7 +7,7 @@ import { rrType, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { writeName } from '../wire/compress.ts'
 import { readName } from '../wire/reader.ts'
-import { unescapeText } from './words.ts'
+import { unescapeText } from './split-zone-text.ts'
 
 /**
  * The kind of a field. `u8` and `u16` are unsigned numbers, `base64` and `text` take the rest of the data, and `salt`

@@ -9,7 +9,7 @@ import { parseBindingText } from './binding-text.ts'
 import { parseFieldText } from './field-text.ts'
 import { parseLocationText } from './location-text.ts'
 import { parseRareText } from './rare-text.ts'
-import { splitZoneText, unescapeText, type ZoneToken } from './words.ts'
+import { splitZoneText, unescapeText, type ZoneToken } from './split-zone-text.ts'
 
 /** What a record line inherits from the lines before it. */
 export interface RecordDefaults {

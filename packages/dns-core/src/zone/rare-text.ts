@@ -6,7 +6,7 @@ import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeRareData, encodeRareData, type RareData, type RareKind, rareKind } from '../wire/rare-record.ts'
-import { unescapeText } from './words.ts'
+import { unescapeText } from './split-zone-text.ts'
 
 /**
  * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is

@@ -5,7 +5,7 @@ import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { countGenerated, generateLines } from './generate.ts'
 import { absolute, parseRecordLine, parseTtl } from './parse-record.ts'
-import { splitZoneText, type ZoneLine } from './words.ts'
+import { splitZoneText, type ZoneLine } from './split-zone-text.ts'
 
 /** The records of a file, or its first error. */
 export type ZoneRecords = { readonly records: readonly DnsRecord[] } | { readonly error: string }

@@ -8,7 +8,7 @@ import { failed, next, type Outcome, replied, whenReady } from '../../message/ou
 import { followingAlias, hasTooManyAliases } from '../../message/query.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { decodeZoneText } from '../../zone/words.ts'
+import { decodeZoneText } from '../../zone/split-zone-text.ts'
 import { parseZoneFile, type ZoneData, zoneSerial } from '../../zone/zone-data.ts'
 import { lookupZoneData, type ZoneResult } from '../../zone/zone-lookup.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
