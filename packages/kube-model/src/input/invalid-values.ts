@@ -13,7 +13,7 @@ import { type KubeObject, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
-import { noneOf, typeError } from './object-faults.ts'
+import { noneOf, typeError } from './why-unusable.ts'
 
 /**
  * Returns a warning for each reason why an API server would reject an object that the generator can still use. `stored`

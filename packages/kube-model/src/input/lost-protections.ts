@@ -9,7 +9,7 @@ import { type JsonObject, objectAt } from '../api/json.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import { nearestWord } from '../nearest-word.ts'
-import type { InputError } from './object-faults.ts'
+import type { InputError } from './why-unusable.ts'
 
 interface Part {
   readonly steps: FieldPath

@@ -16,8 +16,8 @@ import { type Problem, quoteFound } from '../problem.ts'
 import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
 import { isLookalikeResource } from '../snapshot.ts'
 import { findInvalid } from './invalid-values.ts'
-import { type InputError, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
+import { type InputError, meantField, whyUnusable } from './why-unusable.ts'
 
 /** A generator's findings about one object's access restrictions. */
 export interface ProtectionCheck {

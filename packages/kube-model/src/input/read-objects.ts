@@ -17,8 +17,8 @@ export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
 export { lostProtections } from './lost-protections.ts'
-export { type InputError, meantField } from './object-faults.ts'
 export type { FindProtections, ProtectionCheck, Unread } from './read-item.ts'
+export { type InputError, meantField } from './why-unusable.ts'
 
 /** The result of `readObjects`. */
 export interface ReadObjects {
