@@ -4,7 +4,7 @@
 
 import { CommandError, type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
-import { createPersistentProcess } from './standing-program.ts'
+import { createPersistentProcess } from './persistent-process.ts'
 
 /** Thrown when an iptables command fails or cannot be started. */
 export class IptablesError extends Error {

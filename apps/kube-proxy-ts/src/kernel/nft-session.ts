@@ -1,7 +1,7 @@
 // A long-lived `nft --interactive` process, which nft.ts uses for small changes to sets and maps. Starting nft, and
 // waiting for it to exit after a deletion, takes many times longer than such a transaction itself.
 
-import { createPersistentProcess } from './standing-program.ts'
+import { createPersistentProcess } from './persistent-process.ts'
 
 /**
  * Loads a transaction, and resolves to whether that succeeded. If not, the caller must use `nft -f`, which also reports

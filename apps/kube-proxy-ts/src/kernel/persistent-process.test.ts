@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { createPersistentProcess, type PersistentProcess } from './standing-program.ts'
+import { createPersistentProcess, type PersistentProcess } from './persistent-process.ts'
 
 // A script that prints its PID for `who`, exits with status N for `end N`, stops for `hang`, echoes `# done`, and
 // ignores other lines.
