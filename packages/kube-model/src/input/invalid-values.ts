@@ -32,6 +32,7 @@ export function findInvalid(stored: KubeObject, decoded: DecodedFields): readonl
   )
 }
 
+// `object` has defaults applied and `given` does not. `misfits` are the values of the wrong JSON type.
 function whyInvalid(object: KubeObject, { object: given, misfits }: DecodedFields): readonly ObjectFault[] {
   const errors = [
     ...misfits.map(typeError),
@@ -67,6 +68,7 @@ function valueErrors(object: KubeObject): readonly ObjectFault[] {
 }
 
 function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolean {
+  // The path has the form `endpoints[i].addresses[j]`.
   const [, i, list, j] = parseFieldPath(field)
   return list === 'addresses' && /^127(?:\.\d+){3}$|^::1$/.test(endpoints?.[Number(i)]?.addresses?.[Number(j)] ?? '')
 }

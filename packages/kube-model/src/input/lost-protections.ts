@@ -28,6 +28,7 @@ export function lostProtections(
 ): readonly InputError[] {
   const inPlace = mappingAt(decoded.object, home)
   const errors: InputError[] = []
+  // A work queue: the loop appends the children of each part, and so visits them too.
   const open = rejectedParts(decoded, home)
   const seen = new Set<unknown>()
   for (const { steps, value } of open) {
@@ -36,6 +37,8 @@ export function lostProtections(
     const names = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
     // `helm --set` splits a key at each unescaped dot, so also try the joined path.
     if (steps.length > home.length + 1) names.push(steps.slice(home.length).join('.'))
+    // Only names of more than 12 characters may differ from a key, by up to two edits. Shorter ones must be equal to
+    // it.
     const key = names
       .map((candidate) => nearestWord(candidate.trim(), keys, candidate.length > 12 ? 2 : 0))
       .find((one) => one !== undefined && !inPlace[one])
@@ -56,10 +59,12 @@ export function lostProtections(
 /** The maximum path length in a message. */
 const maxSteps = 20
 
+/** The maps in which both keys and values must follow the rules for labels. */
 const labelMaps = [
   ['metadata', 'labels'],
   ['spec', 'selector'],
 ]
+/** The maps whose values may be any text, so that only their keys are checked. */
 const textMaps = [['metadata', 'annotations'], ['data']]
 
 /**
@@ -69,12 +74,14 @@ const textMaps = [['metadata', 'annotations'], ['data']]
 function rejectedParts({ object, unknown, misfits }: DecodedFields, home: readonly string[]): Part[] {
   const parts: Part[] = []
   for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })
+  // A number or boolean directly in `home` is in the right place, and cannot contain another setting.
   for (const { steps, key, value } of misfits)
     if ((typeof value !== 'number' && typeof value !== 'boolean') || steps.join() !== home.join())
       parts.push({ steps: key === undefined ? steps : [...steps, key], value })
   for (const path of [...labelMaps, ...textMaps])
     for (const [key, value] of Object.entries(mappingAt(object, path))) {
       const isValid = isLabelKey(key.toLowerCase()) && (textMaps.includes(path) || isLabelValue(String(value)))
+      // The value is replaced with null, so that only the key is examined.
       if (!isValid && typeof value === 'string') parts.push({ steps: [...path, key], value: null })
     }
   return parts

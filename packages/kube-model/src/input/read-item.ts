@@ -21,6 +21,7 @@ import { type InputError, meantField, whyUnusable } from './why-unusable.ts'
 
 /** A generator's findings about one object's access restrictions. */
 export interface ProtectionCheck {
+  /** True if the object has a setting that restricts access. */
   readonly isProtected: boolean
   /** Restrictions that have no effect because they are misplaced or misspelt. They cause the object to be skipped. */
   readonly misplaced: readonly InputError[]
@@ -51,6 +52,7 @@ export interface Unread {
 /** The result of reading one item. Exactly one of `object` and `unread` is set. */
 export interface ItemResult {
   readonly item: Item
+  /** The object's group, kind, namespace and name, by which duplicates are detected. */
   readonly identity: string
   readonly object?: KubeObject
   readonly unread?: Unread
@@ -58,6 +60,7 @@ export interface ItemResult {
   /** Warnings that an API server would reject the object, although it is used here. */
   readonly invalid: readonly Problem[]
   readonly isProtected?: boolean
+  /** True for a custom resource that shares its kind with a built-in one. */
   readonly isOtherGroup?: boolean
 }
 
@@ -78,6 +81,7 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): I
 
   decoded.object['kind'] = meant
   const object = withGeneratedName(decoded.object as KubeObject)
+  // Problems name the object by its kind as written, even if that is misspelt.
   const named = kind === meant ? object : { ...object, kind: kind ?? '' }
   const protections = findProtections?.(decoded, given)
   const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
@@ -87,6 +91,7 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): I
     errorOf(item, named, error, 'this object is skipped'),
   )
   if (unusable) errors.push(errorOf(item, named, unusable, 'this object is skipped, as an API server would reject it'))
+  // If the object is skipped only because of its protections, those errors suffice, so unknown fields are not reported.
   const strays = misplaced.length + mistakes.length > 0 && !unusable ? [] : decoded.unknown
   const problems = [
     ...errors,
@@ -110,6 +115,10 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): I
   return { item, identity: identityOf(stored), object: stored, problems, invalid, isProtected }
 }
 
+/**
+ * Reads an object without checking its fields: one of a kind that the generators do not decode, or one that has no kind
+ * or is too large.
+ */
 function readUndecoded(item: Item, given: KubeObject, at: number): ItemResult {
   const {
     objects: [received],
@@ -143,6 +152,7 @@ function meantKind(kind: string | undefined, apiVersion: unknown): string | unde
 function withGeneratedName(object: KubeObject): KubeObject {
   const { name, generateName } = (object.metadata ?? {}) as JsonObject
   if (name !== undefined || typeof generateName !== 'string') return object
+  // Like the API server, append up to five characters to a prefix of at most 58, to stay within 63.
   const suffix = stableNumber(JSON.stringify(object), 36 ** 5 - 1, () => false).toString(36)
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }

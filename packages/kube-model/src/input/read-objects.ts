@@ -25,6 +25,7 @@ export interface ReadObjects {
   readonly objects: readonly KubeObject[]
   /** Custom resources that share their kind with a built-in one, such as Knative Services. */
   readonly others: readonly KubeObject[]
+  /** The objects and documents that were skipped because they could not be used. */
   readonly unread: readonly Unread[]
   /** The problems found while reading, including those of `unread`. */
   readonly problems: readonly Problem[]
@@ -37,13 +38,17 @@ export interface ReadObjects {
    * requires this.
    */
   readonly isPlain: boolean
+  /**
+   * The result for each input object, kept so that the next call can reuse it. `texts` does the same for parsed text.
+   */
   readonly readings: readonly ItemResult[]
   readonly texts: readonly ParsedManifestText[]
 }
 
 /**
  * Returns the objects as an API server would store them, and an error for each unusable one. Of duplicates, the last
- * counts even if it is unusable, because an earlier version may lack its access restrictions.
+ * counts even if it is unusable, because an earlier version may lack its access restrictions. The exception is an
+ * invalid version without restrictions, which does not replace an earlier one that has them.
  *
  * @param before - an earlier result for the same `checks`. Objects that are identical to its objects are not read
  * again.
@@ -67,7 +72,8 @@ export function readObjects(
     for (const problem of reading.problems) problems.push(problem)
     for (const problem of reading.invalid) invalid.push(problem)
     const earlier = latest.get(reading.identity)
-    // As in a cluster, an invalid version must not replace an earlier one that restricts access.
+    // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
+    // access too.
     const isUsed = !(earlier?.isProtected && !reading.isProtected && isRejected(reading))
     const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
     if (duplicate) problems.push(duplicate)
@@ -80,6 +86,7 @@ export function readObjects(
     if (object !== undefined) (isOtherGroup ? others : objects).push(object)
   const unread = [
     ...texts.flatMap(({ broken }) => broken),
+    // A skipped version no longer matters once a later, usable version has replaced it.
     ...skipped.flatMap(({ identity, unread }) => (latest.get(identity)?.object ? [] : (unread ?? []))),
   ]
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
@@ -109,6 +116,7 @@ function replacedObjects(before: ReadObjects, readings: readonly ItemResult[]): 
     const now = readings[at]
     if (old === now) continue
     if (!old?.object || !now?.object || old.identity !== now.identity) return undefined
+    // The objects are in the order of the readings, so the search can resume at the previous position.
     index = objects.indexOf(old.object, index)
     if (index < 0 || [old, now].some(({ problems, invalid }) => problems.length + invalid.length > 0)) return undefined
     objects[index] = now.object
@@ -143,6 +151,7 @@ function readItems(items: readonly Item[], known: readonly ItemResult[], checks:
 export function completeProblems({ invalid, readings }: ReadObjects, found: readonly Problem[]): readonly Problem[] {
   const aboutValues = found.filter(({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT')
   const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
+  // A warning is covered if the object already has an error, or a problem at or above the warning's path.
   const isNamed = ({ object, path }: Problem): boolean =>
     (byObject.get(printRef(object)) ?? []).some(
       (other) =>
@@ -151,6 +160,7 @@ export function completeProblems({ invalid, readings }: ReadObjects, found: read
   const problems = [...found, ...invalid.filter((problem) => !isNamed(problem))]
   if (problems.length === 0) return problems
   const positions = new Map<string, Item['positionOf']>()
+  // Once a position has been recorded, also record `undefined`, so that a later duplicate without one replaces it.
   for (const { object, item, isOtherGroup } of readings)
     if (object !== undefined && !isOtherGroup && (item.positionOf !== undefined || positions.size > 0))
       positions.set(printRef(refOf(object)), item.positionOf)

@@ -44,6 +44,7 @@ export function sourceItems(root: ObjectSource, known: readonly ParsedManifestTe
     else if (Symbol.iterator in source) addAll(source)
     else if (isParsed(source)) {
       for (const problem of source.problems) problems.push(problem)
+      // `placed` has the same objects as `objects`, with their source positions.
       for (const placed of source.placed ?? [])
         if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
       const positions = new Map(source.placed?.map(({ object, positionOf }) => [object, positionOf]))

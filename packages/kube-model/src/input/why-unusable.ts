@@ -30,6 +30,9 @@ export function whyUnusable(object: KubeObject, { misfits }: DecodedFields): Inp
   return kind === 'Ingress' ? ingressError(object) : undefined
 }
 
+/**
+ * The names of the fields that the generators depend on. A type error is essential if its path has only these names.
+ */
 const essentialFields: ReadonlySet<string> = new Set(
   `metadata name namespace labels annotations data stringData spec type ports protocol port nodePort clusterIP clusterIPs
   ipFamilies externalName externalIPs externalTrafficPolicy internalTrafficPolicy loadBalancerSourceRanges status

@@ -15,6 +15,7 @@ export interface ResolvedConnectionEnd {
   readonly text: string
   /** The input snapshot, plus the Pod that represents a workload if it was not there. */
   readonly snapshot: ClusterSnapshot
+  /** Remarks for the user, such as that the Pod's address is assumed. */
   readonly notes: readonly string[]
   /** All Pods that the name refers to. `text` names the first. */
   readonly pods?: readonly Pod[]
@@ -51,6 +52,7 @@ export function resolveConnectionEnd(
   preferred?: string,
 ): ResolvedConnectionEnd {
   const { snapshot } = input
+  // The form is `KIND/[NAMESPACE/]NAME[:PORT]`. `written` is the namespace, if the text has one.
   const [, kindName = '', written, name = '', port = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
   const kind = kinds.get(kindName.toLowerCase())
   if (kind === undefined) return { text, snapshot, notes: [] }
@@ -75,6 +77,7 @@ export function resolveConnectionEnd(
   if (pod === undefined && kind !== 'Pod') {
     const workloads = appliedObjects(input.objects).filter((one) => one.kind !== 'Pod' && podTemplateOf(one))
     const close = closestNamed(workloads, name, written ?? preferred ?? '')
+    // If the closest match is the requested workload itself, it exists but has no Pods.
     const isItself = close?.kind === kind && keyOf(close) === `${written ?? close.metadata?.namespace}/${name}`
     const hint = close && !isItself ? `; did you mean ${printObjectName(close)}?` : ', or has no Pod'
     throw new PlaceError(`${kind} ${written === undefined ? name : asWritten} is not in the input${hint}`)
